@@ -22,9 +22,9 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Turns the folder with the jars into the distribution: scripts and configuration beside {@code
- * lib}, the licenses of all jars, and the AOT cache of this place. Its own {@code quorate-pack}
- * then makes the tarballs, the image and the packages.
+ * Turns the directory with the jars into the distribution: it adds the scripts and configuration
+ * next to {@code lib}, the licenses of all jars, and AOT caches recorded for this path. The
+ * distribution's own {@code quorate-pack} then builds the tarballs, the image and the packages.
  *
  * <p>The last argument is {@code all} for every format, {@code tarball} for the plain tarball only,
  * or {@code folder} for the directory alone, without AOT caches.
@@ -38,12 +38,12 @@ public final class Assemble {
                     "etcdctl", List.of("etcdctl"));
 
     public static void main(String[] args) throws Exception {
-        Path skeleton = Path.of(args[0]);
+        Path staticFiles = Path.of(args[0]);
         Path home = Path.of(args[1]);
         Path license = Path.of(args[2]);
         String recipe = args[3];
         FileTime time = FileTime.from(Instant.parse(args[4]));
-        copyTree(skeleton, home);
+        copyTree(staticFiles, home);
         try (Stream<Path> scripts = Files.list(home.resolve("bin"))) {
             for (Path script : scripts.toList()) makeExecutable(script);
         }
@@ -66,14 +66,14 @@ public final class Assemble {
     private static void removeSignature(Path jar) throws IOException {
         Predicate<ZipEntry> isSignature =
                 entry -> entry.getName().matches("META-INF/[^/]+\\.(SF|RSA|DSA|EC)");
-        Path unsigned = jar.resolveSibling(jar.getFileName() + ".tmp");
+        Path unsignedJar = jar.resolveSibling(jar.getFileName() + ".tmp");
         try (JarFile in = new JarFile(jar.toFile(), false)) {
             if (in.stream().noneMatch(isSignature)) return;
             Manifest manifest = in.getManifest();
             manifest.getEntries().clear();
             try (var out =
                     new ZipOutputStream(
-                            new BufferedOutputStream(Files.newOutputStream(unsigned)))) {
+                            new BufferedOutputStream(Files.newOutputStream(unsignedJar)))) {
                 for (ZipEntry entry : in.stream().filter(isSignature.negate()).toList()) {
                     ZipEntry copy = new ZipEntry(entry.getName());
                     copy.setTimeLocal(entry.getTimeLocal());
@@ -83,7 +83,7 @@ public final class Assemble {
                 }
             }
         }
-        Files.move(unsigned, jar, StandardCopyOption.REPLACE_EXISTING);
+        Files.move(unsignedJar, jar, StandardCopyOption.REPLACE_EXISTING);
     }
 
     /**
@@ -134,7 +134,7 @@ public final class Assemble {
             for (Path jar : jars(directory)) {
                 String jarName = jar.getFileName().toString();
                 try (JarFile file = new JarFile(jar.toFile())) {
-                    String declared =
+                    String declaredLicense =
                             file.getManifest() == null
                                     ? null
                                     : file.getManifest()
@@ -142,10 +142,10 @@ public final class Assemble {
                                             .getValue("Bundle-License");
                     licenseByJar.put(
                             jarName,
-                            declared == null
+                            declaredLicense == null
                                     ? KNOWN_LICENSES.getOrDefault(
                                             namePrefix(jarName), "see the jar")
-                                    : declared);
+                                    : declaredLicense);
                     for (ZipEntry entry : file.stream().toList()) {
                         if (!entry.getName().matches("(META-INF/)?(LICENSE|NOTICE|LICENCE)[^/]*")) {
                             continue;
@@ -164,11 +164,11 @@ public final class Assemble {
                 }
             }
         }
-        StringBuilder list =
+        StringBuilder readme =
                 new StringBuilder("# Libraries in this distribution and their licenses\n\n");
         licenseByJar.forEach((jar, text) ->
-                list.append("- ").append(jar).append(": ").append(text).append('\n'));
-        Files.writeString(licenses.resolve("README.md"), list);
+                readme.append("- ").append(jar).append(": ").append(text).append('\n'));
+        Files.writeString(licenses.resolve("README.md"), readme);
     }
 
     /** Licenses of jars whose manifest declares none, by the first part of the jar's name. */
@@ -223,17 +223,18 @@ public final class Assemble {
     }
 
     /**
-     * Records the AOT caches of the directory. A program whose recording fails runs without one.
+     * Records the AOT caches of the installation directory. A program whose recording fails runs
+     * without a cache.
      */
     private static void recordCaches(Path home) throws Exception {
         Map<String, String> environment =
                 Map.of("JAVA_HOME", System.getProperty("java.home"), "QUORATE_AOT", "record");
-        try (var recordings = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (var tool : CACHED_PROGRAMS.entrySet()) {
-                Files.deleteIfExists(home.resolve("lib/" + tool.getKey() + ".aot.stamp"));
-                List<String> command = new ArrayList<>(tool.getValue());
+        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var program : CACHED_PROGRAMS.entrySet()) {
+                Files.deleteIfExists(home.resolve("lib/" + program.getKey() + ".aot.stamp"));
+                List<String> command = new ArrayList<>(program.getValue());
                 command.set(0, home.resolve("bin/" + command.getFirst()).toString());
-                recordings.execute(() -> {
+                executor.execute(() -> {
                     try {
                         run(command, environment);
                     } catch (IOException | InterruptedException e) {
@@ -248,9 +249,9 @@ public final class Assemble {
             throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
         builder.environment().putAll(environment);
-        int exit = builder.start().waitFor();
-        if (exit != 0) {
-            throw new IOException(String.join(" ", command) + " exited with code " + exit);
+        int exitCode = builder.start().waitFor();
+        if (exitCode != 0) {
+            throw new IOException(String.join(" ", command) + " exited with code " + exitCode);
         }
     }
 }

@@ -26,7 +26,7 @@ module io.quorate.engine.server {
     requires jakarta.inject;
     // For the @Generated annotation on the classes that Dagger generates.
     requires static java.compiler;
-    // For SelfSigned.
+    // For SelfSignedCertificates.
     requires org.bouncycastle.pkix;
 
     exports io.quorate.engine.server;

@@ -6,7 +6,8 @@ module io.quorate.api.tls {
     requires static transitive org.jspecify;
     requires io.quorate.api.common;
     requires java.naming;
-    // Modules that call SelfSigned require these; etcdctl and the gateway start faster without.
+    // Modules that call SelfSignedCertificates must require Bouncy Castle themselves; etcdctl and
+    // the gateway start faster without it.
     requires static org.bouncycastle.pkix;
     requires static org.bouncycastle.provider;
 

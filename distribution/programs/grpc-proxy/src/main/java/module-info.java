@@ -14,7 +14,7 @@ module io.quorate.proxy {
     requires io.quorate.api.http.client;
     requires io.quorate.api.common;
     requires io.quorate.api.metrics;
-    // For SelfSigned.
+    // Required by SelfSignedCertificates.
     requires org.bouncycastle.pkix;
 
     exports io.quorate.proxy;

@@ -88,8 +88,8 @@ public final class EmbeddedCluster implements AutoCloseable {
         }
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() - deadline < 0 && !Thread.currentThread().isInterrupted()) {
-            for (EmbeddedMember candidate : running()) {
-                if (running().stream().allMatch(member -> member.follows(candidate))) {
+            for (EmbeddedMember candidate : runningMembers()) {
+                if (runningMembers().stream().allMatch(member -> member.follows(candidate))) {
                     return members.indexOf(candidate);
                 }
             }
@@ -121,15 +121,17 @@ public final class EmbeddedCluster implements AutoCloseable {
     public synchronized void start(int member) {
         if (closed) throw new IllegalStateException("the cluster is closed");
         members.get(member).start();
-        if (hasQuorum()) running().forEach(running -> running.awaitReady(TIMEOUT));
+        if (hasQuorum()) {
+            runningMembers().forEach(runningMember -> runningMember.awaitReady(TIMEOUT));
+        }
     }
 
-    private List<EmbeddedMember> running() {
+    private List<EmbeddedMember> runningMembers() {
         return members.stream().filter(EmbeddedMember::isRunning).toList();
     }
 
     private boolean hasQuorum() {
-        return running().size() > members.size() / 2;
+        return runningMembers().size() > members.size() / 2;
     }
 
     /** Stops all members, releases their ports and deletes their data. Idempotent. */

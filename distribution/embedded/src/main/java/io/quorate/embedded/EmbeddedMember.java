@@ -53,15 +53,16 @@ final class EmbeddedMember {
         Bootstrap bootstrap = new Bootstrap(initialCluster, false, UUID.randomUUID().toString());
         List<EmbeddedMember> members = new ArrayList<>();
         for (String name : peers.keySet()) {
-            List<MemberUrl> peer = List.of(peers.get(name));
-            List<MemberUrl> client = List.of(freeUrl());
+            List<MemberUrl> peerUrls = List.of(peers.get(name));
+            List<MemberUrl> clientUrls = List.of(freeUrl());
             members.add(
                     new EmbeddedMember(
                             new ServerConfig(
                                     name,
                                     size == 1 ? directory : directory.resolve(name),
                                     Optional.empty(),
-                                    new Addresses(peer, client, List.of(), peer, client),
+                                    new Addresses(
+                                            peerUrls, clientUrls, List.of(), peerUrls, clientUrls),
                                     bootstrap,
                                     Raft.DEFAULT,
                                     Limits.DEFAULT,
@@ -84,7 +85,7 @@ final class EmbeddedMember {
 
     /** Returns whether this member regards {@code leader} as its leader. Both must be running. */
     boolean follows(EmbeddedMember leader) {
-        return running().node().leader() == leader.running().node().memberId();
+        return runningServer().node().leader() == leader.runningServer().node().memberId();
     }
 
     void start() {
@@ -93,7 +94,7 @@ final class EmbeddedMember {
 
     void awaitReady(Duration timeout) {
         try {
-            running().ready().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            runningServer().ready().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new IllegalStateException(
                     config.name() + " did not become ready; see the server log", e);
@@ -113,7 +114,7 @@ final class EmbeddedMember {
         server = null;
     }
 
-    private EtcdServer running() {
+    private EtcdServer runningServer() {
         return Objects.requireNonNull(server, "the member is stopped");
     }
 }

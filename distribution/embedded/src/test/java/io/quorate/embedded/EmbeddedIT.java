@@ -61,10 +61,10 @@ class EmbeddedIT {
     @Test
     void concurrentServersAreIsolated() throws Exception {
         List<EmbeddedServer> servers = new ArrayList<>();
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Callable<EmbeddedServer> start = EmbeddedServer::inMemory;
-            for (var started : threads.invokeAll(Collections.nCopies(10, start))) {
-                servers.add(started.get());
+        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            Callable<EmbeddedServer> factory = EmbeddedServer::inMemory;
+            for (var future : executor.invokeAll(Collections.nCopies(10, factory))) {
+                servers.add(future.get());
             }
 
             for (EmbeddedServer server : servers) put(server.endpoint(), server.endpoint());
@@ -90,16 +90,16 @@ class EmbeddedIT {
     @Test
     void clusterSurvivesLeaderStopAndOldLeaderCatchesUp() {
         try (var cluster = EmbeddedCluster.of(3)) {
-            int first = cluster.leader();
-            cluster.stop(first);
-            int second = cluster.leader();
-            put(cluster.endpoints().get(second), "meanwhile");
-            cluster.stop(second);
+            int firstLeader = cluster.leader();
+            cluster.stop(firstLeader);
+            int secondLeader = cluster.leader();
+            put(cluster.endpoints().get(secondLeader), "meanwhile");
+            cluster.stop(secondLeader);
             assertThrows(IllegalStateException.class, cluster::leader);
 
-            cluster.start(first);
+            cluster.start(firstLeader);
 
-            assertEquals("meanwhile", get(cluster.endpoints().get(first)));
+            assertEquals("meanwhile", get(cluster.endpoints().get(firstLeader)));
         }
     }
 
@@ -107,10 +107,10 @@ class EmbeddedIT {
     @CsvSource({"1, memory", "3, file"})
     void closeReleasesPortsFilesAndThreads(int size, String storage) throws Exception {
         // Libraries start some threads once per JVM; let them do so before taking the baseline.
-        try (var first = EmbeddedServer.inMemory()) {
-            putAndWatch(first.endpoint());
+        try (var warmUpServer = EmbeddedServer.inMemory()) {
+            putAndWatch(warmUpServer.endpoint());
         }
-        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        Set<Thread> threadsBefore = Thread.getAllStackTraces().keySet();
         DataRoot dataRoot = DataRoot.temporary();
         EmbeddedCluster cluster = EmbeddedCluster.bootstrap(size, storage, dataRoot);
         cluster.endpoints().forEach(EmbeddedIT::putAndWatch);
@@ -129,7 +129,7 @@ class EmbeddedIT {
             // These cannot be stopped; see findings/helidon-stopped-server-keeps-a-thread.sh.
             boolean isHelidonTimer =
                     thread.isDaemon() && thread.getName().matches("helidon-.*timer");
-            if (before.contains(thread) || isJdkThread || isHelidonTimer) continue;
+            if (threadsBefore.contains(thread) || isJdkThread || isHelidonTimer) continue;
             assertTrue(thread.join(Duration.ofSeconds(30)), thread + " is still running");
         }
     }
@@ -155,21 +155,22 @@ class EmbeddedIT {
         time("cluster of three", 5, () -> EmbeddedCluster.of(3));
     }
 
-    private static void time(String label, int rounds, Supplier<AutoCloseable> start)
+    private static void time(String label, int rounds, Supplier<AutoCloseable> factory)
             throws Exception {
-        long heap = heapBytes();
+        long initialHeapBytes = heapBytes();
         List<Long> startMillis = new ArrayList<>();
         List<Long> stopMillis = new ArrayList<>();
         for (int i = 0; i < rounds; i++) {
             long startNanos = System.nanoTime();
-            AutoCloseable started = start.get();
+            AutoCloseable instance = factory.get();
             long readyNanos = System.nanoTime();
-            started.close();
+            instance.close();
             startMillis.add(TimeUnit.NANOSECONDS.toMillis(readyNanos - startNanos));
             stopMillis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - readyNanos));
         }
         System.out.printf("%s, ms: start %s, stop %s%n", label, startMillis, stopMillis);
-        System.out.printf("%d KiB retained per instance%n", (heapBytes() - heap) / rounds >> 10);
+        System.out.printf(
+                "%d KiB retained per instance%n", (heapBytes() - initialHeapBytes) / rounds >> 10);
     }
 
     private static long heapBytes() {

@@ -64,8 +64,8 @@ export function SearchResults({ text, values, selected }) {
       if (!signal.aborted) setFound(last => ({ ...last, busy: false, error }));
     }
   }, [run]);
-  const { rows, next, total, left, busy, error } = found;
-  const searched = `${next ? `${number(total - left)} of ` : ''}${pluralize(total, 'key')}`;
+  const { rows, next, total, remaining, busy, error } = found;
+  const searched = `${next ? `${number(total - remaining)} of ` : ''}${pluralize(total, 'key')}`;
   return html`
     <p class="item muted" role="status">${busy && 'Searching… '}${total >= 0 && `${pluralize(rows.length, 'result')} in ${searched}`}</p>
     <${ErrorMessage} error=${error} />

@@ -7,26 +7,26 @@ import { LoadCharts } from '../components/charts.js';
 export default function Cluster() {
   const result = useQuery(signal => query('cluster', {}, signal), [], 2000);
   return html`
-    <${QueryResult} result=${result}>${({ facts, advice }) => html`
-      <${Heading} title="Cluster" description="Cluster ${facts.id}, as reported by ${facts.members.find(member => member.self)?.name}">
-        ${!result.error && html`<${HealthBadge} advice=${advice} />`}
+    <${QueryResult} result=${result}>${({ status, warnings }) => html`
+      <${Heading} title="Cluster" description="Cluster ${status.id}, as reported by ${status.members.find(member => member.self)?.name}">
+        ${!result.error && html`<${HealthBadge} warnings=${warnings} />`}
       <//>
-      <div class="contents">${advice.map(warning => html`<${HealthWarning} ...${warning} />`)}</div>
-      <${Summary} ...${facts} />
+      <div class="contents">${warnings.map(warning => html`<${HealthWarning} ...${warning} />`)}</div>
+      <${Summary} ...${status} />
       <${Card} title="Members">
-        <${Table} columns=${['Name', 'Role', 'ID', 'Client URLs', 'Term', 'Lag', 'DB size', 'Clock offset']} rows=${facts.members.map(memberRow)} />
+        <${Table} columns=${['Name', 'Role', 'ID', 'Client URLs', 'Term', 'Lag', 'DB size', 'Clock offset']} rows=${status.members.map(memberRow)} />
       <//>
       <${LoadCharts} />`}
     <//>`;
 }
 
-function HealthBadge({ advice }) {
-  if (!advice.length) return html`<${Badge} tone="good large">Healthy<//>`;
-  return html`<${Badge} tone="${advice[0].grave ? 'bad' : 'warn'} large">${pluralize(advice.length, 'warning')}<//>`;
+function HealthBadge({ warnings }) {
+  if (!warnings.length) return html`<${Badge} tone="good large">Healthy<//>`;
+  return html`<${Badge} tone="${warnings[0].critical ? 'bad' : 'warn'} large">${pluralize(warnings.length, 'warning')}<//>`;
 }
 
-const HealthWarning = ({ grave, what, next, command }) => html`
-  <div class="note stack ${grave ? 'bad' : 'warn'}"><p><strong>${what}</strong> ${next}</p><pre class="command">${command}</pre></div>`;
+const HealthWarning = ({ critical, summary, remediation, command }) => html`
+  <div class="note stack ${critical ? 'bad' : 'warn'}"><p><strong>${summary}</strong> ${remediation}</p><pre class="command">${command}</pre></div>`;
 
 const Stat = ({ title, value, children }) => html`
   <div class="card stat"><span class="muted">${title}</span><strong class="truncate">${value}</strong><small>${children}</small></div>`;
@@ -34,7 +34,7 @@ const Stat = ({ title, value, children }) => html`
 const Summary = ({ members, term, revision, compacted, alarms, disk }) => html`
   <div class="grid four">
     <${Stat} title="Leader" value=${members.find(member => member.leader)?.name ?? 'none'}>in term ${number(term)}<//>
-    <${Stat} title="Members up" value="${members.filter(member => member.answers).length} of ${members.length}">
+    <${Stat} title="Members up" value="${members.filter(member => member.reachable).length} of ${members.length}">
       ${alarms.join(', ') || 'no alarms'}
     <//>
     <${Stat} title="Revision" value=${number(revision)}>${compacted > 0 ? `compacted up to ${number(compacted)}` : 'never compacted'}<//>
@@ -43,10 +43,10 @@ const Summary = ({ members, term, revision, compacted, alarms, disk }) => html`
     <//>
   </div>`;
 
-function memberRow({ name, id, clientUrls, self, leader, learner, answers, progress }) {
+function memberRow({ name, id, clientUrls, self, leader, learner, reachable, progress }) {
   const clock = millis => (millis ? `${number(Math.abs(millis))} ms ${millis > 0 ? 'ahead' : 'behind'}` : 'in sync');
   return [
-    html`<span class="dot ${answers ? 'good' : 'bad'}" /><strong>${name || 'not started'}</strong> ${self && html`<small>this member</small>`}`,
+    html`<span class="dot ${reachable ? 'good' : 'bad'}" /><strong>${name || 'not started'}</strong> ${self && html`<small>this member</small>`}`,
     html`<${Badge} tone=${leader ? 'accent' : ''}>${leader ? 'leader' : learner ? 'learner' : 'follower'}<//>`,
     html`<code class="muted">${id}</code>`,
     html`<code>${clientUrls.join(' ')}</code>`,

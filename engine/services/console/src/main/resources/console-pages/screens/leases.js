@@ -34,8 +34,8 @@ function LeaseTable() {
   const load = async signal => ({ ...(await query('leases', { from: pageStarts.at(-1) }, signal)), at: performance.now() });
   const result = useQuery(load, [pageStarts], POLL_MILLIS);
   const { data: now = 0 } = useQuery(async () => performance.now(), [], 500);
-  const row = ({ id, granted, left, keys, firstKeys }) => {
-    const seconds = Math.max(0, left - Math.floor(Math.max(0, now - result.data.at) / 1000));
+  const row = ({ id, granted, remaining, keys, firstKeys }) => {
+    const seconds = Math.max(0, remaining - Math.floor(Math.max(0, now - result.data.at) / 1000));
     return [
       html`<code>${id}</code>`,
       duration(seconds),

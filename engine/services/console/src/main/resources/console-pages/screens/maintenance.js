@@ -12,7 +12,7 @@ const TASKS = [
   { title: 'Add a member', Dialog: AddMember, description: 'Register a new member and get its startup flags.' },
 ];
 
-const transferees = members => members.filter(member => !member.leader && !member.learner && member.answers);
+const transferees = members => members.filter(member => !member.leader && !member.learner && member.reachable);
 
 function transferDisabledReason({ members }) {
   const leader = members.find(member => member.leader);
@@ -24,17 +24,17 @@ function transferDisabledReason({ members }) {
 export default function Maintenance() {
   const result = useQuery(signal => query('cluster', {}, signal), [], 2000);
   const [open, setOpen] = useState();
-  const card = (task, facts) => html`
+  const card = (task, status) => html`
     <${Card} title=${task.title}>
       <div class="body stack">
-        <p class="muted">${task.disabledReason?.(facts) ?? task.description}</p>
-        <div><button disabled=${!!task.disabledReason?.(facts)} onClick=${() => setOpen({ ...task, facts })}>${task.title}…</button></div>
+        <p class="muted">${task.disabledReason?.(status) ?? task.description}</p>
+        <div><button disabled=${!!task.disabledReason?.(status)} onClick=${() => setOpen({ ...task, status })}>${task.title}…</button></div>
       </div>
     <//>`;
   return html`
     <${Heading} title="Maintenance" description="Each operation describes its effect and requires confirmation." />
-    <${QueryResult} result=${result}>${({ facts }) => html`<div class="grid three">${TASKS.map(task => card(task, facts))}</div>`}<//>
-    ${open && html`<${open.Dialog} ...${open.facts} dialogProps=${{ title: open.title, onClose: () => setOpen() }} />`}`;
+    <${QueryResult} result=${result}>${({ status }) => html`<div class="grid three">${TASKS.map(task => card(task, status))}</div>`}<//>
+    ${open && html`<${open.Dialog} ...${open.status} dialogProps=${{ title: open.title, onClose: () => setOpen() }} />`}`;
 }
 
 function Snapshot({ dialogProps, id, disk }) {
@@ -74,7 +74,7 @@ function Compaction({ dialogProps, revision, compacted }) {
 function Defragmentation({ dialogProps, disk }) {
   const defragment = async () => {
     await rpc('maintenance/defragment');
-    return `The database size changed from ${size(disk.bytes)} to ${size((await query('cluster')).facts.disk.bytes)}.`;
+    return `The database size changed from ${size(disk.bytes)} to ${size((await query('cluster')).status.disk.bytes)}.`;
   };
   return html`
     <${Confirm} ...${dialogProps} confirmLabel="Defragment" action=${defragment}>

@@ -20,10 +20,10 @@ public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
     private final ClientCall<ReqT, RespT> call;
 
     // Guarded by this.
-    private final ArrayDeque<RespT> received = new ArrayDeque<>();
+    private final ArrayDeque<RespT> receivedMessages = new ArrayDeque<>();
     private @Nullable Status finalStatus;
     private Metadata trailers = new Metadata();
-    private int consumed;
+    private int consumedSinceLastRequest;
 
     BidiStream(ClientCall<ReqT, RespT> call, Metadata metadata) {
         this.call = call;
@@ -49,14 +49,14 @@ public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
         int toRequest = 0;
         Optional<RespT> message = Optional.empty();
         synchronized (this) {
-            while (received.isEmpty() && finalStatus == null) {
+            while (receivedMessages.isEmpty() && finalStatus == null) {
                 awaitMessageOrClose();
             }
-            if (!received.isEmpty()) {
-                message = Optional.of(received.poll());
-                if (++consumed >= PREFETCH_MESSAGES / 2) {
-                    toRequest = consumed;
-                    consumed = 0;
+            if (!receivedMessages.isEmpty()) {
+                message = Optional.of(receivedMessages.poll());
+                if (++consumedSinceLastRequest >= PREFETCH_MESSAGES / 2) {
+                    toRequest = consumedSinceLastRequest;
+                    consumedSinceLastRequest = 0;
                 }
             } else if (finalStatus != null && !finalStatus.isOk()) {
                 throw finalStatus.asRuntimeException(trailers);
@@ -88,7 +88,7 @@ public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
         @Override
         public void onMessage(RespT message) {
             synchronized (BidiStream.this) {
-                received.add(message);
+                receivedMessages.add(message);
                 BidiStream.this.notifyAll();
             }
         }

@@ -54,7 +54,9 @@ public final class Client implements AutoCloseable {
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** The minimum in grpc-go. Servers close connections that ping more often. */
+    /**
+     * The minimum keepalive interval of grpc-go. Servers close connections that ping more often.
+     */
     private static final Duration MIN_KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
 
     private final ClientConfig config;
@@ -127,9 +129,10 @@ public final class Client implements AutoCloseable {
     }
 
     /**
-     * Sets the listener that receives the failure of each endpoint whenever none can be reached.
-     * Requests without a deadline may retry for a long time before they report one. The listener
-     * runs in a thread of the client, once per retry, and must not throw.
+     * Sets a listener that is notified whenever no endpoint can be reached, with the failure of
+     * each endpoint. This gives early notice, because a request without a deadline may retry for a
+     * long time before it fails. The listener runs on a client thread, once per retry, and must not
+     * throw.
      */
     public void onConnectionFailure(Consumer<ConnectionException> listener) {
         failureListener = listener;
@@ -431,7 +434,7 @@ public final class Client implements AutoCloseable {
                                 .withExecutor(Runnable::run)
                                 .withDeadlineAfter(
                                         config.connectTimeout().toNanos(), TimeUnit.NANOSECONDS));
-        RetryingUnaryCall.start(
+        RetryingUnaryCall.startAttempt(
                 call,
                 new Metadata(),
                 request,

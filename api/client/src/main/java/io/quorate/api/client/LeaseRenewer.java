@@ -32,10 +32,10 @@ final class LeaseRenewer implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.client");
 
     private final Client client;
-    private final Map<Long, List<Entry>> entries = new HashMap<>();
+    private final Map<Long, List<Registration>> registrationsByLease = new HashMap<>();
     private Optional<BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> stream =
             Optional.empty();
-    private boolean running;
+    private boolean readerRunning;
     private boolean closed;
 
     LeaseRenewer(Client client) {
@@ -47,29 +47,29 @@ final class LeaseRenewer implements AutoCloseable {
     }
 
     LeaseKeepAlive register(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
-        Entry entry = new Entry(id, onRenewal);
+        Registration registration = new Registration(id, onRenewal);
         boolean startReader;
         synchronized (this) {
             if (closed) {
                 throw Status.CANCELLED.withDescription("the client is closed").asRuntimeException();
             }
-            entries.computeIfAbsent(id, key -> new ArrayList<>(1)).add(entry);
-            startReader = !running;
-            running = true;
+            registrationsByLease.computeIfAbsent(id, key -> new ArrayList<>(1)).add(registration);
+            startReader = !readerRunning;
+            readerRunning = true;
         }
         if (startReader) {
-            client.executor().execute(this::run);
+            client.executor().execute(this::readLoop);
         } else {
-            entry.renew();
+            registration.renew();
         }
-        return entry;
+        return registration;
     }
 
-    private void run() {
+    private void readLoop() {
         while (shouldContinue()) {
             try (var newStream = client.open(LeaseGrpc.getLeaseKeepAliveMethod(), Duration.ZERO)) {
-                List<Entry> snapshot = onStreamOpened(newStream);
-                snapshot.forEach(Entry::renew);
+                List<Registration> snapshot = onStreamOpened(newStream);
+                snapshot.forEach(Registration::renew);
                 for (var response = newStream.next();
                         response.isPresent();
                         response = newStream.next()) {
@@ -86,8 +86,8 @@ final class LeaseRenewer implements AutoCloseable {
 
     /** Returns false, and marks the reader thread as stopped, if no leases remain. */
     private synchronized boolean shouldContinue() {
-        running = !closed && !entries.isEmpty();
-        return running;
+        readerRunning = !closed && !registrationsByLease.isEmpty();
+        return readerRunning;
     }
 
     private static boolean isFatal(Status status) {
@@ -110,34 +110,35 @@ final class LeaseRenewer implements AutoCloseable {
         };
     }
 
-    private synchronized List<Entry> onStreamOpened(
+    private synchronized List<Registration> onStreamOpened(
             BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> newStream) {
         stream = Optional.of(newStream);
         if (closed) {
             newStream.close();
         }
-        return allEntries();
+        return allRegistrations();
     }
 
-    private List<Entry> allEntries() {
-        List<Entry> snapshot = new ArrayList<>();
-        entries.values().forEach(snapshot::addAll);
+    private List<Registration> allRegistrations() {
+        List<Registration> snapshot = new ArrayList<>();
+        registrationsByLease.values().forEach(snapshot::addAll);
         return snapshot;
     }
 
     private void onResponse(LeaseKeepAliveResponse response) {
-        List<Entry> matching;
+        List<Registration> leaseRegistrations;
         synchronized (this) {
-            matching = List.copyOf(entries.getOrDefault(response.getID(), List.of()));
+            leaseRegistrations =
+                    List.copyOf(registrationsByLease.getOrDefault(response.getID(), List.of()));
         }
-        for (Entry entry : matching) {
-            entry.onResponse(response);
+        for (Registration registration : leaseRegistrations) {
+            registration.onResponse(response);
         }
     }
 
     private synchronized void backOff() {
         stream = Optional.empty();
-        if (closed || entries.isEmpty()) {
+        if (closed || registrationsByLease.isEmpty()) {
             return;
         }
         try {
@@ -149,22 +150,22 @@ final class LeaseRenewer implements AutoCloseable {
     }
 
     private void failAll(StatusRuntimeException failure) {
-        List<Entry> snapshot;
+        List<Registration> snapshot;
         synchronized (this) {
-            snapshot = allEntries();
+            snapshot = allRegistrations();
         }
-        snapshot.forEach(entry -> entry.complete(Optional.of(failure)));
+        snapshot.forEach(registration -> registration.complete(Optional.of(failure)));
     }
 
-    private synchronized void remove(Entry entry) {
-        List<Entry> entriesOfLease = entries.get(entry.id);
-        if (entriesOfLease != null) {
-            entriesOfLease.remove(entry);
-            if (entriesOfLease.isEmpty()) {
-                entries.remove(entry.id);
+    private synchronized void remove(Registration registration) {
+        List<Registration> leaseRegistrations = registrationsByLease.get(registration.id);
+        if (leaseRegistrations != null) {
+            leaseRegistrations.remove(registration);
+            if (leaseRegistrations.isEmpty()) {
+                registrationsByLease.remove(registration.id);
             }
         }
-        if (entries.isEmpty()) {
+        if (registrationsByLease.isEmpty()) {
             // Unblocks the reader thread, which then exits.
             stream.ifPresent(BidiStream::close);
             notifyAll();
@@ -173,24 +174,24 @@ final class LeaseRenewer implements AutoCloseable {
 
     @Override
     public void close() {
-        List<Entry> snapshot;
+        List<Registration> snapshot;
         synchronized (this) {
             closed = true;
-            snapshot = allEntries();
+            snapshot = allRegistrations();
             stream.ifPresent(BidiStream::close);
             notifyAll();
         }
-        snapshot.forEach(entry -> entry.complete(Optional.empty()));
+        snapshot.forEach(registration -> registration.complete(Optional.empty()));
     }
 
-    private final class Entry implements LeaseKeepAlive {
+    private final class Registration implements LeaseKeepAlive {
         private final long id;
         private final Consumer<LeaseKeepAliveResponse> onRenewal;
         private final CompletableFuture<Void> completion = new CompletableFuture<>();
         private long deadlineNanos;
         private Optional<Future<?>> timer = Optional.empty();
 
-        Entry(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
+        Registration(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
             this.id = id;
             this.onRenewal = onRenewal;
             // The TTL is unknown until the first response. etcd's client uses the same initial
@@ -216,11 +217,12 @@ final class LeaseRenewer implements AutoCloseable {
         }
 
         void renew() {
-            Optional<BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> current;
+            Optional<BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> currentStream;
             synchronized (LeaseRenewer.this) {
-                current = stream;
+                currentStream = stream;
             }
-            current.ifPresent(s -> s.send(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
+            currentStream.ifPresent(
+                    s -> s.send(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
         }
 
         void onResponse(LeaseKeepAliveResponse response) {
@@ -228,11 +230,11 @@ final class LeaseRenewer implements AutoCloseable {
                 complete(Optional.of(notFound().asRuntimeException()));
                 return;
             }
-            long ttl = TimeUnit.SECONDS.toNanos(response.getTTL());
+            long ttlNanos = TimeUnit.SECONDS.toNanos(response.getTTL());
             synchronized (this) {
-                deadlineNanos = System.nanoTime() + ttl;
+                deadlineNanos = System.nanoTime() + ttlNanos;
                 timer.ifPresent(t -> t.cancel(false));
-                timer = schedule(ttl / 3);
+                timer = schedule(ttlNanos / 3);
             }
             try {
                 onRenewal.accept(response);
@@ -254,18 +256,18 @@ final class LeaseRenewer implements AutoCloseable {
                                         nanos,
                                         TimeUnit.NANOSECONDS));
             } catch (RejectedExecutionException e) {
-                // The client is closed, and close() completes this entry.
+                // The client is closed, and close() completes this registration.
                 return Optional.empty();
             }
         }
 
-        /** Sends a renewal, or fails the entry if its deadline has passed. */
+        /** Sends a renewal, or reports the lease as lost if its deadline has passed. */
         private void onTimer() {
-            long remaining;
+            long remainingNanos;
             synchronized (this) {
-                remaining = deadlineNanos - System.nanoTime();
+                remainingNanos = deadlineNanos - System.nanoTime();
             }
-            if (remaining <= 0) {
+            if (remainingNanos <= 0) {
                 complete(
                         Optional.of(
                                 Status.DEADLINE_EXCEEDED
@@ -277,9 +279,9 @@ final class LeaseRenewer implements AutoCloseable {
             synchronized (this) {
                 // Reschedules before sending, because the response replaces this timer.
                 timer.ifPresent(t -> t.cancel(false));
-                // Half of the remaining time, so that there is another attempt before the deadline
-                // without flooding the server.
-                timer = schedule(Math.max(remaining / 2, TimeUnit.MILLISECONDS.toNanos(200)));
+                // Waits half of the remaining time, which allows another attempt before the
+                // deadline without flooding the server.
+                timer = schedule(Math.max(remainingNanos / 2, TimeUnit.MILLISECONDS.toNanos(200)));
             }
             renew();
         }

@@ -1,8 +1,8 @@
 package io.quorate.api.client;
 
 /**
- * The cause of a status that comes from the implicit Authenticate RPC with the configured
- * credentials. The requested RPC itself was never sent.
+ * Indicates that an RPC was never sent because the implicit Authenticate RPC with the configured
+ * credentials failed. Attached as the cause of the resulting status.
  */
 public final class LoginException extends Exception {
     private static final long serialVersionUID = 1;

@@ -39,7 +39,10 @@ final class RetryingUnaryCall<ReqT, RespT> {
     private static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
     private static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
 
-    /** Authentication was disabled when the RPC started, so it was sent without a token. */
+    /**
+     * Returned if the RPC was sent without a token because authentication was still disabled when
+     * it started.
+     */
     private static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
 
     private static final Status CLOSED = Status.CANCELLED.withDescription("the client was closed");
@@ -51,7 +54,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
     private final Metadata extraMetadata;
     private final @Nullable Deadline deadline;
     private final CompletableFuture<RespT> result = new CompletableFuture<>();
-    private int failures;
+    private int failedAttempts;
     private boolean tokenRenewed;
 
     /**
@@ -123,7 +126,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
                 CallOptions.DEFAULT.withExecutor(Runnable::run).withDeadline(deadline);
         ClientCall<ReqT, RespT> call = connection.newCall(method, options);
         metadata.merge(extraMetadata);
-        start(
+        startAttempt(
                 call,
                 metadata,
                 request,
@@ -170,13 +173,13 @@ final class RetryingUnaryCall<ReqT, RespT> {
 
     /** Retries immediately while untried endpoints remain, and otherwise after a backoff. */
     private void retryOrFail(Status status, Metadata trailers) {
-        failures++;
-        if (failures > client.config().retries() || result.isDone()) {
+        failedAttempts++;
+        if (failedAttempts > client.config().retries() || result.isDone()) {
             fail(status, trailers);
             return;
         }
         long delayNanos = 0;
-        if (failures % client.connections().size() == 0) {
+        if (failedAttempts % client.connections().size() == 0) {
             long meanNanos = client.config().retryBackoff().toNanos();
             delayNanos =
                     (long) (meanNanos * (0.9 + 0.2 * ThreadLocalRandom.current().nextDouble()));
@@ -207,7 +210,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
     }
 
     /** Starts a single attempt of a unary RPC. */
-    static <ReqT, RespT> void start(
+    static <ReqT, RespT> void startAttempt(
             ClientCall<ReqT, RespT> call,
             Metadata metadata,
             ReqT request,

@@ -75,7 +75,7 @@ public final class Watch implements AutoCloseable {
         for (int failures = 0; !ended; ) {
             Optional<WatchResponse> response;
             try {
-                response = current().next();
+                response = currentStream().next();
                 failures = 0;
             } catch (StatusRuntimeException e) {
                 if (isClosed()) {
@@ -88,9 +88,9 @@ public final class Watch implements AutoCloseable {
                 resume(Status.UNAVAILABLE.asRuntimeException(), failures++);
                 continue;
             }
-            Optional<WatchResponse> complete = process(response.get());
-            if (complete.isPresent()) {
-                return complete;
+            Optional<WatchResponse> completeResponse = process(response.get());
+            if (completeResponse.isPresent()) {
+                return completeResponse;
             }
         }
         return Optional.empty();
@@ -135,7 +135,7 @@ public final class Watch implements AutoCloseable {
             nextRevision = Math.max(nextRevision, response.getHeader().getRevision() + 1);
             return Optional.of(response);
         }
-        WatchResponse complete = response;
+        WatchResponse completeResponse = response;
         if (response.getFragment() || fragments.isPresent()) {
             WatchResponse.Builder merged =
                     fragments.orElseGet(() -> response.toBuilder().clearEvents());
@@ -145,17 +145,21 @@ public final class Watch implements AutoCloseable {
                 return Optional.empty();
             }
             fragments = Optional.empty();
-            complete = merged.clearFragment().build();
+            completeResponse = merged.clearFragment().build();
         }
         // Uses the last event's revision, because a catch-up batch may end before the header's
         // revision.
         nextRevision =
-                complete.getEvents(complete.getEventsCount() - 1).getKv().getModRevision() + 1;
-        return Optional.of(complete);
+                completeResponse
+                                .getEvents(completeResponse.getEventsCount() - 1)
+                                .getKv()
+                                .getModRevision()
+                        + 1;
+        return Optional.of(completeResponse);
     }
 
     private void resume(StatusRuntimeException failure, int failures) {
-        requireTransient(failure);
+        throwUnlessRetryable(failure);
         fragments = Optional.empty();
         for (int attempt = failures; ; attempt++) {
             if (attempt > 0) {
@@ -169,7 +173,7 @@ public final class Watch implements AutoCloseable {
                     return;
                 }
             } catch (StatusRuntimeException e) {
-                requireTransient(e);
+                throwUnlessRetryable(e);
             }
         }
     }
@@ -178,7 +182,7 @@ public final class Watch implements AutoCloseable {
      * Rethrows the failure unless reconnecting may resolve it. The rules are those of etcd's
      * client.
      */
-    private void requireTransient(StatusRuntimeException failure) {
+    private void throwUnlessRetryable(StatusRuntimeException failure) {
         Status.Code code = failure.getStatus().getCode();
         boolean retryable = code == Status.Code.UNAVAILABLE || code == Status.Code.INTERNAL;
         boolean noLeader =
@@ -234,27 +238,27 @@ public final class Watch implements AutoCloseable {
                 WatchRequest.newBuilder()
                         .setCreateRequest(request.toBuilder().setStartRevision(nextRevision))
                         .build());
-        WatchResponse created =
+        WatchResponse createResponse =
                 newStream
                         .next()
                         .orElseThrow(() ->
                                 Status.UNAVAILABLE
                                         .withDescription("the watch was not created")
                                         .asRuntimeException());
-        if (created.getCanceled()) {
+        if (createResponse.getCanceled()) {
             newStream.close();
-            if (!tokenRenewed && isTokenRejected(created.getCancelReason())) {
+            if (!tokenRenewed && isTokenRejected(createResponse.getCancelReason())) {
                 tokenRenewed = true;
                 client.invalidateToken();
                 return false;
             }
             ended = true;
-            throw new WatchCanceledException(created);
+            throw new WatchCanceledException(createResponse);
         }
         tokenRenewed = false;
-        watchId = created.getWatchId();
+        watchId = createResponse.getWatchId();
         if (nextRevision == 0) {
-            nextRevision = created.getHeader().getRevision() + 1;
+            nextRevision = createResponse.getHeader().getRevision() + 1;
         }
         return true;
     }
@@ -264,7 +268,7 @@ public final class Watch implements AutoCloseable {
                 && (reason.endsWith(INVALID_AUTH_TOKEN) || reason.endsWith(AUTH_REVISION_OLD));
     }
 
-    private synchronized BidiStream<WatchRequest, WatchResponse> current() {
+    private synchronized BidiStream<WatchRequest, WatchResponse> currentStream() {
         return stream;
     }
 

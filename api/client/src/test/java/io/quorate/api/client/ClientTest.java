@@ -64,7 +64,7 @@ final class ClientTest {
 
     @Test
     void getReturnsValueAfterPut() throws IOException {
-        Client client = client(cluster.start().endpoint());
+        Client client = client(cluster.startMember().endpoint());
         assertEquals(2, client.kv().put("a", "1").getHeader().getRevision());
         assertEquals("1", client.kv().get("a").orElseThrow().getValue().toStringUtf8());
         assertTrue(client.kv().get("b").isEmpty());
@@ -72,8 +72,8 @@ final class ClientTest {
 
     @Test
     void requestsAreDistributedRoundRobin() throws IOException {
-        var first = cluster.start();
-        var second = cluster.start();
+        var first = cluster.startMember();
+        var second = cluster.startMember();
         Client client = client(first.endpoint(), second.endpoint());
         for (int i = 0; i < 10; i++) {
             client.kv().get("a");
@@ -85,7 +85,7 @@ final class ClientTest {
     @Test
     @Tag("ER-68")
     void writesSkipUnreachableEndpoint() throws IOException {
-        var member = cluster.start();
+        var member = cluster.startMember();
         Client client = client(unreachableEndpoint(), unreachableEndpoint(), member.endpoint());
         for (int i = 0; i < 10; i++) {
             client.kv().put("a", "x" + i);
@@ -95,12 +95,12 @@ final class ClientTest {
 
     @Test
     void writesSkipUnresponsiveEndpoint() throws IOException {
-        var member = cluster.start();
-        try (var silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+        var member = cluster.startMember();
+        try (var unresponsiveServer = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             Client client =
                     client(
                             ClientConfig.of(
-                                            "http://127.0.0.1:" + silent.getLocalPort(),
+                                            "http://127.0.0.1:" + unresponsiveServer.getLocalPort(),
                                             member.endpoint())
                                     .withTimeouts(Duration.ofSeconds(1), Duration.ZERO));
             for (int i = 0; i < 5; i++) {
@@ -112,8 +112,8 @@ final class ClientTest {
 
     @Test
     void failsOverWhenMemberStops() throws IOException {
-        var first = cluster.start();
-        var second = cluster.start();
+        var first = cluster.startMember();
+        var second = cluster.startMember();
         ResettingProxy proxy = new ResettingProxy(first.port());
         Client client = client(proxy.endpoint(), second.endpoint());
         client.kv().get("a");
@@ -128,19 +128,19 @@ final class ClientTest {
     @Test
     @Tag("ER-68")
     void readIsRetriedWhenMemberIsUnavailable() throws IOException {
-        var unavailable = cluster.start();
-        var healthy = cluster.start();
-        unavailable.rangeFault =
+        var unavailableMember = cluster.startMember();
+        var healthyMember = cluster.startMember();
+        unavailableMember.rangeFault =
                 Optional.of(Status.UNAVAILABLE.withDescription("etcdserver: no leader"));
-        Client client = client(unavailable.endpoint(), healthy.endpoint());
+        Client client = client(unavailableMember.endpoint(), healthyMember.endpoint());
         client.kv().get("a");
-        assertEquals(1, unavailable.ranges.get());
-        assertEquals(1, healthy.ranges.get());
+        assertEquals(1, unavailableMember.ranges.get());
+        assertEquals(1, healthyMember.ranges.get());
     }
 
     @Test
     void nonRetryableErrorFailsImmediately() throws IOException {
-        var member = cluster.start();
+        var member = cluster.startMember();
         member.rangeFault = Optional.of(Status.OUT_OF_RANGE.withDescription("compacted"));
         Client client = client(member.endpoint());
         assertEquals(Status.Code.OUT_OF_RANGE, codeOf(() -> client.kv().get("a")));
@@ -151,14 +151,14 @@ final class ClientTest {
     @Tag("ER-68")
     @Tag("SE-33")
     void writeWithUnknownOutcomeIsNotRetried() throws IOException {
-        var member = cluster.start();
-        var other = cluster.start();
+        var member = cluster.startMember();
+        var otherMember = cluster.startMember();
         try (ResettingProxy proxy = new ResettingProxy(member.port())) {
             member.putFault = Optional.of(out -> proxy.resetConnections());
-            Client client = client(proxy.endpoint(), other.endpoint());
+            Client client = client(proxy.endpoint(), otherMember.endpoint());
             assertEquals(Status.Code.UNAVAILABLE, codeOf(() -> client.kv().put("a", "1")));
             assertEquals(1, member.puts.get());
-            assertEquals(0, other.puts.get());
+            assertEquals(0, otherMember.puts.get());
         }
     }
 
@@ -186,12 +186,12 @@ final class ClientTest {
 
     @Test
     void reconnectsAfterConnectionReset() throws IOException {
-        var member = cluster.start();
+        var member = cluster.startMember();
         try (ResettingProxy proxy = new ResettingProxy(member.port())) {
             Client client = client(proxy.endpoint());
             for (int i = 1; i <= 5; i++) {
                 client.kv().get("a");
-                assertEquals(i, proxy.accepted());
+                assertEquals(i, proxy.acceptedConnections());
                 proxy.resetConnections();
             }
         }
@@ -199,7 +199,7 @@ final class ClientTest {
 
     @Test
     void interruptCancelsTheCall() throws Exception {
-        var member = cluster.start();
+        var member = cluster.startMember();
         CountDownLatch arrived = new CountDownLatch(1);
         member.putFault = Optional.of(out -> arrived.countDown());
         Client client = client(member.endpoint());
@@ -217,7 +217,7 @@ final class ClientTest {
 
     @Test
     void closeCancelsRequestsInFlight() throws Exception {
-        var member = cluster.start();
+        var member = cluster.startMember();
         CountDownLatch arrived = new CountDownLatch(1);
         member.putFault = Optional.of(out -> arrived.countDown());
         Client client = client(member.endpoint());
@@ -239,8 +239,8 @@ final class ClientTest {
 
     @Test
     void concurrentRequestsShareOneClient() throws Exception {
-        var first = cluster.start();
-        var second = cluster.start();
+        var first = cluster.startMember();
+        var second = cluster.startMember();
         Client client = client(first.endpoint(), second.endpoint());
         List<CompletableFuture<?>> futures = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {
@@ -264,7 +264,7 @@ final class ClientTest {
     void tokenIsCachedAndRenewedWhenRejected() throws IOException {
         cluster.requiredToken.set(Optional.of("none yet"));
         ClientConfig config =
-                ClientConfig.of(cluster.start().endpoint()).withCredentials("root", "secret");
+                ClientConfig.of(cluster.startMember().endpoint()).withCredentials("root", "secret");
         Client client = client(config);
         client.kv().put("a", "1");
         client.kv().put("a", "2");
@@ -280,7 +280,7 @@ final class ClientTest {
         cluster.requiredToken.set(Optional.of("none yet"));
         Client client =
                 client(
-                        ClientConfig.of(cluster.start().endpoint())
+                        ClientConfig.of(cluster.startMember().endpoint())
                                 .withCredentials("root", "wrong"));
         assertEquals(Status.Code.INVALID_ARGUMENT, codeOf(() -> client.kv().get("a")));
     }
@@ -289,7 +289,7 @@ final class ClientTest {
     void credentialsAreIgnoredWhenAuthIsDisabled() throws IOException {
         Client client =
                 client(
-                        ClientConfig.of(cluster.start().endpoint())
+                        ClientConfig.of(cluster.startMember().endpoint())
                                 .withCredentials("root", "secret"));
         client.kv().put("a", "1");
         assertEquals(2, cluster.revision());
@@ -297,7 +297,8 @@ final class ClientTest {
 
     @Test
     void requireLeaderIsSent() throws IOException {
-        Client client = client(ClientConfig.of(cluster.start().endpoint()).withRequireLeader(true));
+        Client client =
+                client(ClientConfig.of(cluster.startMember().endpoint()).withRequireLeader(true));
         client.kv().get("a");
         var hasLeader = Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
         assertEquals("true", cluster.metadata.getLast().get(hasLeader));
@@ -305,8 +306,8 @@ final class ClientTest {
 
     @Test
     void endpointsCanBeReplaced() throws IOException {
-        var first = cluster.start();
-        var second = cluster.start();
+        var first = cluster.startMember();
+        var second = cluster.startMember();
         Client client = client(first.endpoint());
         client.kv().get("a");
         client.setEndpoints(List.of(second.endpoint()));
@@ -318,7 +319,7 @@ final class ClientTest {
 
     @Test
     void emptyEndpointListIsRejectedAndCurrentEndpointsStayInUse() throws Exception {
-        var member = cluster.start();
+        var member = cluster.startMember();
         Client client = client(member.endpoint());
         assertThrows(IllegalArgumentException.class, () -> client.setEndpoints(List.of()));
         client.kv().get("a");
@@ -334,12 +335,13 @@ final class ClientTest {
     @Test
     void oversizedRequestFailsWithoutBeingSent() throws IOException {
         ClientConfig config =
-                ClientConfig.of(cluster.start().endpoint()).withLimits(100, Integer.MAX_VALUE);
+                ClientConfig.of(cluster.startMember().endpoint())
+                        .withMaxMessageBytes(100, Integer.MAX_VALUE);
         Client client = client(config);
-        var tooLarge =
+        var failure =
                 assertThrows(
                         StatusRuntimeException.class, () -> client.kv().put("a", "x".repeat(200)));
-        assertEquals(Status.Code.RESOURCE_EXHAUSTED, tooLarge.getStatus().getCode());
+        assertEquals(Status.Code.RESOURCE_EXHAUSTED, failure.getStatus().getCode());
         assertEquals(
                 0,
                 client.kv()

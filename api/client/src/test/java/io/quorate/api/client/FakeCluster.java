@@ -61,10 +61,10 @@ public final class FakeCluster implements AutoCloseable {
     private final List<List<Event>> history = new ArrayList<>(List.of(List.of()));
 
     private final List<FakeWatch> watches = new ArrayList<>();
-    private long compacted;
+    private long compactRevision;
 
     /** The TTL in keep-alive responses, in seconds. */
-    volatile long ttl = 2;
+    volatile long ttlSeconds = 2;
 
     final Map<Long, AtomicInteger> renewals = new HashMap<>();
     final AtomicReference<Optional<String>> requiredToken = new AtomicReference<>(Optional.empty());
@@ -110,7 +110,7 @@ public final class FakeCluster implements AutoCloseable {
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     }
 
-    FakeMember start() throws IOException {
+    FakeMember startMember() throws IOException {
         return new FakeMember(ephemeralPortBuilder());
     }
 
@@ -140,14 +140,14 @@ public final class FakeCluster implements AutoCloseable {
     }
 
     synchronized void compact(long revision) {
-        compacted = revision;
+        compactRevision = revision;
     }
 
     synchronized int openWatches() {
         return watches.size();
     }
 
-    private synchronized Optional<KeyValue> latest(ByteString key) {
+    private synchronized Optional<KeyValue> latestKeyValue(ByteString key) {
         for (List<Event> events : history.reversed()) {
             for (Event event : events) {
                 if (event.getKv().getKey().equals(key)) {
@@ -167,11 +167,11 @@ public final class FakeCluster implements AutoCloseable {
         long startRevision =
                 request.getStartRevision() == 0 ? revision() + 1 : request.getStartRevision();
         out.onNext(WatchResponse.newBuilder().setHeader(header()).setCreated(true).build());
-        if (startRevision < compacted) {
+        if (startRevision < compactRevision) {
             out.onNext(
                     WatchResponse.newBuilder()
                             .setCanceled(true)
-                            .setCompactRevision(compacted)
+                            .setCompactRevision(compactRevision)
                             .build());
             return;
         }
@@ -250,7 +250,7 @@ public final class FakeCluster implements AutoCloseable {
                 return;
             }
             RangeResponse.Builder response = RangeResponse.newBuilder().setHeader(header());
-            latest(request.getKey()).ifPresent(response::addKvs);
+            latestKeyValue(request.getKey()).ifPresent(response::addKvs);
             out.onNext(response.setCount(response.getKvsCount()).build());
             out.onCompleted();
         }
@@ -310,7 +310,7 @@ public final class FakeCluster implements AutoCloseable {
                     out.onNext(
                             LeaseKeepAliveResponse.newBuilder()
                                     .setID(request.getID())
-                                    .setTTL(count == null ? 0 : ttl)
+                                    .setTTL(count == null ? 0 : ttlSeconds)
                                     .build());
                 }
             };

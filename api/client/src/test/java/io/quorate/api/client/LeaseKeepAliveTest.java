@@ -57,21 +57,21 @@ final class LeaseKeepAliveTest {
     @Test
     void renewalsResumeAfterConnectionReset() throws Exception {
         // Reconnecting can take a while on a slow machine.
-        cluster.ttl = 6;
+        cluster.ttlSeconds = 6;
         createLease(7);
-        ResettingProxy proxy = closeLater(new ResettingProxy(cluster.start().port()));
+        ResettingProxy proxy = closeLater(new ResettingProxy(cluster.startMember().port()));
         Client client = client(proxy.endpoint());
-        var renewed = new LinkedBlockingQueue<Long>();
+        var renewedTtls = new LinkedBlockingQueue<Long>();
         try (var keepAlive =
-                client.leases().keepAlive(7, response -> renewed.add(response.getTTL()))) {
-            assertEquals(6, renewed.take());
+                client.leases().keepAlive(7, response -> renewedTtls.add(response.getTTL()))) {
+            assertEquals(6, renewedTtls.take());
             for (int i = 0; i < 3; i++) {
                 proxy.resetConnections();
-                renewed.clear();
-                assertEquals(6, renewed.take());
+                renewedTtls.clear();
+                assertEquals(6, renewedTtls.take());
             }
             assertFalse(keepAlive.completion().isDone());
-            assertTrue(proxy.accepted() >= 4);
+            assertTrue(proxy.acceptedConnections() >= 4);
         }
     }
 
@@ -79,14 +79,14 @@ final class LeaseKeepAliveTest {
     void allLeasesShareOneStream() throws Exception {
         int leases = 1_000;
         // Renewing this many leases can take a while on a slow machine.
-        cluster.ttl = 12;
+        cluster.ttlSeconds = 12;
         for (int i = 1; i <= leases; i++) {
             createLease(i);
         }
         // The connect timeout also limits the wait for the first responses, and a cold server is
         // slow.
         ClientConfig config =
-                ClientConfig.of(cluster.start().endpoint())
+                ClientConfig.of(cluster.startMember().endpoint())
                         .withTimeouts(Duration.ofSeconds(40), Duration.ZERO);
         Client client = closeLater(Client.connect(config));
         CountDownLatch renewedTwice = new CountDownLatch(2 * leases);
@@ -116,14 +116,15 @@ final class LeaseKeepAliveTest {
     @Tag("LE-07")
     void lostLeaseFailsWithoutAffectingOthers() throws Exception {
         createLease(7);
-        Client client = client(cluster.start().endpoint());
-        var renewed = new LinkedBlockingQueue<Long>();
+        Client client = client(cluster.startMember().endpoint());
+        var renewedTtls = new LinkedBlockingQueue<Long>();
         try (var existing =
-                        client.leases().keepAlive(7, response -> renewed.add(response.getTTL()));
+                        client.leases()
+                                .keepAlive(7, response -> renewedTtls.add(response.getTTL()));
                 var missing = client.leases().keepAlive(8)) {
             var failure = assertThrows(ExecutionException.class, () -> missing.completion().get());
             assertEquals(Status.Code.NOT_FOUND, Status.fromThrowable(failure.getCause()).getCode());
-            renewed.take();
+            renewedTtls.take();
             assertFalse(existing.completion().isDone());
         }
     }
@@ -131,12 +132,12 @@ final class LeaseKeepAliveTest {
     @Test
     void closedKeepAliveCompletesNormallyAndCanRestart() throws Exception {
         createLease(7);
-        Client client = client(cluster.start().endpoint());
+        Client client = client(cluster.startMember().endpoint());
         for (int i = 0; i < 3; i++) {
-            var renewed = new LinkedBlockingQueue<Long>();
+            var renewedTtls = new LinkedBlockingQueue<Long>();
             var keepAlive =
-                    client.leases().keepAlive(7, response -> renewed.add(response.getTTL()));
-            renewed.take();
+                    client.leases().keepAlive(7, response -> renewedTtls.add(response.getTTL()));
+            renewedTtls.take();
             keepAlive.close();
             keepAlive.completion().get();
         }
@@ -145,16 +146,16 @@ final class LeaseKeepAliveTest {
     @Test
     void keepAliveFailsWhenTtlElapsesWithoutResponse() throws Exception {
         createLease(7);
-        ResettingProxy proxy = new ResettingProxy(cluster.start().port());
+        ResettingProxy proxy = new ResettingProxy(cluster.startMember().port());
         Client client =
                 closeLater(
                         Client.connect(
                                 ClientConfig.of(proxy.endpoint())
                                         .withTimeouts(Duration.ofSeconds(1), Duration.ZERO)));
-        var renewed = new LinkedBlockingQueue<Long>();
+        var renewedTtls = new LinkedBlockingQueue<Long>();
         try (var keepAlive =
-                client.leases().keepAlive(7, response -> renewed.add(response.getTTL()))) {
-            renewed.take();
+                client.leases().keepAlive(7, response -> renewedTtls.add(response.getTTL()))) {
+            renewedTtls.take();
             proxy.close();
             var failure =
                     assertThrows(ExecutionException.class, () -> keepAlive.completion().get());
@@ -167,7 +168,7 @@ final class LeaseKeepAliveTest {
     @Test
     void keepAliveOnceReturnsTtlOrNotFound() throws IOException {
         createLease(7);
-        Client client = client(cluster.start().endpoint());
+        Client client = client(cluster.startMember().endpoint());
         assertEquals(2, client.leases().keepAliveOnce(7).getTTL());
         var missing =
                 assertThrows(StatusRuntimeException.class, () -> client.leases().keepAliveOnce(8));

@@ -42,7 +42,7 @@ final class ReadmeIT {
                             "-cp",
                             dir + File.pathSeparator + classPath(),
                             "Example",
-                            cluster.start().endpoint());
+                            cluster.startMember().endpoint());
             assertEquals("0\nPUT greeting\nlease ended\n", output);
         }
     }

@@ -17,7 +17,7 @@ final class ResettingProxy implements AutoCloseable {
     private final ServerSocket listener;
     private final int targetPort;
     private final IntSupplier byteLimit;
-    private final AtomicInteger accepted = new AtomicInteger();
+    private final AtomicInteger acceptedConnections = new AtomicInteger();
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
 
     /**
@@ -30,7 +30,7 @@ final class ResettingProxy implements AutoCloseable {
         this.targetPort = targetPort;
         this.byteLimit = byteLimit;
         this.listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        Thread.ofPlatform().daemon().name("relay").start(this::accept);
+        Thread.ofPlatform().daemon().name("relay").start(this::acceptLoop);
     }
 
     ResettingProxy(int targetPort) throws IOException {
@@ -41,15 +41,15 @@ final class ResettingProxy implements AutoCloseable {
         return "http://127.0.0.1:" + listener.getLocalPort();
     }
 
-    int accepted() {
-        return accepted.get();
+    int acceptedConnections() {
+        return acceptedConnections.get();
     }
 
-    private void accept() {
+    private void acceptLoop() {
         try {
             while (true) {
                 Socket client = listener.accept();
-                accepted.incrementAndGet();
+                acceptedConnections.incrementAndGet();
                 Socket server = new Socket();
                 server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort));
                 client.setTcpNoDelay(true);

@@ -45,7 +45,7 @@ final class SnapshotDownloaderTest {
         return snapshot.toByteArray();
     }
 
-    private void save(byte[] sent, int maxChunkBytes, Path file) throws IOException {
+    private void save(byte[] snapshotBytes, int maxChunkBytes, Path file) throws IOException {
         Server server =
                 FakeCluster.ephemeralPortBuilder()
                         .addService(
@@ -54,16 +54,18 @@ final class SnapshotDownloaderTest {
                                     public void snapshot(
                                             SnapshotRequest request,
                                             StreamObserver<SnapshotResponse> out) {
-                                        for (int position = 0; position < sent.length; ) {
+                                        for (int position = 0; position < snapshotBytes.length; ) {
                                             int count =
                                                     Math.min(
-                                                            sent.length - position,
+                                                            snapshotBytes.length - position,
                                                             1 + random.nextInt(maxChunkBytes));
                                             out.onNext(
                                                     SnapshotResponse.newBuilder()
                                                             .setBlob(
                                                                     ByteString.copyFrom(
-                                                                            sent, position, count))
+                                                                            snapshotBytes,
+                                                                            position,
+                                                                            count))
                                                             .build());
                                             position += count;
                                         }
@@ -74,7 +76,7 @@ final class SnapshotDownloaderTest {
                         .start();
         try (Client client =
                 Client.connect(ClientConfig.of("http://127.0.0.1:" + server.getPort()))) {
-            assertEquals(sent.length, client.maintenance().saveSnapshot(file));
+            assertEquals(snapshotBytes.length, client.maintenance().saveSnapshot(file));
         } finally {
             server.shutdownNow();
         }

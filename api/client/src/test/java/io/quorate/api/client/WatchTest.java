@@ -50,7 +50,7 @@ final class WatchTest {
 
     @Test
     void observesChangesAfterCreation() throws IOException {
-        Client client = client(cluster.start().endpoint());
+        Client client = client(cluster.startMember().endpoint());
         client.kv().put("a", "0");
         try (Watch watch = client.watch("a")) {
             client.kv().put("a", "1");
@@ -62,7 +62,7 @@ final class WatchTest {
 
     @Test
     void missesNoEventsWhenDisconnectedBeforeFirstEvent() throws IOException {
-        var member = cluster.start();
+        var member = cluster.startMember();
         ResettingProxy proxy = closeLater(new ResettingProxy(member.port()));
         Client client = client(proxy.endpoint());
         cluster.put("0", "a");
@@ -86,8 +86,8 @@ final class WatchTest {
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         int revisions = 2_000;
-        var first = cluster.start();
-        var second = cluster.start();
+        var first = cluster.startMember();
+        var second = cluster.startMember();
         Random byteLimits = new Random(seed + 1);
         ResettingProxy firstProxy =
                 closeLater(
@@ -104,7 +104,8 @@ final class WatchTest {
                         .build();
         int connectionsBefore;
         try (Watch watch = client.watch(request)) {
-            connectionsBefore = firstProxy.accepted() + secondProxy.accepted();
+            connectionsBefore =
+                    firstProxy.acceptedConnections() + secondProxy.acceptedConnections();
             CompletableFuture<Void> writer =
                     CompletableFuture.runAsync(() -> {
                         for (int i = 0; i < revisions; i++) {
@@ -115,28 +116,31 @@ final class WatchTest {
                             cluster.put("v".repeat(random.nextInt(100)), keys);
                         }
                     });
-            long last = 1;
-            while (last < revisions + 1) {
+            long lastRevision = 1;
+            while (lastRevision < revisions + 1) {
                 WatchResponse response = watch.next().orElseThrow();
                 long revision = response.getEvents(0).getKv().getModRevision();
-                assertEquals(last + 1, revision, () -> "seed " + seed);
+                assertEquals(lastRevision + 1, revision, () -> "seed " + seed);
                 for (int k = 0; k < response.getEventsCount(); k++) {
                     Event event = response.getEvents(k);
                     assertEquals("k" + k, event.getKv().getKey().toStringUtf8());
                     assertEquals(revision, event.getKv().getModRevision());
                 }
-                last = revision;
+                lastRevision = revision;
             }
             writer.get();
         }
-        int connections = firstProxy.accepted() + secondProxy.accepted() - connectionsBefore;
+        int connections =
+                firstProxy.acceptedConnections()
+                        + secondProxy.acceptedConnections()
+                        - connectionsBefore;
         assertTrue(connections > 5, () -> "only " + connections + " reconnects");
     }
 
     @Test
     @Tag("WA-26")
     void progressNotificationAdvancesResumeRevision() throws IOException {
-        var member = cluster.start();
+        var member = cluster.startMember();
         ResettingProxy proxy = closeLater(new ResettingProxy(member.port()));
         Client client = client(proxy.endpoint());
         try (Watch watch = client.watch("a")) {
@@ -164,7 +168,7 @@ final class WatchTest {
             cluster.put("x", "a");
         }
         cluster.compact(5);
-        Client client = client(cluster.start().endpoint());
+        Client client = client(cluster.startMember().endpoint());
         var request =
                 WatchCreateRequest.newBuilder().setKey(Keys.of("a")).setStartRevision(2).build();
         try (Watch watch = client.watch(request)) {
@@ -179,7 +183,7 @@ final class WatchTest {
 
     @Test
     void closeUnblocksWaitingReader() throws Exception {
-        Client client = client(cluster.start().endpoint());
+        Client client = client(cluster.startMember().endpoint());
         Watch watch = client.watch("a");
         CompletableFuture<Optional<WatchResponse>> reader =
                 CompletableFuture.supplyAsync(watch::next);
@@ -189,7 +193,7 @@ final class WatchTest {
 
     @Test
     void closeUnblocksReconnectingReader() throws Exception {
-        var member = cluster.start();
+        var member = cluster.startMember();
         ResettingProxy proxy = new ResettingProxy(member.port());
         Client client = client(proxy.endpoint());
         Watch watch = client.watch("a");
@@ -202,19 +206,21 @@ final class WatchTest {
 
     @Test
     void unreadWatchDoesNotBlockOtherRequests() throws IOException {
-        Client client = client(cluster.start().endpoint());
-        try (Watch slow = client.watch("a");
-                Watch fast = client.watch("a")) {
-            String large = "x".repeat(100_000);
+        Client client = client(cluster.startMember().endpoint());
+        try (Watch slowWatch = client.watch("a");
+                Watch fastWatch = client.watch("a")) {
+            String largeValue = "x".repeat(100_000);
             for (int i = 0; i < 100; i++) {
-                cluster.put(large, "a");
+                cluster.put(largeValue, "a");
                 assertEquals(
-                        i + 2, fast.next().orElseThrow().getEvents(0).getKv().getModRevision());
+                        i + 2,
+                        fastWatch.next().orElseThrow().getEvents(0).getKv().getModRevision());
             }
             client.kv().put("b", "1");
             for (int i = 0; i < 100; i++) {
                 assertEquals(
-                        i + 2, slow.next().orElseThrow().getEvents(0).getKv().getModRevision());
+                        i + 2,
+                        slowWatch.next().orElseThrow().getEvents(0).getKv().getModRevision());
             }
         }
     }

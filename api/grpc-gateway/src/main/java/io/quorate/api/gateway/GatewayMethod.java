@@ -49,7 +49,10 @@ final class GatewayMethod<ReqT, RespT> {
         this.maxRequestBytes = maxRequestBytes;
     }
 
-    /** The cast is safe because a generated marshaller's prototype has the marshalled type. */
+    /**
+     * Returns the request parser. The cast is safe because a generated marshaller's prototype has
+     * the marshalled type.
+     */
     @SuppressWarnings("unchecked")
     private static <ReqT> Parser<? extends ReqT> parser(MethodDescriptor<ReqT, ?> method) {
         return (Parser<? extends ReqT>) prototype(method.getRequestMarshaller()).getParserForType();
@@ -63,7 +66,7 @@ final class GatewayMethod<ReqT, RespT> {
         return (Message) ((PrototypeMarshaller<?>) marshaller).getMessagePrototype();
     }
 
-    ServerMethodDefinition<ReqT, RespT> method() {
+    ServerMethodDefinition<ReqT, RespT> definition() {
         return method;
     }
 

@@ -90,7 +90,8 @@ public final class GrpcGateway implements HttpHandler {
     }
 
     /**
-     * The timer's thread exists only while a deadline is pending, so the timer needs no shutdown.
+     * Creates the deadline timer. It needs no shutdown, because its thread exists only while a
+     * deadline is pending.
      */
     private static ScheduledExecutorService createTimer() {
         var timer =
@@ -106,7 +107,7 @@ public final class GrpcGateway implements HttpHandler {
     public static Map<String, String> paths() {
         Map<String, String> paths = new TreeMap<>();
         GatewayRoutes.METHODS.forEach(
-                (path, call) -> paths.put(ROOT + path, call.getFullMethodName()));
+                (path, method) -> paths.put(ROOT + path, method.getFullMethodName()));
         return paths;
     }
 
@@ -194,7 +195,7 @@ public final class GrpcGateway implements HttpHandler {
                         ? Context.ROOT.withCancellation()
                         : Context.ROOT.withDeadline(
                                 Deadline.after(timeout.getAsLong(), TimeUnit.NANOSECONDS), timer);
-        MethodDescriptor<ReqT, RespT> method = gatewayMethod.method().getMethodDescriptor();
+        MethodDescriptor<ReqT, RespT> method = gatewayMethod.definition().getMethodDescriptor();
         GatewayCall call;
         if (method.getType() == MethodDescriptor.MethodType.UNARY) {
             boolean blocking = BLOCKING_METHODS.contains(method.getFullMethodName());
@@ -213,8 +214,8 @@ public final class GrpcGateway implements HttpHandler {
         }
         if (timeout.isPresent()) {
             context.addListener(
-                    cancelled -> {
-                        if (cancelled.cancellationCause() instanceof TimeoutException) {
+                    cancelledContext -> {
+                        if (cancelledContext.cancellationCause() instanceof TimeoutException) {
                             call.cancel(DEADLINE_EXCEEDED);
                         }
                     },

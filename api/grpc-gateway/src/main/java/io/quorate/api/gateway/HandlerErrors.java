@@ -15,7 +15,7 @@ final class HandlerErrors {
         if (failure instanceof StatusRuntimeException statusException) {
             return statusException.getStatus();
         }
-        String method = gatewayMethod.method().getMethodDescriptor().getFullMethodName();
+        String method = gatewayMethod.definition().getMethodDescriptor().getFullMethodName();
         LOG.log(Level.ERROR, () -> "handler of " + method + " failed", failure);
         return Status.UNKNOWN.withDescription("Application error processing RPC");
     }

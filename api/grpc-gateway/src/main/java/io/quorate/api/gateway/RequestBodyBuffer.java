@@ -21,7 +21,7 @@ final class RequestBodyBuffer {
     private byte @Nullable [] buffer = {};
     private int length;
 
-    /** Includes bytes that were discarded because the limit was exceeded. */
+    /** The number of bytes received, including those discarded because the limit was exceeded. */
     private long receivedBytes;
 
     RequestBodyBuffer(int maxMessageBytes) {
@@ -52,7 +52,7 @@ final class RequestBodyBuffer {
      *
      * @throws StatusException RESOURCE_EXHAUSTED if the body exceeded the limit
      */
-    JsonValueScanner values() throws StatusException {
+    JsonValueScanner scanner() throws StatusException {
         if (buffer == null) {
             throw GatewayMethod.tooLarge(receivedBytes, maxMessageBytes);
         }

@@ -69,9 +69,9 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private final ArrayDeque<ReqT> requests = new ArrayDeque<>(2);
     private int requestCount;
     private int demand;
-    private boolean running;
+    private boolean callbacksRunning;
     private boolean started;
-    private boolean ready;
+    private boolean readyPending;
     private boolean requestEnded;
     private boolean halfClosed;
     private boolean closed;
@@ -79,7 +79,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     // this and may still respond.
     private boolean aborted;
     private boolean cancelled;
-    private boolean terminated;
+    private boolean finalEventDelivered;
 
     StreamingGatewayCall(
             GatewayMethod<ReqT, RespT> gatewayMethod,
@@ -135,8 +135,8 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
      * one.
      */
     private synchronized boolean acceptsRequests() {
-        boolean enough = requestCount > 0 && gatewayMethod.type().clientSendsOneMessage();
-        return !enough && !closed && !cancelled;
+        boolean hasOnlyRequest = requestCount > 0 && gatewayMethod.type().clientSendsOneMessage();
+        return !hasOnlyRequest && !closed && !cancelled;
     }
 
     private void parseRequests() {
@@ -186,7 +186,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     @Override
     public void onWritable() {
         synchronized (this) {
-            ready = true;
+            readyPending = true;
         }
         scheduleCallbacks();
     }
@@ -222,10 +222,10 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     private void scheduleCallbacks() {
         synchronized (this) {
-            if (running || peekEvent() == Event.IDLE) {
+            if (callbacksRunning || peekEvent() == Event.IDLE) {
                 return;
             }
-            running = true;
+            callbacksRunning = true;
         }
         executor.execute(context.wrap(this::runCallbacks));
     }
@@ -244,17 +244,17 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         Event event = peekEvent();
         switch (event) {
             case START -> started = true;
-            case READY -> ready = false;
+            case READY -> readyPending = false;
             case HALF_CLOSE -> halfClosed = true;
-            case COMPLETE, CANCEL -> terminated = true;
+            case COMPLETE, CANCEL -> finalEventDelivered = true;
             case MESSAGE -> demand--;
-            case IDLE -> running = false;
+            case IDLE -> callbacksRunning = false;
         }
         return event;
     }
 
     private Event peekEvent() {
-        if (terminated) {
+        if (finalEventDelivered) {
             return Event.IDLE;
         }
         if (!started) {
@@ -266,7 +266,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         if (closed) {
             return Event.COMPLETE;
         }
-        if (ready) {
+        if (readyPending) {
             return Event.READY;
         }
         if (!requests.isEmpty()) {
@@ -280,12 +280,12 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             case START -> {
                 listener =
                         gatewayMethod
-                                .method()
+                                .definition()
                                 .getServerCallHandler()
                                 .startCall(this, GatewayMetadata.of(request));
                 // As in grpc-java, onReady follows the start so that the service can begin sending.
                 synchronized (this) {
-                    ready = true;
+                    readyPending = true;
                 }
             }
             case READY -> listener.onReady();
@@ -398,6 +398,6 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     @Override
     public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
-        return gatewayMethod.method().getMethodDescriptor();
+        return gatewayMethod.definition().getMethodDescriptor();
     }
 }

@@ -67,7 +67,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
     public void onRequestEnd() {
         ReqT message;
         try {
-            JsonValueScanner scanner = body.values();
+            JsonValueScanner scanner = body.scanner();
             message =
                     scanner.next()
                             ? gatewayMethod.parseRequest(scanner)
@@ -115,7 +115,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
         try {
             listener =
                     gatewayMethod
-                            .method()
+                            .definition()
                             .getServerCallHandler()
                             .startCall(this, GatewayMetadata.of(request));
             if (!isClosed()) {
@@ -201,6 +201,6 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
 
     @Override
     public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
-        return gatewayMethod.method().getMethodDescriptor();
+        return gatewayMethod.definition().getMethodDescriptor();
     }
 }

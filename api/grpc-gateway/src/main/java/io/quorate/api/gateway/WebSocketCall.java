@@ -27,7 +27,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         HttpRequestListener open(HttpRequest request, HttpResponseWriter responseWriter);
     }
 
-    private final HttpResponseWriter socket;
+    private final HttpResponseWriter socketWriter;
     private final WebSocketFrameReader frameReader = new WebSocketFrameReader(this);
     private final HttpRequestListener call;
 
@@ -50,13 +50,13 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
      */
     WebSocketCall(
             HttpRequest request,
-            HttpResponseWriter socket,
+            HttpResponseWriter socketWriter,
             boolean clientStreaming,
             CallFactory callFactory) {
-        this.socket = socket;
+        this.socketWriter = socketWriter;
         this.clientStreaming = clientStreaming;
-        socket.begin(new ResponseHead(101, WebSocketHandshake.responseHeaders(request)));
-        socket.flushHead();
+        socketWriter.begin(new ResponseHead(101, WebSocketHandshake.responseHeaders(request)));
+        socketWriter.flushHead();
         this.call = callFactory.open(WebSocketHandshake.toRpcRequest(request), new MessageWriter());
     }
 
@@ -124,7 +124,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
 
     private synchronized void send(int opcode, byte[] payload, int length) {
         if (!closed) {
-            socket.write(encodeFrame(opcode, payload, length));
+            socketWriter.write(encodeFrame(opcode, payload, length));
         }
     }
 
@@ -137,7 +137,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         send(WebSocketFrameReader.CLOSE, payload, payload.length);
         if (!closed) {
             closed = true;
-            socket.end();
+            socketWriter.end();
         }
     }
 
@@ -190,7 +190,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
 
         @Override
         public boolean isReady() {
-            return socket.isReady();
+            return socketWriter.isReady();
         }
     }
 }

@@ -35,8 +35,8 @@ class GrpcGatewayFuzzTest {
                     request -> false);
 
     /**
-     * The input is a sequence of client frames. What the call receives must not depend on how reads
-     * split it.
+     * The input is a sequence of client frames. The events that the call receives must not depend
+     * on how the input is split into reads.
      */
     @FuzzTarget
     void webSocket(byte[] input) {
@@ -45,14 +45,14 @@ class GrpcGatewayFuzzTest {
 
     static List<byte[]> webSocketSeeds() {
         ByteArrayOutputStream fragments = new ByteArrayOutputStream();
-        fragments.writeBytes(masked(WebSocketFrameReader.TEXT, 3));
-        fragments.writeBytes(masked(0x80 | WebSocketFrameReader.PING, 2));
-        fragments.writeBytes(masked(0x80 | WebSocketFrameReader.CONTINUATION, 200));
-        fragments.writeBytes(masked(0x80 | WebSocketFrameReader.CLOSE, 2));
-        return List.of(masked(0x80 | WebSocketFrameReader.BINARY, 0), fragments.toByteArray());
+        fragments.writeBytes(maskedFrame(WebSocketFrameReader.TEXT, 3));
+        fragments.writeBytes(maskedFrame(0x80 | WebSocketFrameReader.PING, 2));
+        fragments.writeBytes(maskedFrame(0x80 | WebSocketFrameReader.CONTINUATION, 200));
+        fragments.writeBytes(maskedFrame(0x80 | WebSocketFrameReader.CLOSE, 2));
+        return List.of(maskedFrame(0x80 | WebSocketFrameReader.BINARY, 0), fragments.toByteArray());
     }
 
-    private static byte[] masked(int firstByte, int length) {
+    private static byte[] maskedFrame(int firstByte, int length) {
         ByteArrayOutputStream frame = new ByteArrayOutputStream();
         frame.write(firstByte);
         frame.write(0x80 | Math.min(length, 126));
@@ -91,7 +91,7 @@ class GrpcGatewayFuzzTest {
                         UPGRADE,
                         new RecordingResponseWriter(),
                         clientStreaming,
-                        (q, r) -> recorder),
+                        (rpcRequest, responseWriter) -> recorder),
                 input,
                 readSize);
         return events.toString();
@@ -99,7 +99,8 @@ class GrpcGatewayFuzzTest {
 
     /**
      * The input is a path, {@code name:value} header lines, an empty line and the body. Each
-     * request must get a complete response, and never the one for an unexpected exception.
+     * request must get a complete response, and never the UNKNOWN status that reports an unexpected
+     * exception.
      */
     @FuzzTarget
     void request(byte[] input) throws InterruptedException {
@@ -123,7 +124,7 @@ class GrpcGatewayFuzzTest {
     }
 
     static List<String> requestSeeds() {
-        String nested = "{\"success\":[{\"request_txn\":";
+        String nestedTxnPrefix = "{\"success\":[{\"request_txn\":";
         List<String> seeds =
                 new ArrayList<>(
                         List.of(
@@ -133,11 +134,11 @@ class GrpcGatewayFuzzTest {
                                 "election/observe\nsec-websocket-protocol:Bearer, t\n\n{}",
                                 "watch\n\n{\"create_request\":{\"key\":\"YQ==\",\"filters\":[1]}}\n"
                                         + "{\"cancel_request\":{\"watch_id\":1}} {}"));
-        // Around the recursion limit of protobuf.
+        // Nesting depths around protobuf's recursion limit.
         for (int depth = 49; depth <= 51; depth++) {
             seeds.add(
                     "kv/txn\n\n"
-                            + nested.repeat(depth)
+                            + nestedTxnPrefix.repeat(depth)
                             + "{\"compare\":[{}]}"
                             + "}]}".repeat(depth));
         }
@@ -160,7 +161,7 @@ class GrpcGatewayFuzzTest {
                 }
 
                 @Override
-                public void onError(Throwable cancelled) {}
+                public void onError(Throwable cause) {}
 
                 @Override
                 public void onCompleted() {

@@ -141,10 +141,12 @@ final class GrpcGatewayTest {
                 methods.add(method.getFullMethodName());
             }
         }
-        Set<String> served = new TreeSet<>();
-        for (var method : GatewayRoutes.METHODS.values()) served.add(method.getFullMethodName());
-        served.add(KVGrpc.getRangeStreamMethod().getFullMethodName());
-        assertEquals(methods, served);
+        Set<String> routedMethods = new TreeSet<>();
+        for (var method : GatewayRoutes.METHODS.values()) {
+            routedMethods.add(method.getFullMethodName());
+        }
+        routedMethods.add(KVGrpc.getRangeStreamMethod().getFullMethodName());
+        assertEquals(methods, routedMethods);
     }
 
     @ParameterizedTest
@@ -229,12 +231,14 @@ final class GrpcGatewayTest {
         assertEquals(
                 "200 {\"count\":\"3\"}",
                 post(gateway, request("POST", "/v3/kv/range", "grpc-metadata-token", "abc"), ""));
-        RecordingResponseWriter rejected = new RecordingResponseWriter();
-        gateway.open(request("POST", "/v3/kv/range", "authorization", "bad"), rejected)
+        RecordingResponseWriter rejectedResponse = new RecordingResponseWriter();
+        gateway.open(request("POST", "/v3/kv/range", "authorization", "bad"), rejectedResponse)
                 .onRequestEnd();
-        assertEquals("401 {\"code\":16,\"message\":\"bad token\"}", rejected.awaitResponse());
+        assertEquals(
+                "401 {\"code\":16,\"message\":\"bad token\"}", rejectedResponse.awaitResponse());
         assertTrue(
-                rejected.headers().contains("WWW-Authenticate: bad token\r\n"), rejected.headers());
+                rejectedResponse.headers().contains("WWW-Authenticate: bad token\r\n"),
+                rejectedResponse.headers());
         // The message of an unexpected exception must not reach the client.
         assertEquals(
                 "500 {\"code\":2,\"message\":\"Application error processing RPC\"}",
@@ -332,7 +336,7 @@ final class GrpcGatewayTest {
     void slowClientAppliesBackpressure() throws InterruptedException {
         List<Runnable> onReady = new ArrayList<>();
         CountDownLatch notReady = new CountDownLatch(1);
-        var snapshots =
+        var maintenanceService =
                 new MaintenanceGrpc.MaintenanceImplBase() {
                     @Override
                     public void snapshot(
@@ -356,7 +360,8 @@ final class GrpcGatewayTest {
         RecordingResponseWriter response = new RecordingResponseWriter();
         response.setReady(false);
         HttpRequestListener call =
-                gateway(snapshots).open(request("POST", "/v3/maintenance/snapshot"), response);
+                gateway(maintenanceService)
+                        .open(request("POST", "/v3/maintenance/snapshot"), response);
         call.onRequestEnd();
         notReady.await();
         response.setReady(true);
@@ -366,37 +371,44 @@ final class GrpcGatewayTest {
 
     @Test
     void disconnectCancelsCall() throws InterruptedException {
-        CountDownLatch waiting = new CountDownLatch(1);
-        CountDownLatch ended = new CountDownLatch(1);
-        var locks =
+        CountDownLatch lockRequested = new CountDownLatch(1);
+        CountDownLatch contextCancelled = new CountDownLatch(1);
+        var lockService =
                 new LockGrpc.LockImplBase() {
                     @Override
                     public void lock(LockRequest request, StreamObserver<LockResponse> response) {
-                        Context.current().addListener(cause -> ended.countDown(), Runnable::run);
-                        waiting.countDown();
+                        Context.current()
+                                .addListener(cause -> contextCancelled.countDown(), Runnable::run);
+                        lockRequested.countDown();
                     }
                 };
         HttpRequestListener call =
-                gateway(locks)
+                gateway(lockService)
                         .open(request("POST", "/v3/lock/lock"), new RecordingResponseWriter());
         call.onRequestEnd();
-        waiting.await();
+        lockRequested.await();
         call.onCancel();
-        ended.await();
+        contextCancelled.await();
     }
 
     @Test
     void expiredDeadlineReturnsGatewayTimeout() throws InterruptedException {
-        var locks =
+        var lockService =
                 new LockGrpc.LockImplBase() {
                     @Override
                     public void lock(LockRequest request, StreamObserver<LockResponse> response) {}
                 };
         assertEquals(
                 "504 {\"code\":4,\"message\":\"context deadline exceeded\"}",
-                post(gateway(locks), request("POST", "/v3/lock/lock", "grpc-timeout", "10m"), ""));
+                post(
+                        gateway(lockService),
+                        request("POST", "/v3/lock/lock", "grpc-timeout", "10m"),
+                        ""));
         assertEquals(
                 "400 {\"code\":3,\"message\":\"invalid grpc-timeout: soon\"}",
-                post(gateway(locks), request("POST", "/v3/lock/lock", "grpc-timeout", "soon"), ""));
+                post(
+                        gateway(lockService),
+                        request("POST", "/v3/lock/lock", "grpc-timeout", "soon"),
+                        ""));
     }
 }

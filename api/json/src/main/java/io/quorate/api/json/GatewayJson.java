@@ -35,8 +35,8 @@ public final class GatewayJson {
      * @return the serialized message
      * @throws JsonException with protojson's message, if the value does not match the message type
      */
-    public byte[] parse(JsonValueScanner value) throws JsonException {
-        return new GatewayJsonParser(value.buffer(), value.valueStart(), value.valueEnd())
+    public byte[] parse(JsonValueScanner scanner) throws JsonException {
+        return new GatewayJsonParser(scanner.buffer(), scanner.valueStart(), scanner.valueEnd())
                 .parse(schema);
     }
 

@@ -119,13 +119,16 @@ final class GatewayJsonParser {
         position++;
     }
 
-    /** Writes default values too, because in a oneof they determine which field is set. */
+    /**
+     * Parses one value and writes it to the output. Default values are written too, because in a
+     * oneof they determine which field is set.
+     */
     private void parseValue(MessageSchema.Field field, int depth) throws JsonException {
         switch (field.kind) {
             case MESSAGE -> {
                 output.putVarint(field.tag);
                 int start = output.length();
-                parseMessage(field.message(), depth + 1);
+                parseMessage(field.messageSchema(), depth + 1);
                 output.insertLength(start);
             }
             case STRING -> {
@@ -149,7 +152,7 @@ final class GatewayJsonParser {
         }
     }
 
-    /** Ignores an unknown enum name, like an unknown field. */
+    /** Parses an enum name or number. An unknown name is ignored, like an unknown field. */
     private void parseEnum(MessageSchema.Field field) throws JsonException {
         if (input[position] == '"') {
             String name = new String(parseString(), StandardCharsets.UTF_8);
@@ -223,12 +226,12 @@ final class GatewayJsonParser {
         int start = position;
         int end = tokenEnd(start);
         boolean quoted = input[start] == '"';
-        int first = quoted ? start + 1 : start;
-        int last = quoted ? end - 1 : end;
-        long value = parseDigits(first, last);
+        int digitsStart = quoted ? start + 1 : start;
+        int digitsEnd = quoted ? end - 1 : end;
+        long value = parseDigits(digitsStart, digitsEnd);
         if (value < 0 || value > Integer.MAX_VALUE && !field.kind.is64Bit()) {
             value =
-                    parseNumber(first, last)
+                    parseNumber(digitsStart, digitsEnd)
                             .filter(field.kind::inRange)
                             .orElseThrow(() -> invalidValue(field))
                             .longValue();
@@ -238,12 +241,12 @@ final class GatewayJsonParser {
     }
 
     /** Fast path for up to 18 decimal digits. Returns a negative value for any other input. */
-    private long parseDigits(int first, int last) {
-        if (first == last || last - first > 18 || input[first] == '0' && last - first > 1) {
+    private long parseDigits(int start, int end) {
+        if (start == end || end - start > 18 || input[start] == '0' && end - start > 1) {
             return -1;
         }
         long value = 0;
-        for (int i = first; i < last; i++) {
+        for (int i = start; i < end; i++) {
             int digit = input[i] - '0';
             if (digit < 0 || digit > 9) {
                 return -1;
@@ -253,11 +256,11 @@ final class GatewayJsonParser {
         return value;
     }
 
-    private Optional<BigInteger> parseNumber(int first, int last) {
-        if (last - first > MAX_NUMBER_CHARS) {
+    private Optional<BigInteger> parseNumber(int start, int end) {
+        if (end - start > MAX_NUMBER_CHARS) {
             return Optional.empty();
         }
-        String number = new String(input, first, last - first, StandardCharsets.ISO_8859_1);
+        String number = new String(input, start, end - start, StandardCharsets.ISO_8859_1);
         if (!NUMBER.matcher(number).matches()) {
             return Optional.empty();
         }
@@ -308,20 +311,20 @@ final class GatewayJsonParser {
                 case 'b' -> out.put('\b');
                 case 'f' -> out.put('\f');
                 case 'u' -> {
-                    char unit = hex(raw, i + 1);
+                    char codeUnit = parseHexCodeUnit(raw, i + 1);
                     i += 4;
-                    if (!Character.isSurrogate(unit)) {
-                        out.put(String.valueOf(unit).getBytes(StandardCharsets.UTF_8));
+                    if (!Character.isSurrogate(codeUnit)) {
+                        out.put(String.valueOf(codeUnit).getBytes(StandardCharsets.UTF_8));
                         continue;
                     }
                     boolean escapeFollows =
                             i + 6 < raw.length && raw[i + 1] == '\\' && raw[i + 2] == 'u';
-                    char lowSurrogate = escapeFollows ? hex(raw, i + 3) : 0;
-                    if (!Character.isSurrogatePair(unit, lowSurrogate)) {
+                    char lowSurrogate = escapeFollows ? parseHexCodeUnit(raw, i + 3) : 0;
+                    if (!Character.isSurrogatePair(codeUnit, lowSurrogate)) {
                         throw syntaxError(start, "invalid escape code in string");
                     }
                     i += 6;
-                    String pair = String.valueOf(new char[] {unit, lowSurrogate});
+                    String pair = String.valueOf(new char[] {codeUnit, lowSurrogate});
                     out.put(pair.getBytes(StandardCharsets.UTF_8));
                 }
                 default -> out.put(c);
@@ -330,7 +333,7 @@ final class GatewayJsonParser {
         return out.toByteArray();
     }
 
-    private static char hex(byte[] raw, int offset) {
+    private static char parseHexCodeUnit(byte[] raw, int offset) {
         int value = 0;
         for (int i = offset; i < offset + 4; i++) {
             value = value << 4 | Character.digit(raw[i], 16);

@@ -109,7 +109,7 @@ final class GatewayJsonWriter {
                 json.put('"');
                 position += (int) number;
             }
-            case MESSAGE -> writeMessage(field.message(), position + (int) number);
+            case MESSAGE -> writeMessage(field.messageSchema(), position + (int) number);
         }
     }
 

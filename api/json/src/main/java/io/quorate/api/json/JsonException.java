@@ -8,7 +8,8 @@ public final class JsonException extends Exception {
     private static final long serialVersionUID = 1;
 
     JsonException(String message) {
-        // No stack trace, because clients can trigger this at will.
+        // No stack trace is captured, because it is expensive and any client can trigger this
+        // exception.
         super(message, null, false, false);
     }
 }

@@ -60,7 +60,7 @@ public final class JsonValueScanner {
     /** The end of the valid bytes in the buffer. */
     private int limit;
 
-    private boolean ended;
+    private boolean inputEnded;
 
     private int start;
     private int position;
@@ -94,7 +94,7 @@ public final class JsonValueScanner {
     public JsonValueScanner(byte[] buffer, int length) {
         this.buffer = buffer;
         this.limit = length;
-        this.ended = true;
+        this.inputEnded = true;
     }
 
     /**
@@ -121,7 +121,7 @@ public final class JsonValueScanner {
 
     /** Signals the end of the body. */
     public void endOfInput() {
-        ended = true;
+        inputEnded = true;
     }
 
     /** Returns the number of buffered bytes that have not been consumed. */
@@ -147,7 +147,7 @@ public final class JsonValueScanner {
     /**
      * Advances to the next value.
      *
-     * @return false if more input is needed, or if no value remains after {@link #limit()}
+     * @return false if more input is needed, or if no value remains after {@link #endOfInput()}
      * @throws JsonException on a syntax error or a truncated value; the scanner must not be used
      *     afterwards
      */
@@ -160,7 +160,7 @@ public final class JsonValueScanner {
                 return true;
             }
         }
-        if (!ended || state == State.VALUE && depth == 0) {
+        if (!inputEnded || state == State.VALUE && depth == 0) {
             return false;
         }
         if (depth == 0 && state == State.NUMBER && numberState.complete) {
@@ -301,13 +301,13 @@ public final class JsonValueScanner {
             position++;
             return;
         }
-        boolean object = openBrackets[depth - 1] == '{';
-        if (c == (object ? '}' : ']')) {
+        boolean inObject = openBrackets[depth - 1] == '{';
+        if (c == (inObject ? '}' : ']')) {
             pop();
             return;
         }
-        expect(c == ',', c, object ? "after object key:value pair" : "after array element");
-        state = object ? State.NAME : State.VALUE;
+        expect(c == ',', c, inObject ? "after object key:value pair" : "after array element");
+        state = inObject ? State.NAME : State.VALUE;
         position++;
     }
 
@@ -341,13 +341,13 @@ public final class JsonValueScanner {
                         expect(digit, c, "in numeric literal");
                         yield c == '0' ? NumberState.ZERO : NumberState.INTEGER;
                     }
-                    case ZERO -> fraction(c);
-                    case INTEGER -> digit ? NumberState.INTEGER : fraction(c);
+                    case ZERO -> stateAfterInteger(c);
+                    case INTEGER -> digit ? NumberState.INTEGER : stateAfterInteger(c);
                     case POINT -> {
                         expect(digit, c, "after decimal point in numeric literal");
                         yield NumberState.FRACTION;
                     }
-                    case FRACTION -> digit ? NumberState.FRACTION : exponent(c);
+                    case FRACTION -> digit ? NumberState.FRACTION : stateAfterFraction(c);
                     case E -> {
                         boolean sign = c == '+' || c == '-';
                         expect(digit || sign, c, "in exponent of numeric literal");
@@ -367,11 +367,11 @@ public final class JsonValueScanner {
         }
     }
 
-    private static NumberState fraction(byte c) {
-        return c == '.' ? NumberState.POINT : exponent(c);
+    private static NumberState stateAfterInteger(byte c) {
+        return c == '.' ? NumberState.POINT : stateAfterFraction(c);
     }
 
-    private static NumberState exponent(byte c) {
+    private static NumberState stateAfterFraction(byte c) {
         return c == 'e' || c == 'E' ? NumberState.E : NumberState.DONE;
     }
 

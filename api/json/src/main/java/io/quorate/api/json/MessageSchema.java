@@ -26,7 +26,7 @@ final class MessageSchema {
     private final List<Field> fields;
 
     /** Indexed by field number; null for unused numbers. */
-    private final Field[] byNumber;
+    private final Field[] fieldsByNumber;
 
     private MessageSchema(Descriptor type) {
         this.fields = type.getFields().stream().map(Field::new).toList();
@@ -34,8 +34,8 @@ final class MessageSchema {
             throw new IllegalArgumentException(type.getFullName() + ": more than 64 fields");
         }
         int maxNumber = fields.stream().mapToInt(field -> field.number).max().orElse(0);
-        this.byNumber = new Field[maxNumber + 1];
-        fields.forEach(field -> byNumber[field.number] = field);
+        this.fieldsByNumber = new Field[maxNumber + 1];
+        fields.forEach(field -> fieldsByNumber[field.number] = field);
     }
 
     /**
@@ -49,7 +49,7 @@ final class MessageSchema {
 
     /** Returns the field with the given number, or null. */
     @Nullable Field field(int number) {
-        return number < byNumber.length ? byNumber[number] : null;
+        return number < fieldsByNumber.length ? fieldsByNumber[number] : null;
     }
 
     /** Returns the field with the given {@code .proto} or camelCase name, or null. */
@@ -159,7 +159,7 @@ final class MessageSchema {
         private final Map<String, Integer> enumNumbers = new HashMap<>();
 
         /** Initialized lazily, because message types can be recursive. */
-        private @Nullable MessageSchema message;
+        private @Nullable MessageSchema messageSchema;
 
         private Field(FieldDescriptor descriptor) {
             this.descriptor = descriptor;
@@ -188,11 +188,11 @@ final class MessageSchema {
         }
 
         /** Returns the schema of this field's message type. */
-        MessageSchema message() {
-            MessageSchema cached = message;
+        MessageSchema messageSchema() {
+            MessageSchema cached = messageSchema;
             if (cached == null) {
                 cached = MessageSchema.of(descriptor.getMessageType());
-                message = cached;
+                messageSchema = cached;
             }
             return cached;
         }

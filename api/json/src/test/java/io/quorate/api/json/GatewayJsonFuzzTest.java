@@ -17,7 +17,7 @@ import java.util.List;
 
 /** Fuzz target for the JSON bodies of the gateway. */
 class GatewayJsonFuzzTest {
-    private static final byte[] NONE = {};
+    private static final byte[] NO_BYTES = {};
     private static final List<Message> TYPES =
             List.of(
                     TxnRequest.getDefaultInstance(),
@@ -31,25 +31,26 @@ class GatewayJsonFuzzTest {
     @FuzzTarget(rejects = JsonException.class)
     void body(byte[] input) throws Exception {
         if (input.length == 0) return;
-        int type = input[0] & 3;
-        int chunk = 1 + (input[0] >> 2 & 63);
+        int typeIndex = input[0] & 3;
+        int chunkSize = 1 + (input[0] >> 2 & 63);
         var scanner = new JsonValueScanner();
-        for (int position = 1; position < input.length; position += chunk) {
-            scanner.add(input, position, Math.min(chunk, input.length - position));
-            while (scanner.next()) checkRoundTrip(type, scanner);
+        for (int position = 1; position < input.length; position += chunkSize) {
+            scanner.add(input, position, Math.min(chunkSize, input.length - position));
+            while (scanner.next()) checkRoundTrip(typeIndex, scanner);
         }
         scanner.endOfInput();
-        while (scanner.next()) checkRoundTrip(type, scanner);
+        while (scanner.next()) checkRoundTrip(typeIndex, scanner);
     }
 
-    private static void checkRoundTrip(int type, JsonValueScanner value) throws Exception {
-        GatewayJson codec = CODECS.get(type);
-        Parser<? extends Message> parser = TYPES.get(type).getParserForType();
-        Message message = parser.parseFrom(codec.parse(value));
-        byte[] json = codec.write(message.toByteArray(), NONE, NONE);
-        var written = new JsonValueScanner(json, json.length);
-        assertTrue(assertDoesNotThrow(written::next));
-        assertEquals(message, parser.parseFrom(assertDoesNotThrow(() -> codec.parse(written))));
+    private static void checkRoundTrip(int typeIndex, JsonValueScanner scanner) throws Exception {
+        GatewayJson codec = CODECS.get(typeIndex);
+        Parser<? extends Message> parser = TYPES.get(typeIndex).getParserForType();
+        Message message = parser.parseFrom(codec.parse(scanner));
+        byte[] json = codec.write(message.toByteArray(), NO_BYTES, NO_BYTES);
+        var outputScanner = new JsonValueScanner(json, json.length);
+        assertTrue(assertDoesNotThrow(outputScanner::next));
+        assertEquals(
+                message, parser.parseFrom(assertDoesNotThrow(() -> codec.parse(outputScanner))));
     }
 
     static List<String> bodySeeds() {

@@ -44,7 +44,7 @@ final class GatewayJsonTest {
                     .setRaftTerm(2)
                     .build();
 
-    private static String json(Message message) {
+    private static String toJson(Message message) {
         byte[] empty = new byte[0];
         byte[] json =
                 GatewayJson.of(message.getDescriptorForType())
@@ -75,10 +75,10 @@ final class GatewayJsonTest {
         assertEquals(
                 "{\"header\":{\"cluster_id\":\"17368989521238926805\","
                         + "\"member_id\":\"17628310501313495538\",\"revision\":\"4\",\"raft_term\":\"2\"}}",
-                json(put));
+                toJson(put));
         assertEquals(
                 "{\"ID\":\"5\",\"TTL\":\"10\"}",
-                json(LeaseGrantResponse.newBuilder().setID(5).setTTL(10).build()));
+                toJson(LeaseGrantResponse.newBuilder().setID(5).setTTL(10).build()));
     }
 
     @Test
@@ -198,8 +198,9 @@ final class GatewayJsonTest {
     void stringsRoundTripWithEscapes() throws JsonException {
         String name = "\"\\/\n\u0001<&>\u00e9\u20ac\ud83d\ude00";
         var member = Member.newBuilder().setName(name).build();
-        assertEquals("{\"name\":\"\\\"\\\\/\\n\\u0001<&>\u00e9\u20ac\ud83d\ude00\"}", json(member));
-        assertEquals(member, parse(json(member), Member.newBuilder()).build());
+        assertEquals(
+                "{\"name\":\"\\\"\\\\/\\n\\u0001<&>\u00e9\u20ac\ud83d\ude00\"}", toJson(member));
+        assertEquals(member, parse(toJson(member), Member.newBuilder()).build());
         var escaped = parse("{\"name\":\"\\u00e9\\ud83d\\ude00\\/\"}", Member.newBuilder());
         assertEquals("\u00e9\ud83d\ude00/", escaped.getName());
     }
@@ -218,15 +219,18 @@ final class GatewayJsonTest {
                         .addFilters(WatchCreateRequest.FilterType.NOPUT)
                         .addFilters(WatchCreateRequest.FilterType.NODELETE)
                         .build();
-        assertEquals("{\"filters\":[\"NOPUT\",\"NODELETE\"]}", json(watch));
+        assertEquals("{\"filters\":[\"NOPUT\",\"NODELETE\"]}", toJson(watch));
     }
 
     @Test
     void rejectsDeeplyNestedTransactions() {
         int levels = 2_000;
-        String deep =
+        String deeplyNestedJson =
                 "{\"success\":[{\"request_txn\":".repeat(levels) + "{}" + "}]}".repeat(levels);
-        var error = assertThrows(JsonException.class, () -> parse(deep, TxnRequest.newBuilder()));
+        var error =
+                assertThrows(
+                        JsonException.class,
+                        () -> parse(deeplyNestedJson, TxnRequest.newBuilder()));
         assertEquals("proto: exceeded max recursion depth", error.getMessage());
     }
 
@@ -242,7 +246,7 @@ final class GatewayJsonTest {
             for (int i = 0; i < 30; i++) {
                 Message message = randomMessage(type, random, 4);
                 var parsed = DynamicMessage.newBuilder(type);
-                parse(json(message), parsed);
+                parse(toJson(message), parsed);
                 assertEquals(message, parsed.build(), () -> "seed " + seed);
             }
         }

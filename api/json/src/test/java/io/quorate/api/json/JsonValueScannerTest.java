@@ -29,10 +29,11 @@ final class JsonValueScannerTest {
     @Tag("GW-16")
     void splitsConsecutiveValues() throws JsonException {
         var scanner = scannerOf(" {\"a\":1}\n{\"b\":[1, 2]}[]  -1.5e3 \"x\\\"\"true ");
-        List<String> found = new ArrayList<>();
-        while (scanner.next()) found.add(currentValue(scanner));
+        List<String> values = new ArrayList<>();
+        while (scanner.next()) values.add(currentValue(scanner));
         assertEquals(
-                List.of("{\"a\":1}", "{\"b\":[1, 2]}", "[]", "-1.5e3", "\"x\\\"\"", "true"), found);
+                List.of("{\"a\":1}", "{\"b\":[1, 2]}", "[]", "-1.5e3", "\"x\\\"\"", "true"),
+                values);
         assertFalse(scanner.next());
     }
 
@@ -40,14 +41,14 @@ final class JsonValueScannerTest {
     @Tag("GW-16")
     void valueIsAvailableAfterItsLastByte() throws JsonException {
         var scanner = new JsonValueScanner();
-        List<String> found = new ArrayList<>();
+        List<String> values = new ArrayList<>();
         for (byte b : "  {\"a\":\"\\u00e9}\"} [[],{}]7 {\"b\":null}".getBytes()) {
             scanner.add(new byte[] {0, b}, 1, 1);
-            while (scanner.next()) found.add(currentValue(scanner) + " at " + (char) b);
+            while (scanner.next()) values.add(currentValue(scanner) + " at " + (char) b);
         }
         assertEquals(
                 List.of("{\"a\":\"\\u00e9}\"} at }", "[[],{}] at ]", "7 at  ", "{\"b\":null} at }"),
-                found);
+                values);
         scanner.endOfInput();
         assertFalse(scanner.next());
     }

@@ -68,7 +68,7 @@ class WireContractTest {
     @Tag("MA-04")
     void namesNumbersAndTypesMatchEtcd() throws IOException {
         assertEquals(
-                expected(),
+                readExpectedSections(),
                 FILES.stream()
                         .map(WireContractTest::sections)
                         .reduce(new TreeMap<>(), WireContractTest::merge));
@@ -120,17 +120,17 @@ class WireContractTest {
                 RangeRequest.parseFrom(wire));
     }
 
-    private static TreeMap<String, List<String>> expected() throws IOException {
+    private static TreeMap<String, List<String>> readExpectedSections() throws IOException {
         TreeMap<String, List<String>> sections = new TreeMap<>();
-        List<String> current = new ArrayList<>();
+        List<String> currentSection = new ArrayList<>();
         try (InputStream in = WireContractTest.class.getResourceAsStream("wire.txt")) {
             for (String line :
                     new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
                 if (line.startsWith("  ")) {
-                    current.add(line.strip());
+                    currentSection.add(line.strip());
                 } else {
-                    current = new ArrayList<>();
-                    sections.put(line, current);
+                    currentSection = new ArrayList<>();
+                    sections.put(line, currentSection);
                 }
             }
         }
@@ -146,7 +146,7 @@ class WireContractTest {
     private static TreeMap<String, List<String>> sections(FileDescriptor file) {
         TreeMap<String, List<String>> sections = new TreeMap<>();
         for (ServiceDescriptor service : file.getServices()) {
-            sections.put("service " + service.getFullName(), methods(service));
+            sections.put("service " + service.getFullName(), describeMethods(service));
         }
         file.getMessageTypes().forEach(message -> addMessage(message, sections));
         file.getEnumTypes().forEach(enumType -> addEnum(enumType, sections));
@@ -158,7 +158,7 @@ class WireContractTest {
                 "message " + message.getFullName(),
                 message.getFields().stream()
                         .sorted(Comparator.comparingInt(FieldDescriptor::getNumber))
-                        .map(WireContractTest::field)
+                        .map(WireContractTest::describeField)
                         .toList());
         message.getNestedTypes().forEach(nested -> addMessage(nested, sections));
         message.getEnumTypes().forEach(enumType -> addEnum(enumType, sections));
@@ -173,7 +173,7 @@ class WireContractTest {
                         .toList());
     }
 
-    private static List<String> methods(ServiceDescriptor service) {
+    private static List<String> describeMethods(ServiceDescriptor service) {
         return service.getMethods().stream()
                 .sorted(Comparator.comparing(MethodDescriptor::getName))
                 .map(method ->
@@ -185,7 +185,7 @@ class WireContractTest {
                 .toList();
     }
 
-    private static String field(FieldDescriptor field) {
+    private static String describeField(FieldDescriptor field) {
         String type =
                 switch (field.getJavaType()) {
                     case MESSAGE -> field.getMessageType().getName();

@@ -87,11 +87,11 @@ public final class FaultyBackends {
 
     /** Delegates to the file backend. Subclasses override a method to introduce a bug. */
     public abstract static class DelegatingProvider implements StorageProvider {
-        private final FileStorageProvider file = new FileStorageProvider();
+        private final FileStorageProvider fileProvider = new FileStorageProvider();
 
         @Override
         public String name() {
-            return file.name();
+            return fileProvider.name();
         }
 
         @Override
@@ -106,22 +106,22 @@ public final class FaultyBackends {
 
         @Override
         public Set<Part> parts() {
-            return file.parts();
+            return fileProvider.parts();
         }
 
         @Override
         public Capabilities capabilities() {
-            return file.capabilities();
+            return fileProvider.capabilities();
         }
 
         @Override
         public RaftLog openLog(StorageEnv env) {
-            return file.openLog(env);
+            return fileProvider.openLog(env);
         }
 
         @Override
         public StateStore openState(StorageEnv env) {
-            return file.openState(env);
+            return fileProvider.openState(env);
         }
     }
 
@@ -247,10 +247,10 @@ public final class FaultyBackends {
                             deferred.add(result);
                             return result;
                         }
-                        CompletableFuture<Void> before = deferred.removeFirst();
+                        CompletableFuture<Void> previousFuture = deferred.removeFirst();
                         delegate.thenRun(() -> {
                             result.complete(null);
-                            before.complete(null);
+                            previousFuture.complete(null);
                         });
                         return result;
                     });
@@ -262,21 +262,22 @@ public final class FaultyBackends {
         @Override
         public RaftLog openLog(StorageEnv env) {
             RaftLog log = super.openLog(env);
-            long[] base = {-1}; // of the last attempted reset
-            RaftLog recording =
+            long[] attemptedBaseIndex = {-1}; // of the last attempted reset
+            RaftLog recordingLog =
                     intercept(
                             RaftLog.class,
                             log,
                             "reset",
                             (method, args) -> {
-                                base[0] = (long) args[0];
+                                attemptedBaseIndex[0] = (long) args[0];
                                 return invoke(log, method, args);
                             });
             return intercept(
                     RaftLog.class,
-                    recording,
+                    recordingLog,
                     "baseIndex",
-                    (method, args) -> base[0] < 0 ? log.baseIndex() : base[0]);
+                    (method, args) ->
+                            attemptedBaseIndex[0] < 0 ? log.baseIndex() : attemptedBaseIndex[0]);
         }
     }
 
@@ -287,7 +288,7 @@ public final class FaultyBackends {
         public RaftLog openLog(StorageEnv env) {
             RaftLog log = super.openLog(env);
             HardState[] last = {log.hardState()};
-            RaftLog recording =
+            RaftLog recordingLog =
                     intercept(
                             RaftLog.class,
                             log,
@@ -297,7 +298,7 @@ public final class FaultyBackends {
                                 return log.append(
                                         (List<io.quorate.spi.storage.LogEntry>) args[0], null);
                             });
-            return intercept(RaftLog.class, recording, "hardState", (method, args) -> last[0]);
+            return intercept(RaftLog.class, recordingLog, "hardState", (method, args) -> last[0]);
         }
     }
 
@@ -396,17 +397,19 @@ public final class FaultyBackends {
         @Override
         public RaftLog openLog(StorageEnv env) {
             RaftLog log = super.openLog(env);
-            List<Object[]> waiting = new ArrayList<>();
+            List<Object[]> bufferedAppends = new ArrayList<>();
             return intercept(
                     RaftLog.class,
                     log,
                     "append",
                     (method, args) -> {
-                        waiting.add(args);
-                        if (waiting.size() == 100) {
+                        bufferedAppends.add(args);
+                        if (bufferedAppends.size() == 100) {
                             Object last = null;
-                            for (Object[] append : waiting) last = invoke(log, method, append);
-                            waiting.clear();
+                            for (Object[] append : bufferedAppends) {
+                                last = invoke(log, method, append);
+                            }
+                            bufferedAppends.clear();
                             ((CompletableFuture<?>) last).join();
                         }
                         return CompletableFuture.completedFuture(null);
@@ -555,15 +558,15 @@ public final class FaultyBackends {
                     store,
                     "beginInstall",
                     (method, args) -> {
-                        SnapshotInstaller install = store.beginInstall((LogPosition) args[0]);
-                        List<BufferedRecord> buffered = new ArrayList<>();
-                        SnapshotInstaller collecting =
+                        SnapshotInstaller installer = store.beginInstall((LogPosition) args[0]);
+                        List<BufferedRecord> bufferedRecords = new ArrayList<>();
+                        SnapshotInstaller bufferingInstaller =
                                 intercept(
                                         SnapshotInstaller.class,
-                                        install,
+                                        installer,
                                         "put",
                                         (innerMethod, innerArgs) -> {
-                                            buffered.add(
+                                            bufferedRecords.add(
                                                     new BufferedRecord(
                                                             (Keyspace) innerArgs[0],
                                                             (byte[]) innerArgs[1],
@@ -572,13 +575,13 @@ public final class FaultyBackends {
                                         });
                         return intercept(
                                 SnapshotInstaller.class,
-                                collecting,
+                                bufferingInstaller,
                                 "commit",
                                 (innerMethod, innerArgs) -> {
-                                    for (BufferedRecord f : buffered) {
-                                        install.put(f.keyspace, f.key, f.value);
+                                    for (BufferedRecord record : bufferedRecords) {
+                                        installer.put(record.keyspace, record.key, record.value);
                                     }
-                                    install.commit();
+                                    installer.commit();
                                     return null;
                                 });
                     });
@@ -595,14 +598,14 @@ public final class FaultyBackends {
                     store,
                     "commit",
                     (method, args) -> {
-                        WriteBatch kept = new WriteBatch();
+                        WriteBatch putsOnly = new WriteBatch();
                         for (WriteBatch.Op op : ((WriteBatch) args[0]).ops()) {
                             if (op instanceof WriteBatch.Put(var keyspace, var key, var value)) {
-                                kept.put(keyspace, key, value);
+                                putsOnly.put(keyspace, key, value);
                             }
                         }
                         return store.commit(
-                                kept, (LogPosition) args[1], (StateStore.Durability) args[2]);
+                                putsOnly, (LogPosition) args[1], (StateStore.Durability) args[2]);
                     });
         }
     }

@@ -70,7 +70,7 @@ public final class NaiveStorageProvider implements StorageProvider {
         private final FileIo.Channel file;
         private TreeMap<byte[], byte[]> map = new TreeMap<>(Arrays::compareUnsigned);
         private LogPosition applied = LogPosition.NONE;
-        private LogPosition durable = LogPosition.NONE;
+        private LogPosition durableApplied = LogPosition.NONE;
 
         NaiveStore(StorageEnv env) throws IOException {
             var path = env.directory().resolve("state");
@@ -86,14 +86,14 @@ public final class NaiveStorageProvider implements StorageProvider {
             bytes.flip();
             if (bytes.remaining() < 20) return;
             applied = new LogPosition(bytes.getLong(), bytes.getLong());
-            durable = applied;
+            durableApplied = applied;
             for (int count = bytes.getInt(); count > 0 && bytes.remaining() >= 8; count--) {
-                byte[] key = bytes(bytes);
-                map.put(key, bytes(bytes));
+                byte[] key = readLengthPrefixed(bytes);
+                map.put(key, readLengthPrefixed(bytes));
             }
         }
 
-        private static byte[] bytes(ByteBuffer from) {
+        private static byte[] readLengthPrefixed(ByteBuffer from) {
             int length = from.remaining() < 4 ? 0 : from.getInt();
             byte[] bytes = new byte[Math.max(0, Math.min(length, from.remaining()))];
             from.get(bytes);
@@ -112,13 +112,13 @@ public final class NaiveStorageProvider implements StorageProvider {
             try {
                 file.write(bytes.flip(), 0);
                 if (sync) file.sync(false);
-                if (sync) durable = applied;
+                if (sync) durableApplied = applied;
             } catch (IOException e) {
                 throw StorageException.of("cannot write", e);
             }
         }
 
-        private static byte[] key(Keyspace keyspace, byte[] key) {
+        private static byte[] prefixedKey(Keyspace keyspace, byte[] key) {
             byte[] result = new byte[key.length + 1];
             result[0] = (byte) keyspace.id();
             System.arraycopy(key, 0, result, 1, key.length);
@@ -132,7 +132,7 @@ public final class NaiveStorageProvider implements StorageProvider {
 
         @Override
         public LogPosition durableApplied() {
-            return durable;
+            return durableApplied;
         }
 
         @Override
@@ -142,8 +142,9 @@ public final class NaiveStorageProvider implements StorageProvider {
             for (WriteBatch.Op op : batch.ops()) {
                 switch (op) {
                     case WriteBatch.Put(var keyspace, var key, var value) ->
-                            map.put(key(keyspace, key), value);
-                    case WriteBatch.Delete(var keyspace, var key) -> map.remove(key(keyspace, key));
+                            map.put(prefixedKey(keyspace, key), value);
+                    case WriteBatch.Delete(var keyspace, var key) ->
+                            map.remove(prefixedKey(keyspace, key));
                     case WriteBatch.Clear(var keyspace) ->
                             map.keySet().removeIf(key -> key[0] == (byte) keyspace.id());
                 }
@@ -160,16 +161,16 @@ public final class NaiveStorageProvider implements StorageProvider {
 
         @Override
         public SnapshotInstaller beginInstall(LogPosition position) {
-            TreeMap<byte[], byte[]> received = new TreeMap<>(Arrays::compareUnsigned);
+            TreeMap<byte[], byte[]> receivedEntries = new TreeMap<>(Arrays::compareUnsigned);
             return new SnapshotInstaller() {
                 @Override
                 public void put(Keyspace keyspace, byte[] key, byte[] value) {
-                    received.put(key(keyspace, key), value);
+                    receivedEntries.put(prefixedKey(keyspace, key), value);
                 }
 
                 @Override
                 public void commit() {
-                    map = received;
+                    map = receivedEntries;
                     applied = position;
                     write(true);
                 }
@@ -208,14 +209,16 @@ public final class NaiveStorageProvider implements StorageProvider {
     private record View(TreeMap<byte[], byte[]> map, LogPosition applied) implements ReadView {
         @Override
         public byte[] get(Keyspace keyspace, byte[] key) {
-            return map.get(NaiveStore.key(keyspace, key));
+            return map.get(NaiveStore.prefixedKey(keyspace, key));
         }
 
         @Override
         public Cursor cursor(Keyspace keyspace, byte[] from, byte[] to, boolean descending) {
-            byte[] low = NaiveStore.key(keyspace, from == null ? new byte[0] : from);
+            byte[] low = NaiveStore.prefixedKey(keyspace, from == null ? new byte[0] : from);
             byte[] high =
-                    to == null ? new byte[] {(byte) (low[0] + 1)} : NaiveStore.key(keyspace, to);
+                    to == null
+                            ? new byte[] {(byte) (low[0] + 1)}
+                            : NaiveStore.prefixedKey(keyspace, to);
             var tail = low[0] == -1 && to == null ? map.tailMap(low, true) : null;
             var range =
                     tail != null

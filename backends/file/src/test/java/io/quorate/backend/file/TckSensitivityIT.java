@@ -145,14 +145,14 @@ class TckSensitivityIT {
     @ParameterizedTest
     @EnumSource
     void tckDetectsFaultyBackend(Mutation mutation) {
-        Set<String> executed = new ConcurrentSkipListSet<>();
-        Set<String> failed = runAndCollectFailures(selector(mutation), executed);
-        assertFalse(executed.isEmpty(), "no test was executed");
-        assertFalse(failed.isEmpty(), "all of these passed: " + executed);
+        Set<String> executedTests = new ConcurrentSkipListSet<>();
+        Set<String> failures = runAndCollectFailures(selector(mutation), executedTests);
+        assertFalse(executedTests.isEmpty(), "no test was executed");
+        assertFalse(failures.isEmpty(), "all of these passed: " + executedTests);
         assertTrue(
-                failed.stream()
+                failures.stream()
                         .anyMatch(message -> mutation.expectedFailure.matcher(message).find()),
-                "failed for an unexpected reason: " + failed);
+                "failed for an unexpected reason: " + failures);
     }
 
     /**
@@ -162,19 +162,20 @@ class TckSensitivityIT {
     @ParameterizedTest
     @ValueSource(classes = {NoPartsFaultSuite.class, NoPartsFullDiskSuite.class})
     void tckSkipsUnimplementedParts(Class<?> suite) {
-        Set<String> executed = new ConcurrentSkipListSet<>();
+        Set<String> executedTests = new ConcurrentSkipListSet<>();
         assertEquals(
-                Set.of(), runAndCollectFailures(DiscoverySelectors.selectClass(suite), executed));
-        assertFalse(executed.isEmpty(), "no test was executed");
+                Set.of(),
+                runAndCollectFailures(DiscoverySelectors.selectClass(suite), executedTests));
+        assertFalse(executedTests.isEmpty(), "no test was executed");
     }
 
     private static DiscoverySelector selector(Mutation mutation) {
         return mutation.testMethod.isEmpty()
                 ? DiscoverySelectors.selectClass(mutation.suite)
-                : DiscoverySelectors.selectMethod(mutation.suite, method(mutation));
+                : DiscoverySelectors.selectMethod(mutation.suite, findTestMethod(mutation));
     }
 
-    private static Method method(Mutation mutation) {
+    private static Method findTestMethod(Mutation mutation) {
         for (Class<?> type = mutation.suite; type != null; type = type.getSuperclass()) {
             for (Method method : type.getDeclaredMethods()) {
                 if (method.getName().equals(mutation.testMethod)) return method;
@@ -184,8 +185,8 @@ class TckSensitivityIT {
     }
 
     private static Set<String> runAndCollectFailures(
-            DiscoverySelector selector, Set<String> executed) {
-        Set<String> failed = new TreeSet<>();
+            DiscoverySelector selector, Set<String> executedTests) {
+        Set<String> failures = new TreeSet<>();
         LauncherDiscoveryRequest request =
                 LauncherDiscoveryRequestBuilder.request().selectors(selector).build();
         LauncherFactory.create()
@@ -196,13 +197,14 @@ class TckSensitivityIT {
                             public void executionFinished(
                                     TestIdentifier test, TestExecutionResult result) {
                                 if (!test.isTest()) return;
-                                executed.add(test.getDisplayName());
+                                executedTests.add(test.getDisplayName());
                                 if (result.getStatus() == TestExecutionResult.Status.FAILED) {
-                                    failed.add(String.valueOf(result.getThrowable().orElse(null)));
+                                    failures.add(
+                                            String.valueOf(result.getThrowable().orElse(null)));
                                 }
                             }
                         });
-        return failed;
+        return failures;
     }
 
     // These names do not end in Test, so that the build does not run the suites directly.

@@ -81,12 +81,12 @@ final class MemoryRaftLog implements RaftLog {
 
     @Override
     public synchronized CompletableFuture<Void> append(
-            List<LogEntry> added, @Nullable HardState newHardState) {
+            List<LogEntry> newEntries, @Nullable HardState newHardState) {
         requireOpen();
-        if (!added.isEmpty()) {
-            requireContiguous(added);
-            truncateSuffix(added.getFirst().index());
-            for (LogEntry entry : added) {
+        if (!newEntries.isEmpty()) {
+            requireContiguous(newEntries);
+            truncateSuffix(newEntries.getFirst().index());
+            for (LogEntry entry : newEntries) {
                 entries.add(entry);
                 bytes += entry.data().length;
             }
@@ -118,9 +118,9 @@ final class MemoryRaftLog implements RaftLog {
         if (index <= baseIndex) return;
         requireInRange(index);
         long term = entry(index).term();
-        List<LogEntry> dropped = entries.subList(0, (int) (index - baseIndex));
-        for (LogEntry entry : dropped) bytes -= entry.data().length;
-        dropped.clear();
+        List<LogEntry> removedEntries = entries.subList(0, (int) (index - baseIndex));
+        for (LogEntry entry : removedEntries) bytes -= entry.data().length;
+        removedEntries.clear();
         baseIndex = index;
         baseTerm = term;
     }
@@ -153,26 +153,26 @@ final class MemoryRaftLog implements RaftLog {
     }
 
     private void truncateSuffix(long index) {
-        int kept = (int) (index - baseIndex - 1);
-        List<LogEntry> dropped = entries.subList(kept, entries.size());
-        for (LogEntry entry : dropped) bytes -= entry.data().length;
-        dropped.clear();
+        int retainedCount = (int) (index - baseIndex - 1);
+        List<LogEntry> removedEntries = entries.subList(retainedCount, entries.size());
+        for (LogEntry entry : removedEntries) bytes -= entry.data().length;
+        removedEntries.clear();
     }
 
-    private void requireContiguous(List<LogEntry> added) {
-        long first = added.getFirst().index();
-        if (first > lastIndex() + 1) {
+    private void requireContiguous(List<LogEntry> newEntries) {
+        long nextIndex = newEntries.getFirst().index();
+        if (nextIndex > lastIndex() + 1) {
             throw new IllegalArgumentException(
-                    "entry " + first + " leaves a gap after " + lastIndex());
+                    "entry " + nextIndex + " leaves a gap after " + lastIndex());
         }
-        if (first <= Math.max(baseIndex, Math.min(hardState.commit(), lastIndex()))) {
+        if (nextIndex <= Math.max(baseIndex, Math.min(hardState.commit(), lastIndex()))) {
             throw new IllegalArgumentException(
-                    "entry " + first + " would replace a committed entry");
+                    "entry " + nextIndex + " would replace a committed entry");
         }
-        for (LogEntry entry : added) {
-            if (entry.index() != first++) {
+        for (LogEntry entry : newEntries) {
+            if (entry.index() != nextIndex++) {
                 throw new IllegalArgumentException(
-                        "expected entry " + (first - 1) + ", but got " + entry.index());
+                        "expected entry " + (nextIndex - 1) + ", but got " + entry.index());
             }
         }
     }

@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * An in-memory state store. Each commit replaces an immutable {@link Root}, and a view is a
- * reference to one.
+ * An in-memory state store. Each commit replaces the immutable {@link Root}, and a view holds a
+ * reference to one root.
  */
 final class MemoryStateStore implements StateStore {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
@@ -44,15 +44,15 @@ final class MemoryStateStore implements StateStore {
     public CompletableFuture<Void> commit(
             WriteBatch batch, LogPosition position, Durability durability) {
         synchronized (commitLock) {
-            Root old = currentRoot();
-            if (position.index() < old.applied.index()) {
+            Root oldRoot = currentRoot();
+            if (position.index() < oldRoot.applied.index()) {
                 throw new IllegalArgumentException(
                         "cannot commit at index "
                                 + position.index()
                                 + ": already at index "
-                                + old.applied.index());
+                                + oldRoot.applied.index());
             }
-            root = new Root(position, old.keyspaces.with(batch));
+            root = new Root(position, oldRoot.keyspaces.with(batch));
         }
         return DONE;
     }
@@ -65,11 +65,11 @@ final class MemoryStateStore implements StateStore {
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
         currentRoot();
-        MemorySnapshotInstaller started = new MemorySnapshotInstaller(position);
-        if (!installer.compareAndSet(null, started)) {
+        MemorySnapshotInstaller newInstaller = new MemorySnapshotInstaller(position);
+        if (!installer.compareAndSet(null, newInstaller)) {
             throw new IllegalStateException("another snapshot installer is open; close it first");
         }
-        return started;
+        return newInstaller;
     }
 
     /** Returns the approximate heap usage, because this store has no files. */
@@ -152,14 +152,14 @@ final class MemoryStateStore implements StateStore {
         }
 
         void put(Keyspace keyspace, byte[] key, byte[] value) {
-            byte[] old = editor(keyspace).put(key, value);
+            byte[] oldValue = editor(keyspace).put(key, value);
             bytes += value.length;
-            bytes += old == null ? key.length + ENTRY_OVERHEAD_BYTES : -old.length;
+            bytes += oldValue == null ? key.length + ENTRY_OVERHEAD_BYTES : -oldValue.length;
         }
 
         void delete(Keyspace keyspace, byte[] key) {
-            byte[] old = editor(keyspace).remove(key);
-            if (old != null) bytes -= key.length + old.length + ENTRY_OVERHEAD_BYTES;
+            byte[] oldValue = editor(keyspace).remove(key);
+            if (oldValue != null) bytes -= key.length + oldValue.length + ENTRY_OVERHEAD_BYTES;
         }
 
         void clear(Keyspace keyspace) {
@@ -264,7 +264,7 @@ final class MemoryStateStore implements StateStore {
     private final class MemorySnapshotInstaller implements SnapshotInstaller {
         private final LogPosition position;
         private final KeyspaceTreesEditor editor = new KeyspaceTreesEditor(KeyspaceTrees.EMPTY);
-        private int lastId = -1;
+        private int lastKeyspaceId = -1;
         private byte[] lastKey = new byte[0];
 
         MemorySnapshotInstaller(LogPosition position) {
@@ -299,12 +299,13 @@ final class MemoryStateStore implements StateStore {
 
         private void requireAscending(int id, byte[] key) {
             boolean ascends =
-                    id > lastId || id == lastId && Arrays.compareUnsigned(key, lastKey) > 0;
+                    id > lastKeyspaceId
+                            || id == lastKeyspaceId && Arrays.compareUnsigned(key, lastKey) > 0;
             if (!ascends) {
                 throw new IllegalArgumentException(
                         "keyspace IDs and keys must be in ascending order");
             }
-            lastId = id;
+            lastKeyspaceId = id;
             lastKey = key;
         }
     }

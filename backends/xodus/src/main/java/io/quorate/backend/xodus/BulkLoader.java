@@ -18,7 +18,7 @@ final class BulkLoader {
     private final XodusDatabase database;
     private final List<Entry> batch = new ArrayList<>();
     private long batchBytes;
-    private StateMetadata meta = StateMetadata.EMPTY;
+    private StateMetadata metadata = StateMetadata.EMPTY;
 
     private record Entry(ByteIterable key, byte[] value) {}
 
@@ -37,13 +37,13 @@ final class BulkLoader {
     }
 
     private void flush(LogPosition position) {
-        StateMetadata[] after = new StateMetadata[1];
+        StateMetadata[] newMetadata = new StateMetadata[1];
         database.update(transaction -> {
-            StateWriter writer = new StateWriter(database, transaction, meta);
+            StateWriter writer = new StateWriter(database, transaction, metadata);
             for (Entry entry : batch) writer.put(entry.key, entry.value);
-            after[0] = writer.finish(position);
+            newMetadata[0] = writer.finish(position);
         });
-        meta = after[0];
+        metadata = newMetadata[0];
         batch.clear();
         batchBytes = 0;
     }
@@ -52,7 +52,7 @@ final class BulkLoader {
     StateMetadata finish(LogPosition position) {
         flush(position);
         database.sync();
-        return meta;
+        return metadata;
     }
 
     /** Closes and deletes the environment. */

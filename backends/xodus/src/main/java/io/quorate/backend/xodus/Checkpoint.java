@@ -25,7 +25,7 @@ import java.util.zip.CRC32C;
  * @param pageBytes the page size, which never changes
  * @param highAddress the durable end of the log, in bytes from its beginning
  * @param tailCrc the checksum of the page checksums of the file that contains {@code highAddress}
- * @param fullFiles the number of complete files before that one. Garbage collection leaves gaps
+ * @param fullFileCount the number of complete files before that one. Garbage collection leaves gaps
  *     between file addresses, so only this count reveals a missing file. It follows the record with
  *     its own checksum, and is 0 in checkpoints that were written without it
  */
@@ -35,16 +35,16 @@ record Checkpoint(
         int pageBytes,
         long highAddress,
         int tailCrc,
-        int fullFiles) {
+        int fullFileCount) {
     static final int FILE_BYTES = 2048;
     private static final int SECTOR_BYTES = 512;
     private static final int RECORD_BYTES = 8 + 8 + 8 + 4 + 8 + 4;
     private static final int EXTENDED_RECORD_BYTES = RECORD_BYTES + 4 + 4;
     private static final long MAGIC = 0x7175_6f72_786f_6431L;
 
-    Checkpoint next(long newHighAddress, int newTailCrc, int newFullFiles) {
+    Checkpoint next(long newHighAddress, int newTailCrc, int newFullFileCount) {
         return new Checkpoint(
-                sequence + 1, fileBytes, pageBytes, newHighAddress, newTailCrc, newFullFiles);
+                sequence + 1, fileBytes, pageBytes, newHighAddress, newTailCrc, newFullFileCount);
     }
 
     /** Returns the file offset of this checkpoint's slot. */
@@ -60,7 +60,7 @@ record Checkpoint(
             slot.putLong(MAGIC).putLong(sequence).putLong(fileBytes).putInt(pageBytes);
             slot.putLong(highAddress).putInt(tailCrc);
             slot.putInt(crc(slot.array(), copy * SECTOR_BYTES, RECORD_BYTES));
-            slot.putInt(fullFiles);
+            slot.putInt(fullFileCount);
             slot.putInt(crc(slot.array(), copy * SECTOR_BYTES, EXTENDED_RECORD_BYTES));
         }
         return slot.rewind();
@@ -102,9 +102,9 @@ record Checkpoint(
         long highAddress = copy.getLong();
         int tailCrc = copy.getInt();
         if (copy.getInt() != crc(bytes, offset, RECORD_BYTES)) return null;
-        int fullFiles = copy.getInt();
-        if (copy.getInt() != crc(bytes, offset, EXTENDED_RECORD_BYTES)) fullFiles = 0;
-        return new Checkpoint(sequence, fileBytes, pageBytes, highAddress, tailCrc, fullFiles);
+        int fullFileCount = copy.getInt();
+        if (copy.getInt() != crc(bytes, offset, EXTENDED_RECORD_BYTES)) fullFileCount = 0;
+        return new Checkpoint(sequence, fileBytes, pageBytes, highAddress, tailCrc, fullFileCount);
     }
 
     private static int crc(byte[] bytes, int offset, int length) {

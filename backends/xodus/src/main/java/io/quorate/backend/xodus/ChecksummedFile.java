@@ -98,9 +98,9 @@ final class ChecksummedFile {
             readFully(page, 0, length, count);
             updateChecksums(page, 0, count);
         }
-        if (tailCrc() != tailCrc) throw corrupt("[0, " + newLength + ")");
+        if (tailCrc() != tailCrc) throw corruptionError("[0, " + newLength + ")");
         sealed = isFull();
-        if (sealed && channel().size() < sealedBytes()) throw corrupt("its checksum table");
+        if (sealed && channel().size() < sealedBytes()) throw corruptionError("its checksum table");
     }
 
     /** Returns the size of a full file, including its checksum table. */
@@ -125,26 +125,27 @@ final class ChecksummedFile {
     }
 
     synchronized void append(byte[] bytes, int offset, int count) {
-        int used = (int) (length - flushedBytes);
-        if (writeBuffer.length < used + count) {
+        int bufferedBytes = (int) (length - flushedBytes);
+        if (writeBuffer.length < bufferedBytes + count) {
             writeBuffer =
-                    Arrays.copyOf(writeBuffer, Math.max(used + count, writeBuffer.length * 2));
+                    Arrays.copyOf(
+                            writeBuffer, Math.max(bufferedBytes + count, writeBuffer.length * 2));
         }
-        System.arraycopy(bytes, offset, writeBuffer, used, count);
+        System.arraycopy(bytes, offset, writeBuffer, bufferedBytes, count);
         updateChecksums(bytes, offset, count);
     }
 
     private void updateChecksums(byte[] bytes, int offset, int count) {
         while (count > 0) {
             int pageOffset = (int) (length % pageBytes);
-            int step = Math.min(count, pageBytes - pageOffset);
-            lastPageCrc.update(bytes, offset, step);
+            int copyLength = Math.min(count, pageBytes - pageOffset);
+            lastPageCrc.update(bytes, offset, copyLength);
             Objects.requireNonNull(pageCrcs)[(int) (length / pageBytes)] =
                     (int) lastPageCrc.getValue();
-            if (pageOffset + step == pageBytes) lastPageCrc = new CRC32C();
-            length += step;
-            offset += step;
-            count -= step;
+            if (pageOffset + copyLength == pageBytes) lastPageCrc = new CRC32C();
+            length += copyLength;
+            offset += copyLength;
+            count -= copyLength;
         }
     }
 
@@ -181,7 +182,7 @@ final class ChecksummedFile {
             if (remaining > 0 || !isFull()) return false;
         }
         if (!sealed) {
-            seal();
+            writeChecksumTable();
             channel.sync(false);
             sealed = true;
         }
@@ -191,20 +192,20 @@ final class ChecksummedFile {
     private FileIo.Channel createFile() throws IOException {
         // An existing file was written after the last checkpoint, before a crash or a full disk.
         if (io.exists(path)) io.delete(path);
-        FileIo.Channel created = io.open(path, FileIo.Mode.CREATE_NEW);
+        FileIo.Channel newChannel = io.open(path, FileIo.Mode.CREATE_NEW);
         try {
             io.syncDirectory(Objects.requireNonNull(path.getParent()));
-            return created;
+            return newChannel;
         } catch (IOException e) {
-            created.close();
+            newChannel.close();
             throw e;
         }
     }
 
-    private void seal() throws IOException {
-        ByteBuffer table = ByteBuffer.allocate(4 * pages() + 4);
+    private void writeChecksumTable() throws IOException {
+        ByteBuffer table = ByteBuffer.allocate(4 * pageCount() + 4);
         for (int crc : crcs()) table.putInt(crc);
-        table.putInt(crcOf(table.array(), 4 * pages()));
+        table.putInt(crcOf(table.array(), 4 * pageCount()));
         channel().write(table.rewind(), fileBytes);
     }
 
@@ -219,12 +220,12 @@ final class ChecksummedFile {
     /** Returns the checksum of all page checksums up to the current length. */
     synchronized int tailCrc() throws IOException {
         int[] crcs = crcs();
-        ByteBuffer table = ByteBuffer.allocate(4 * pages());
-        for (int i = 0; i < pages(); i++) table.putInt(crcs[i]);
+        ByteBuffer table = ByteBuffer.allocate(4 * pageCount());
+        for (int i = 0; i < pageCount(); i++) table.putInt(crcs[i]);
         return crcOf(table.array(), table.capacity());
     }
 
-    private int pages() {
+    private int pageCount() {
         return (int) ((length + pageBytes - 1) / pageBytes);
     }
 
@@ -236,29 +237,29 @@ final class ChecksummedFile {
      */
     int read(byte[] output, long position, int offset, int count) throws IOException {
         int total = (int) Math.min(count, length - position);
-        int done = 0;
-        while (done < total) {
-            long fileOffset = position + done;
+        int bytesCopied = 0;
+        while (bytesCopied < total) {
+            long fileOffset = position + bytesCopied;
             int pageOffset = (int) (fileOffset % pageBytes);
-            int step = Math.min(total - done, pageBytes - pageOffset);
-            if (step == pageBytes) {
-                readPage(output, offset + done, fileOffset);
+            int copyLength = Math.min(total - bytesCopied, pageBytes - pageOffset);
+            if (copyLength == pageBytes) {
+                readPage(output, offset + bytesCopied, fileOffset);
             } else {
                 byte[] page = new byte[pageBytes];
                 readPage(page, 0, fileOffset - pageOffset);
-                System.arraycopy(page, pageOffset, output, offset + done, step);
+                System.arraycopy(page, pageOffset, output, offset + bytesCopied, copyLength);
             }
-            done += step;
+            bytesCopied += copyLength;
         }
-        return done;
+        return bytesCopied;
     }
 
     private void readPage(byte[] output, int offset, long position) throws IOException {
         int page = (int) (position / pageBytes);
         if (position + pageBytes <= length) {
-            int expected = crcs()[page];
+            int expectedCrc = crcs()[page];
             readFully(output, offset, position, pageBytes);
-            verifyChecksum(output, offset, pageBytes, expected, position);
+            verifyChecksum(output, offset, pageBytes, expectedCrc, position);
             return;
         }
         synchronized (this) { // the last, incomplete page
@@ -268,15 +269,18 @@ final class ChecksummedFile {
         }
     }
 
-    private void verifyChecksum(byte[] bytes, int offset, int count, int expected, long position) {
+    private void verifyChecksum(
+            byte[] bytes, int offset, int count, int expectedCrc, long position) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, offset, count);
-        if ((int) crc.getValue() != expected) throw corrupt("the page at offset " + position);
+        if ((int) crc.getValue() != expectedCrc) {
+            throw corruptionError("the page at offset " + position);
+        }
     }
 
     private int[] crcs() throws IOException {
-        int[] loaded = pageCrcs;
-        if (loaded != null) return loaded;
+        int[] loadedCrcs = pageCrcs;
+        if (loadedCrcs != null) return loadedCrcs;
         synchronized (this) {
             if (pageCrcs == null) pageCrcs = readCrcs();
             return pageCrcs;
@@ -284,13 +288,15 @@ final class ChecksummedFile {
     }
 
     private int[] readCrcs() throws IOException {
-        int pages = (int) (fileBytes / pageBytes);
-        byte[] table = new byte[4 * pages + 4];
+        int pageCount = (int) (fileBytes / pageBytes);
+        byte[] table = new byte[4 * pageCount + 4];
         readFully(table, 0, fileBytes, table.length);
         ByteBuffer bytes = ByteBuffer.wrap(table);
-        int[] crcs = new int[pages];
-        for (int i = 0; i < pages; i++) crcs[i] = bytes.getInt();
-        if (bytes.getInt() != crcOf(table, 4 * pages)) throw corrupt("its checksum table");
+        int[] crcs = new int[pageCount];
+        for (int i = 0; i < pageCount; i++) crcs[i] = bytes.getInt();
+        if (bytes.getInt() != crcOf(table, 4 * pageCount)) {
+            throw corruptionError("its checksum table");
+        }
         return crcs;
     }
 
@@ -315,11 +321,11 @@ final class ChecksummedFile {
         ByteBuffer buffer = ByteBuffer.wrap(target, offset, fromDisk);
         while (buffer.hasRemaining()) {
             int bytesRead = channel().read(buffer, position + buffer.position() - offset);
-            if (bytesRead < 0) throw corrupt("the truncated data from offset " + position);
+            if (bytesRead < 0) throw corruptionError("the truncated data from offset " + position);
         }
     }
 
-    private StorageException.CorruptionException corrupt(String region) {
+    private StorageException.CorruptionException corruptionError(String region) {
         return new StorageException.CorruptionException(
                 path
                         + ": "

@@ -55,19 +55,23 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     private volatile Checkpoint checkpoint;
 
     // Guarded by Xodus' commit lock.
-    private @Nullable ChecksummedFile current; // null when no file is open for appending
+    private @Nullable ChecksummedFile currentFile; // null when no file is open for appending
     private long currentAddress;
 
     // Guarded by checkpointLock; read under the commit lock.
     private @Nullable Thread checkpointThread;
     private @Nullable LogCapture capture;
     private final Object checkpointLock = new Object();
-    private final List<ChecksummedFile> garbage = new ArrayList<>(); // guarded by itself
+    private final List<ChecksummedFile> garbageFiles = new ArrayList<>(); // guarded by itself
 
-    /** Held while flushing. The queue is in address order, and its last file may still grow. */
+    /**
+     * Held while flushing. The queue of unflushed files is in address order, and its last file may
+     * still grow.
+     */
     private final ReentrantLock flushLock = new ReentrantLock();
 
-    private final ConcurrentLinkedDeque<ChecksummedFile> unflushed = new ConcurrentLinkedDeque<>();
+    private final ConcurrentLinkedDeque<ChecksummedFile> unflushedFiles =
+            new ConcurrentLinkedDeque<>();
     private volatile boolean closing;
 
     /** The state of the log between two transactions. */
@@ -75,8 +79,8 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             long highAddress,
             @Nullable ChecksummedFile tail,
             int tailCrc,
-            int fullFiles,
-            List<ChecksummedFile> garbage) {}
+            int fullFileCount,
+            List<ChecksummedFile> garbageFiles) {}
 
     private ChecksummedLogFiles(
             FileIo io,
@@ -116,13 +120,14 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             throws IOException {
         FileIo.Channel channel = io.open(checkpointPath(directory, prefix), FileIo.Mode.CREATE_NEW);
         try {
-            Checkpoint first =
+            Checkpoint firstCheckpoint =
                     new Checkpoint(1, settings.fileBytes(), settings.pageBytes(), 0, 0, 0);
             channel.preallocate(Checkpoint.FILE_BYTES);
-            channel.write(first.encodeSlot(), first.slotOffset());
+            channel.write(firstCheckpoint.encodeSlot(), firstCheckpoint.slotOffset());
             channel.sync(true);
             io.syncDirectory(directory);
-            return new ChecksummedLogFiles(io, directory, prefix, channel, first, failureLatch);
+            return new ChecksummedLogFiles(
+                    io, directory, prefix, channel, firstCheckpoint, failureLatch);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -137,7 +142,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             FileIo io, Path directory, String prefix, FailureLatch failureLatch)
             throws IOException {
         Path checkpointPath = checkpointPath(directory, prefix);
-        if (!io.exists(checkpointPath)) throw corrupt(checkpointPath + " is missing");
+        if (!io.exists(checkpointPath)) throw corruptionError(checkpointPath + " is missing");
         FileIo.Channel channel = io.open(checkpointPath, FileIo.Mode.READ_WRITE);
         ChecksummedLogFiles files = null;
         try {
@@ -157,18 +162,18 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     }
 
     private void load() throws IOException {
-        long tail = tailAddress(checkpoint.highAddress());
+        long tailAddress = tailAddress(checkpoint.highAddress());
         for (Path path : io.list(directory)) {
-            long address = address(path);
+            long address = parseAddress(path);
             if (address < 0) continue;
-            if (address > tail || checkpoint.highAddress() == 0) {
+            if (address > tailAddress || checkpoint.highAddress() == 0) {
                 io.delete(path);
                 continue;
             }
             long fileBytes = checkpoint.fileBytes();
             int pageBytes = checkpoint.pageBytes();
             ChecksummedFile file =
-                    address < tail
+                    address < tailAddress
                             ? ChecksummedFile.openFull(io, path, fileBytes, pageBytes)
                             : ChecksummedFile.openTail(
                                     io,
@@ -179,22 +184,24 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
                                     checkpoint.tailCrc());
             files.put(address, file);
         }
-        if (checkpoint.highAddress() > 0 && !files.containsKey(tail)) {
-            throw corrupt(path(tail) + " is missing");
+        if (checkpoint.highAddress() > 0 && !files.containsKey(tailAddress)) {
+            throw corruptionError(path(tailAddress) + " is missing");
         }
-        int found = fullFilesBefore(tail);
-        if (found >= checkpoint.fullFiles()) return;
+        int fullFileCount = countFullFilesBefore(tailAddress);
+        if (fullFileCount >= checkpoint.fullFileCount()) return;
         for (Map.Entry<Long, ChecksummedFile> file : files.entrySet()) {
-            if (file.getValue().isTruncated()) throw corrupt(path(file.getKey()) + " is truncated");
+            if (file.getValue().isTruncated()) {
+                throw corruptionError(path(file.getKey()) + " is truncated");
+            }
         }
-        throw corrupt(
+        throw corruptionError(
                 directory
                         + " is missing "
-                        + (checkpoint.fullFiles() - found)
+                        + (checkpoint.fullFileCount() - fullFileCount)
                         + " of its .xd files");
     }
 
-    private int fullFilesBefore(long address) {
+    private int countFullFilesBefore(long address) {
         int count = 0;
         for (ChecksummedFile file : files.headMap(address).values()) {
             if (!file.isTruncated()) count++;
@@ -202,7 +209,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         return count;
     }
 
-    private static StorageException corrupt(String problem) {
+    private static StorageException corruptionError(String problem) {
         return new StorageException.CorruptionException(
                 problem + "; restore the member from its peers or from a backup", null);
     }
@@ -215,7 +222,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     }
 
     /** Returns the log address of a file, or -1 if it is not a log file of this environment. */
-    private long address(Path path) {
+    private long parseAddress(Path path) {
         String name = path.getFileName().toString();
         if (!name.startsWith(prefix + "-") || !name.endsWith(".xd")) return -1;
         String digits = name.substring(prefix.length() + 1, name.length() - 3);
@@ -235,7 +242,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         return failureLatch.hasFailed();
     }
 
-    private StorageException translate(String operation, IOException e) {
+    private StorageException toStorageException(String operation, IOException e) {
         StorageException exception = StorageException.of(operation, e);
         return exception instanceof StorageException.FatalException
                 ? markFailed(exception)
@@ -257,32 +264,35 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
      */
     void makeDurable(Runnable sync) {
         requireUsable();
-        LogCapture captured;
+        LogCapture capturedState;
         synchronized (checkpointLock) {
             checkpointThread = Thread.currentThread();
         }
         sync.run();
         synchronized (checkpointLock) {
-            captured = capture;
+            capturedState = capture;
             capture = null;
             checkpointThread = null;
         }
-        if (captured == null) throw new IllegalStateException("the environment is closed");
+        if (capturedState == null) throw new IllegalStateException("the environment is closed");
         try {
-            skipFlush(captured.garbage);
+            dropUnflushed(capturedState.garbageFiles);
             flushAll();
-            if (captured.highAddress != checkpoint.highAddress()
-                    || captured.fullFiles != checkpoint.fullFiles()) {
-                Objects.requireNonNull(captured.tail).sync();
-                Checkpoint next =
-                        checkpoint.next(captured.highAddress, captured.tailCrc, captured.fullFiles);
-                checkpointChannel.write(next.encodeSlot(), next.slotOffset());
+            if (capturedState.highAddress != checkpoint.highAddress()
+                    || capturedState.fullFileCount != checkpoint.fullFileCount()) {
+                Objects.requireNonNull(capturedState.tail).sync();
+                Checkpoint nextCheckpoint =
+                        checkpoint.next(
+                                capturedState.highAddress,
+                                capturedState.tailCrc,
+                                capturedState.fullFileCount);
+                checkpointChannel.write(nextCheckpoint.encodeSlot(), nextCheckpoint.slotOffset());
                 checkpointChannel.sync(false);
-                checkpoint = next;
+                checkpoint = nextCheckpoint;
             }
-            deleteGarbage(captured.garbage);
+            deleteGarbage(capturedState.garbageFiles);
         } catch (IOException e) {
-            throw translate("cannot sync the Xodus environment in " + directory, e);
+            throw toStorageException("cannot sync the Xodus environment in " + directory, e);
         }
     }
 
@@ -300,25 +310,28 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         }
     }
 
-    /** Xodus removes files outside its commit lock; the monitor keeps both lists consistent. */
+    /**
+     * Captures the current log state. Xodus removes files outside its commit lock, so the monitor
+     * is needed to see the live files and the garbage files consistently.
+     */
     private LogCapture captureLog() {
-        synchronized (garbage) {
-            Map.Entry<Long, ChecksummedFile> last = files.lastEntry();
+        synchronized (garbageFiles) {
+            Map.Entry<Long, ChecksummedFile> lastFile = files.lastEntry();
             // An aborted transaction may leave an empty file at the end.
-            if (last != null && last.getValue().length() == 0) {
-                last = files.lowerEntry(last.getKey());
+            if (lastFile != null && lastFile.getValue().length() == 0) {
+                lastFile = files.lowerEntry(lastFile.getKey());
             }
-            if (last == null) return new LogCapture(0, null, 0, 0, List.copyOf(garbage));
-            ChecksummedFile tail = last.getValue();
+            if (lastFile == null) return new LogCapture(0, null, 0, 0, List.copyOf(garbageFiles));
+            ChecksummedFile tail = lastFile.getValue();
             try {
                 return new LogCapture(
-                        last.getKey() + tail.length(),
+                        lastFile.getKey() + tail.length(),
                         tail,
                         tail.tailCrc(),
-                        fullFilesBefore(last.getKey()),
-                        List.copyOf(garbage));
+                        countFullFilesBefore(lastFile.getKey()),
+                        List.copyOf(garbageFiles));
             } catch (IOException e) {
-                throw translate("cannot read " + path(last.getKey()), e);
+                throw toStorageException("cannot read " + path(lastFile.getKey()), e);
             }
         }
     }
@@ -329,11 +342,11 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     }
 
     /** Drops the buffered data of files that the new checkpoint no longer refers to. */
-    private void skipFlush(List<ChecksummedFile> obsolete) {
-        if (obsolete.isEmpty()) return;
+    private void dropUnflushed(List<ChecksummedFile> obsoleteFiles) {
+        if (obsoleteFiles.isEmpty()) return;
         flushLock.lock();
         try {
-            unflushed.removeAll(obsolete);
+            unflushedFiles.removeAll(obsoleteFiles);
         } finally {
             flushLock.unlock();
         }
@@ -343,12 +356,12 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
      * Deletes the files that were garbage when the checkpoint was captured. A file that was removed
      * later must stay, because the checkpoint may not cover the transaction that moved its content.
      */
-    private void deleteGarbage(List<ChecksummedFile> obsolete) throws IOException {
-        if (obsolete.isEmpty()) return;
-        synchronized (garbage) {
-            garbage.removeAll(obsolete);
+    private void deleteGarbage(List<ChecksummedFile> obsoleteFiles) throws IOException {
+        if (obsoleteFiles.isEmpty()) return;
+        synchronized (garbageFiles) {
+            garbageFiles.removeAll(obsoleteFiles);
         }
-        for (ChecksummedFile file : obsolete) file.delete();
+        for (ChecksummedFile file : obsoleteFiles) file.delete();
         io.syncDirectory(directory);
     }
 
@@ -362,16 +375,18 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         try {
             flushAll();
         } catch (IOException e) {
-            throw translate("cannot write the Xodus environment in " + directory, e);
+            throw toStorageException("cannot write the Xodus environment in " + directory, e);
         }
     }
 
     private void flushAll() throws IOException {
         flushLock.lock();
         try {
-            for (ChecksummedFile file = unflushed.peek(); file != null; file = unflushed.peek()) {
+            for (ChecksummedFile file = unflushedFiles.peek();
+                    file != null;
+                    file = unflushedFiles.peek()) {
                 if (!file.flush()) return; // the last file, which is still growing
-                unflushed.remove();
+                unflushedFiles.remove();
             }
         } finally {
             flushLock.unlock();
@@ -383,14 +398,15 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         try {
             flush();
         } catch (StorageException.NoSpaceException e) {
-            // If the disk is still full then, the next transaction or sync fails.
+            // The data stays buffered. If the disk is still full at the next transaction or sync,
+            // that operation fails.
         }
     }
 
     /** Returns the number of buffered bytes. */
     long unflushedBytes() {
         long sum = 0;
-        for (ChecksummedFile file : unflushed) sum += file.unflushedBytes();
+        for (ChecksummedFile file : unflushedFiles) sum += file.unflushedBytes();
         return sum;
     }
 
@@ -398,13 +414,13 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
 
     @Override
     public boolean isOpen() {
-        return current != null;
+        return currentFile != null;
     }
 
     @Override
     public Block openOrCreateBlock(long address, long length) {
         requireUsable();
-        if (current != null) throw new IllegalStateException("another file is being written");
+        if (currentFile != null) throw new IllegalStateException("another file is being written");
         ChecksummedFile file = files.get(address);
         if (file == null) {
             file =
@@ -412,9 +428,9 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
                             io, path(address), checkpoint.fileBytes(), checkpoint.pageBytes());
             files.put(address, file);
         }
-        if (file.length() != length) throw inconsistentLog(address);
-        if (unflushed.peekLast() != file) unflushed.add(file);
-        current = file;
+        if (file.length() != length) throw failInconsistentLog(address);
+        if (unflushedFiles.peekLast() != file) unflushedFiles.add(file);
+        currentFile = file;
         currentAddress = address;
         return new FileBlock(address, file);
     }
@@ -422,7 +438,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     @Override
     public Block write(byte[] bytes, int offset, int count) {
         requireUsable();
-        ChecksummedFile file = Objects.requireNonNull(current, "no file is open for writing");
+        ChecksummedFile file = Objects.requireNonNull(currentFile, "no file is open for writing");
         file.append(bytes, offset, count);
         if (unflushedBytes() > MAX_BUFFERED_BYTES) tryFlush();
         return new FileBlock(currentAddress, file);
@@ -430,7 +446,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
 
     @Override
     public void truncateBlock(long address, long length) {
-        throw inconsistentLog(address);
+        throw failInconsistentLog(address);
     }
 
     /**
@@ -438,7 +454,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
      * newest root on open, which means corruption, or if a transaction failed partway through its
      * writes, after which its in-memory state cannot be trusted.
      */
-    private StorageException inconsistentLog(long address) {
+    private StorageException failInconsistentLog(long address) {
         return markFailed(
                 new StorageException.CorruptionException(
                         "Xodus found "
@@ -451,24 +467,24 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     @Override
     public void removeBlock(long address, RemoveBlockType type) {
         requireUsable();
-        if (checkpoint.highAddress() == 0) throw inconsistentLog(address);
-        synchronized (garbage) {
+        if (checkpoint.highAddress() == 0) throw failInconsistentLog(address);
+        synchronized (garbageFiles) {
             ChecksummedFile file = files.remove(address);
-            if (file != null) garbage.add(file);
+            if (file != null) garbageFiles.add(file);
         }
     }
 
     /** Returns whether any files are waiting to be deleted after the next checkpoint. */
     boolean hasGarbage() {
-        synchronized (garbage) {
-            return !garbage.isEmpty();
+        synchronized (garbageFiles) {
+            return !garbageFiles.isEmpty();
         }
     }
 
     /** Stops appending to the current file. Reads are not affected. */
     @Override
     public void close() {
-        current = null;
+        currentFile = null;
     }
 
     /** Does nothing, because the directory is synced whenever a file is created. */
@@ -537,7 +553,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         try {
             for (ChecksummedFile file : files.values()) file.verify();
         } catch (IOException e) {
-            throw translate("cannot read the Xodus environment in " + directory, e);
+            throw toStorageException("cannot read the Xodus environment in " + directory, e);
         }
     }
 
@@ -553,12 +569,12 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     void closeAll() {
         try {
             for (ChecksummedFile file : files.values()) file.close();
-            synchronized (garbage) {
-                for (ChecksummedFile file : garbage) file.close();
+            synchronized (garbageFiles) {
+                for (ChecksummedFile file : garbageFiles) file.close();
             }
             checkpointChannel.close();
         } catch (IOException e) {
-            throw translate("cannot close the Xodus environment in " + directory, e);
+            throw toStorageException("cannot close the Xodus environment in " + directory, e);
         }
     }
 
@@ -594,7 +610,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             try {
                 return file.read(output, position, offset, count);
             } catch (IOException e) {
-                throw translate("cannot read " + path(address), e);
+                throw toStorageException("cannot read " + path(address), e);
             }
         }
 

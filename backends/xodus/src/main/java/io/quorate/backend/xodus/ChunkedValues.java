@@ -23,11 +23,11 @@ final class ChunkedValues {
     private static final byte CHUNKED = 1;
     private static final int REFERENCE_BYTES = 1 + 4 + 8;
 
-    private final Store blobs;
+    private final Store blobStore;
     private final int chunkBytes;
 
-    ChunkedValues(Store blobs, int chunkBytes) {
-        this.blobs = blobs;
+    ChunkedValues(Store blobStore, int chunkBytes) {
+        this.blobStore = blobStore;
         this.chunkBytes = chunkBytes;
     }
 
@@ -42,31 +42,31 @@ final class ChunkedValues {
      */
     ByteIterable encode(Transaction transaction, byte[] value, long blobId) {
         if (!isChunked(value)) {
-            byte[] stored = new byte[1 + value.length];
-            stored[0] = INLINE;
-            System.arraycopy(value, 0, stored, 1, value.length);
-            return iterable(stored);
+            byte[] storedValue = new byte[1 + value.length];
+            storedValue[0] = INLINE;
+            System.arraycopy(value, 0, storedValue, 1, value.length);
+            return iterable(storedValue);
         }
         for (int chunkIndex = 0, offset = 0;
                 offset < value.length;
                 chunkIndex++, offset += chunkBytes) {
             int end = Math.min(value.length, offset + chunkBytes);
             byte[] bytes = Arrays.copyOfRange(value, offset, end);
-            blobs.put(transaction, key(blobId, chunkIndex), iterable(bytes));
+            blobStore.put(transaction, key(blobId, chunkIndex), iterable(bytes));
         }
         ByteBuffer reference = ByteBuffer.allocate(REFERENCE_BYTES);
         reference.put(CHUNKED).putInt(value.length).putLong(blobId);
         return iterable(reference.array());
     }
 
-    byte[] decode(Transaction transaction, ByteIterable stored) {
-        byte[] bytes = stored.getBytesUnsafe();
-        if (bytes[0] == INLINE) return Arrays.copyOfRange(bytes, 1, stored.getLength());
+    byte[] decode(Transaction transaction, ByteIterable storedValue) {
+        byte[] bytes = storedValue.getBytesUnsafe();
+        if (bytes[0] == INLINE) return Arrays.copyOfRange(bytes, 1, storedValue.getLength());
         ByteBuffer reference = ByteBuffer.wrap(bytes, 1, REFERENCE_BYTES - 1);
         byte[] value = new byte[reference.getInt()];
         long blobId = reference.getLong();
         for (int chunkIndex = 0, offset = 0; offset < value.length; chunkIndex++) {
-            ByteIterable chunk = blobs.get(transaction, key(blobId, chunkIndex));
+            ByteIterable chunk = blobStore.get(transaction, key(blobId, chunkIndex));
             if (chunk == null) {
                 throw new StorageException.CorruptionException(
                         "a chunk of a large value is missing", null);
@@ -79,11 +79,11 @@ final class ChunkedValues {
     }
 
     /** Returns the first {@code count} bytes of a value, which must be at least that long. */
-    byte[] prefix(Transaction transaction, ByteIterable stored, int count) {
-        byte[] bytes = stored.getBytesUnsafe();
+    byte[] prefix(Transaction transaction, ByteIterable storedValue, int count) {
+        byte[] bytes = storedValue.getBytesUnsafe();
         if (bytes[0] == INLINE) return Arrays.copyOfRange(bytes, 1, 1 + count);
         long blobId = ByteBuffer.wrap(bytes).getLong(5);
-        ByteIterable chunk = blobs.get(transaction, key(blobId, 0));
+        ByteIterable chunk = blobStore.get(transaction, key(blobId, 0));
         if (chunk == null) {
             throw new StorageException.CorruptionException(
                     "a chunk of a large value is missing", null);
@@ -92,21 +92,21 @@ final class ChunkedValues {
     }
 
     /** Returns the length of a value, given its stored form. */
-    int length(ByteIterable stored) {
-        byte[] bytes = stored.getBytesUnsafe();
-        if (bytes[0] == INLINE) return stored.getLength() - 1;
+    int length(ByteIterable storedValue) {
+        byte[] bytes = storedValue.getBytesUnsafe();
+        if (bytes[0] == INLINE) return storedValue.getLength() - 1;
         return ByteBuffer.wrap(bytes, 1, 4).getInt();
     }
 
     /** Deletes the chunks of a value that is being replaced or deleted. */
-    void deleteChunks(Transaction transaction, ByteIterable stored) {
-        byte[] bytes = stored.getBytesUnsafe();
+    void deleteChunks(Transaction transaction, ByteIterable storedValue) {
+        byte[] bytes = storedValue.getBytesUnsafe();
         if (bytes[0] == INLINE) return;
         ByteBuffer reference = ByteBuffer.wrap(bytes, 1, REFERENCE_BYTES - 1);
         int length = reference.getInt();
         long blobId = reference.getLong();
         for (int chunkIndex = 0; (long) chunkIndex * chunkBytes < length; chunkIndex++) {
-            blobs.delete(transaction, key(blobId, chunkIndex));
+            blobStore.delete(transaction, key(blobId, chunkIndex));
         }
     }
 

@@ -13,9 +13,10 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * The {@code CURRENT} file, which names the active environment of a directory. Replacing it
- * atomically is the commit point of a snapshot install or a defragmentation. Files of other
- * generations are deleted at open.
+ * The {@code CURRENT} file, which names the active Xodus environment of a directory by its
+ * generation: a number that increases with each snapshot install or defragmentation. Replacing the
+ * file atomically is the commit point of those operations. Files of other generations are deleted
+ * at open.
  */
 final class CurrentGeneration {
     private static final String FILE_NAME = "CURRENT";
@@ -33,7 +34,10 @@ final class CurrentGeneration {
      * CURRENT} means corruption.
      */
     static XodusDatabase openCurrent(
-            StorageEnv env, StorageProvider.Part part, XodusSettings settings, FailureLatch failure)
+            StorageEnv env,
+            StorageProvider.Part part,
+            XodusSettings settings,
+            FailureLatch failureLatch)
             throws IOException {
         FileIo io = env.io();
         Path directory = env.directory();
@@ -45,7 +49,7 @@ final class CurrentGeneration {
             if (!hasMarker) marker.verifyOrCreate(io, directory);
             long generation = read(io, directory);
             deleteOtherGenerations(io, directory, generation);
-            return XodusDatabase.open(io, directory, generation, settings, failure);
+            return XodusDatabase.open(io, directory, generation, settings, failureLatch);
         }
         if (hasMarker || holdsData(io, directory)) {
             throw new StorageException.CorruptionException(
@@ -57,13 +61,13 @@ final class CurrentGeneration {
         for (Path path : io.list(directory)) if (isDataFile(path)) io.delete(path);
         io.syncDirectory(directory);
         deleteOtherGenerations(io, directory, 0);
-        XodusDatabase first = XodusDatabase.create(io, directory, 1, settings, failure);
+        XodusDatabase database = XodusDatabase.create(io, directory, 1, settings, failureLatch);
         try {
             write(io, directory, 1);
             marker.verifyOrCreate(io, directory);
-            return first;
+            return database;
         } catch (IOException | RuntimeException e) {
-            first.close();
+            database.close();
             throw e;
         }
     }
@@ -110,18 +114,20 @@ final class CurrentGeneration {
      * behind.
      */
     private static boolean holdsData(FileIo io, Path directory) throws IOException {
-        long checkpoints = 0;
-        boolean dataFiles = false;
+        long checkpointCount = 0;
+        boolean hasDataFiles = false;
         for (Path path : io.list(directory)) {
-            dataFiles |= isDataFile(path);
+            hasDataFiles |= isDataFile(path);
             if (!path.getFileName().toString().endsWith(".mark")) continue;
             try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ)) {
-                checkpoints = Math.max(checkpoints, Checkpoint.read(channel, path).sequence());
+                checkpointCount =
+                        Math.max(checkpointCount, Checkpoint.read(channel, path).sequence());
             } catch (StorageException.CorruptionException e) {
-                // The first write of the checkpoint file was torn; it precedes all data files.
+                // The first write of the checkpoint file was torn. That write precedes all data
+                // files, so no data was lost.
             }
         }
-        return checkpoints > CHECKPOINTS_AT_CREATION || checkpoints == 0 && dataFiles;
+        return checkpointCount > CHECKPOINTS_AT_CREATION || checkpointCount == 0 && hasDataFiles;
     }
 
     private static boolean isDataFile(Path path) {

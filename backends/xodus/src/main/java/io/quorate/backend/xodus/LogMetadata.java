@@ -23,7 +23,7 @@ record LogMetadata(
     static final LogMetadata EMPTY =
             new LogMetadata(0, 0, 0, TermRuns.EMPTY, HardState.EMPTY, null);
 
-    LogMetadata append(List<LogEntry> entries, @Nullable HardState state) {
+    LogMetadata append(List<LogEntry> entries, @Nullable HardState newHardState) {
         TermRuns newTerms = terms;
         for (LogEntry entry : entries) newTerms = newTerms.with(entry.index(), entry.term());
         return new LogMetadata(
@@ -31,7 +31,7 @@ record LogMetadata(
                 baseTerm,
                 entries.isEmpty() ? lastIndex : entries.getLast().index(),
                 newTerms,
-                state == null ? hardState : state,
+                newHardState == null ? hardState : newHardState,
                 identity);
     }
 
@@ -44,8 +44,8 @@ record LogMetadata(
 
     LogMetadata reset(long index, long term) {
         long commit = Math.max(hardState.commit(), index);
-        HardState state = new HardState(hardState.term(), hardState.vote(), commit);
-        return new LogMetadata(index, term, index, TermRuns.EMPTY, state, identity);
+        HardState newHardState = new HardState(hardState.term(), hardState.vote(), commit);
+        return new LogMetadata(index, term, index, TermRuns.EMPTY, newHardState, identity);
     }
 
     LogMetadata initialize(LogIdentity newIdentity) {

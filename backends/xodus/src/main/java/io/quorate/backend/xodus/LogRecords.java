@@ -41,25 +41,25 @@ final class LogRecords {
         byte[] record = new byte[HEADER_BYTES + entry.data().length];
         ByteBuffer.wrap(record).putLong(entry.term()).put((byte) entry.type());
         System.arraycopy(entry.data(), 0, record, HEADER_BYTES, entry.data().length);
-        ByteIterable stored = database.values().encode(transaction, record, entry.index());
-        database.data().put(transaction, key(entry.index()), stored);
+        ByteIterable storedValue = database.values().encode(transaction, record, entry.index());
+        database.dataStore().put(transaction, key(entry.index()), storedValue);
     }
 
     static void delete(XodusDatabase database, Transaction transaction, long from, long to) {
         for (long index = from; index <= to; index++) {
-            ByteIterable old = database.data().get(transaction, key(index));
-            if (old == null) continue;
-            database.values().deleteChunks(transaction, old);
-            database.data().delete(transaction, key(index));
+            ByteIterable oldValue = database.dataStore().get(transaction, key(index));
+            if (oldValue == null) continue;
+            database.values().deleteChunks(transaction, oldValue);
+            database.dataStore().delete(transaction, key(index));
         }
     }
 
     static LogEntry read(XodusDatabase database, Transaction transaction, long index) {
-        ByteIterable stored = database.data().get(transaction, key(index));
-        if (stored == null) {
+        ByteIterable storedValue = database.dataStore().get(transaction, key(index));
+        if (storedValue == null) {
             throw new StorageException.CorruptionException("entry " + index + " is missing", null);
         }
-        byte[] record = database.values().decode(transaction, stored);
+        byte[] record = database.values().decode(transaction, storedValue);
         ByteBuffer header = ByteBuffer.wrap(record);
         return new LogEntry(
                 index,
@@ -84,12 +84,12 @@ final class LogRecords {
             XodusDatabase database, Transaction transaction, ByteIterable key, long... fields) {
         ByteBuffer value = ByteBuffer.allocate(8 * fields.length);
         for (long field : fields) value.putLong(field);
-        database.meta().put(transaction, key, iterable(value.array()));
+        database.metaStore().put(transaction, key, iterable(value.array()));
     }
 
     private static @Nullable ByteBuffer get(
             XodusDatabase database, Transaction transaction, ByteIterable key) {
-        ByteIterable value = database.meta().get(transaction, key);
+        ByteIterable value = database.metaStore().get(transaction, key);
         return value == null ? null : ByteBuffer.wrap(bytes(value));
     }
 
@@ -116,15 +116,15 @@ final class LogRecords {
     private static LogMetadata withTerms(
             XodusDatabase database, Transaction transaction, LogMetadata metadata) {
         TermRuns terms = TermRuns.EMPTY;
-        long last = metadata.baseIndex();
-        try (Cursor cursor = database.data().openCursor(transaction)) {
+        long lastIndex = metadata.baseIndex();
+        try (Cursor cursor = database.dataStore().openCursor(transaction)) {
             while (cursor.getNext()) {
                 long index = ByteBuffer.wrap(bytes(cursor.getKey())).getLong();
-                if (index != last + 1) {
+                if (index != lastIndex + 1) {
                     throw new StorageException.CorruptionException(
-                            "entry " + index + " follows entry " + last, null);
+                            "entry " + index + " follows entry " + lastIndex, null);
                 }
-                last = index;
+                lastIndex = index;
                 byte[] prefix = database.values().prefix(transaction, cursor.getValue(), 8);
                 terms = terms.with(index, ByteBuffer.wrap(prefix).getLong());
             }
@@ -132,7 +132,7 @@ final class LogRecords {
         return new LogMetadata(
                 metadata.baseIndex(),
                 metadata.baseTerm(),
-                last,
+                lastIndex,
                 terms,
                 metadata.hardState(),
                 metadata.identity());

@@ -22,9 +22,9 @@ record StateMetadata(LogPosition applied, long liveBytes, long nextBlobId) {
     private static final ByteIterable KEY = iterable(new byte[] {1});
 
     static StateMetadata read(XodusDatabase database, Transaction transaction) {
-        ByteIterable stored = database.meta().get(transaction, KEY);
-        if (stored == null) return EMPTY;
-        ByteBuffer value = ByteBuffer.wrap(bytes(stored));
+        ByteIterable storedValue = database.metaStore().get(transaction, KEY);
+        if (storedValue == null) return EMPTY;
+        ByteBuffer value = ByteBuffer.wrap(bytes(storedValue));
         LogPosition applied = new LogPosition(value.getLong(), value.getLong());
         return new StateMetadata(applied, value.getLong(), value.getLong());
     }
@@ -35,6 +35,6 @@ record StateMetadata(LogPosition applied, long liveBytes, long nextBlobId) {
                 .putLong(applied.term())
                 .putLong(liveBytes)
                 .putLong(nextBlobId);
-        database.meta().put(transaction, KEY, iterable(value.array()));
+        database.metaStore().put(transaction, KEY, iterable(value.array()));
     }
 }

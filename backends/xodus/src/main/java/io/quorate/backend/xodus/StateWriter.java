@@ -24,11 +24,11 @@ final class StateWriter {
     private long liveBytes;
     private long nextBlobId;
 
-    StateWriter(XodusDatabase database, Transaction transaction, StateMetadata before) {
+    StateWriter(XodusDatabase database, Transaction transaction, StateMetadata previousMetadata) {
         this.database = database;
         this.transaction = transaction;
-        liveBytes = before.liveBytes();
-        nextBlobId = before.nextBlobId();
+        liveBytes = previousMetadata.liveBytes();
+        nextBlobId = previousMetadata.nextBlobId();
     }
 
     /**
@@ -36,10 +36,10 @@ final class StateWriter {
      * keyspace ID.
      */
     static ByteIterable key(Keyspace keyspace, byte[] key) {
-        byte[] stored = new byte[1 + key.length];
-        stored[0] = (byte) keyspace.id();
-        System.arraycopy(key, 0, stored, 1, key.length);
-        return iterable(stored);
+        byte[] prefixedKey = new byte[1 + key.length];
+        prefixedKey[0] = (byte) keyspace.id();
+        System.arraycopy(key, 0, prefixedKey, 1, key.length);
+        return iterable(prefixedKey);
     }
 
     void apply(WriteBatch batch) {
@@ -54,24 +54,24 @@ final class StateWriter {
     }
 
     void put(ByteIterable key, byte[] value) {
-        releaseOldValue(key, database.data().get(transaction, key));
+        releaseOldValue(key, database.dataStore().get(transaction, key));
         ChunkedValues values = database.values();
         long blobId = values.isChunked(value) ? nextBlobId++ : 0;
-        database.data().put(transaction, key, values.encode(transaction, value, blobId));
+        database.dataStore().put(transaction, key, values.encode(transaction, value, blobId));
         liveBytes += key.getLength() - 1 + value.length;
     }
 
     private void delete(ByteIterable key) {
-        ByteIterable old = database.data().get(transaction, key);
-        if (old == null) return;
-        releaseOldValue(key, old);
-        database.data().delete(transaction, key);
+        ByteIterable oldValue = database.dataStore().get(transaction, key);
+        if (oldValue == null) return;
+        releaseOldValue(key, oldValue);
+        database.dataStore().delete(transaction, key);
     }
 
-    private void releaseOldValue(ByteIterable key, @Nullable ByteIterable old) {
-        if (old == null) return;
-        liveBytes -= key.getLength() - 1 + database.values().length(old);
-        database.values().deleteChunks(transaction, old);
+    private void releaseOldValue(ByteIterable key, @Nullable ByteIterable oldValue) {
+        if (oldValue == null) return;
+        liveBytes -= key.getLength() - 1 + database.values().length(oldValue);
+        database.values().deleteChunks(transaction, oldValue);
     }
 
     private void clear(Keyspace keyspace) {
@@ -84,7 +84,7 @@ final class StateWriter {
 
     private List<ByteIterable> firstKeys(Keyspace keyspace) {
         List<ByteIterable> keys = new ArrayList<>();
-        try (Cursor cursor = database.data().openCursor(transaction)) {
+        try (Cursor cursor = database.dataStore().openCursor(transaction)) {
             boolean found = cursor.getSearchKeyRange(key(keyspace, new byte[0])) != null;
             while (found && keys.size() < CLEAR_BATCH_SIZE) {
                 byte[] key = XodusDatabase.bytes(cursor.getKey());
@@ -98,8 +98,8 @@ final class StateWriter {
 
     /** Writes the log position and the counters. This is the last step of a transaction. */
     StateMetadata finish(LogPosition position) {
-        StateMetadata after = new StateMetadata(position, liveBytes, nextBlobId);
-        after.write(database, transaction);
-        return after;
+        StateMetadata newMetadata = new StateMetadata(position, liveBytes, nextBlobId);
+        newMetadata.write(database, transaction);
+        return newMetadata;
     }
 }

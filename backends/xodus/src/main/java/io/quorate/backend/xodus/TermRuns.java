@@ -14,33 +14,35 @@ record TermRuns(long[] starts, long[] terms) {
 
     /** Returns the term of an entry, which must be covered by a run. */
     long termAt(long index) {
-        int found = Arrays.binarySearch(starts, index);
-        return terms[found >= 0 ? found : -found - 2];
+        int searchResult = Arrays.binarySearch(starts, index);
+        return terms[searchResult >= 0 ? searchResult : -searchResult - 2];
     }
 
     /** Returns a copy in which all entries from {@code index} onward have the given term. */
     TermRuns with(long index, long term) {
-        int kept = Arrays.binarySearch(starts, index);
-        if (kept < 0) kept = -kept - 1;
-        if (kept > 0 && terms[kept - 1] == term) {
-            return kept == starts.length
+        int retainedRuns = Arrays.binarySearch(starts, index);
+        if (retainedRuns < 0) retainedRuns = -retainedRuns - 1;
+        if (retainedRuns > 0 && terms[retainedRuns - 1] == term) {
+            return retainedRuns == starts.length
                     ? this
-                    : new TermRuns(Arrays.copyOf(starts, kept), Arrays.copyOf(terms, kept));
+                    : new TermRuns(
+                            Arrays.copyOf(starts, retainedRuns),
+                            Arrays.copyOf(terms, retainedRuns));
         }
-        long[] newStarts = Arrays.copyOf(starts, kept + 1);
-        long[] newTerms = Arrays.copyOf(terms, kept + 1);
-        newStarts[kept] = index;
-        newTerms[kept] = term;
+        long[] newStarts = Arrays.copyOf(starts, retainedRuns + 1);
+        long[] newTerms = Arrays.copyOf(terms, retainedRuns + 1);
+        newStarts[retainedRuns] = index;
+        newTerms[retainedRuns] = term;
         return new TermRuns(newStarts, newTerms);
     }
 
     /** Returns a copy without the runs that end before {@code index}. */
     TermRuns truncatePrefix(long index) {
-        int found = Arrays.binarySearch(starts, index);
-        int first = found >= 0 ? found : Math.max(0, -found - 2);
-        if (first == 0) return this;
+        int searchResult = Arrays.binarySearch(starts, index);
+        int firstRun = searchResult >= 0 ? searchResult : Math.max(0, -searchResult - 2);
+        if (firstRun == 0) return this;
         return new TermRuns(
-                Arrays.copyOfRange(starts, first, starts.length),
-                Arrays.copyOfRange(terms, first, terms.length));
+                Arrays.copyOfRange(starts, firstRun, starts.length),
+                Arrays.copyOfRange(terms, firstRun, terms.length));
     }
 }

@@ -23,9 +23,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A Xodus environment on {@link ChecksummedLogFiles}, with three stores: {@code data}, {@code
- * blobs} for the chunks of large values, and {@code meta}. All Xodus exceptions are converted to
- * {@link StorageException}.
+ * A Xodus environment on {@link ChecksummedLogFiles}, with three stores: {@code dataStore}, {@code
+ * blobs} for the chunks of large values, and {@code metaStore}. All Xodus exceptions are converted
+ * to {@link StorageException}.
  *
  * <p>The environments of a directory are numbered by generation; a snapshot install or a
  * defragmentation fills the next one. Thread-safe, provided that writes are serialized.
@@ -36,8 +36,8 @@ final class XodusDatabase implements AutoCloseable {
     private final long generation;
     private final ChecksummedLogFiles files;
     private final EnvironmentImpl environment;
-    private final Store data;
-    private final Store meta;
+    private final Store dataStore;
+    private final Store metaStore;
     private final ChunkedValues values;
     private volatile boolean closed;
 
@@ -59,9 +59,9 @@ final class XodusDatabase implements AutoCloseable {
             stores[1] = openStore("blobs", transaction);
             stores[2] = openStore("meta", transaction);
         });
-        data = stores[0];
+        dataStore = stores[0];
         values = new ChunkedValues(stores[1], settings.chunkBytes());
-        meta = stores[2];
+        metaStore = stores[2];
     }
 
     private Store openStore(String name, Transaction transaction) {
@@ -74,10 +74,11 @@ final class XodusDatabase implements AutoCloseable {
             Path directory,
             long generation,
             XodusSettings settings,
-            FailureLatch failure)
+            FailureLatch failureLatch)
             throws IOException {
         ChecksummedLogFiles files =
-                ChecksummedLogFiles.create(io, directory, prefix(generation), settings, failure);
+                ChecksummedLogFiles.create(
+                        io, directory, prefix(generation), settings, failureLatch);
         XodusDatabase database = openEnvironment(io, directory, generation, settings, files);
         try {
             database.sync();
@@ -94,10 +95,10 @@ final class XodusDatabase implements AutoCloseable {
             Path directory,
             long generation,
             XodusSettings settings,
-            FailureLatch failure)
+            FailureLatch failureLatch)
             throws IOException {
         ChecksummedLogFiles files =
-                ChecksummedLogFiles.open(io, directory, prefix(generation), failure);
+                ChecksummedLogFiles.open(io, directory, prefix(generation), failureLatch);
         return openEnvironment(io, directory, generation, settings, files);
     }
 
@@ -171,12 +172,12 @@ final class XodusDatabase implements AutoCloseable {
         return generation;
     }
 
-    Store data() {
-        return data;
+    Store dataStore() {
+        return dataStore;
     }
 
-    Store meta() {
-        return meta;
+    Store metaStore() {
+        return metaStore;
     }
 
     ChunkedValues values() {
@@ -244,7 +245,7 @@ final class XodusDatabase implements AutoCloseable {
     }
 
     /** Begins a read-only transaction. It must be ended with {@code abort}, from any thread. */
-    Transaction snapshot() {
+    Transaction beginReadTransaction() {
         files.requireUsable();
         return callXodus(environment::beginReadonlyTransaction);
     }

@@ -38,15 +38,15 @@ final class XodusRaftLog implements RaftLog {
     private static final long MAX_GROUP_BYTES = 32L << 20;
 
     /**
-     * Compacted entries deleted per transaction. Appends wait for it, which takes a few
-     * milliseconds.
+     * The number of compacted entries that one transaction deletes. Appends wait for that
+     * transaction, which takes a few milliseconds.
      */
     private static final long DELETE_BATCH_SIZE = 256;
 
     private final StorageEnv env;
     private final XodusSettings settings;
     private final AutoCloseable directoryLock;
-    private final FailureLatch failure;
+    private final FailureLatch failureLatch;
     private final IoThread writer = new IoThread("quorate-log-write");
 
     /** The read lock is held to read the environment, and the write lock to reopen it. */
@@ -57,24 +57,24 @@ final class XodusRaftLog implements RaftLog {
     // Guarded by lock, which is never held during I/O.
     private final Object lock = new Object();
     private final ArrayDeque<Batch> queue = new ArrayDeque<>();
-    private final TreeMap<Long, LogEntry> pending = new TreeMap<>(); // not written to Xodus yet
+    private final TreeMap<Long, LogEntry> pendingEntries =
+            new TreeMap<>(); // not written to Xodus yet
     private LogMetadata metadata; // includes all appended batches
-    private LogMetadata durable; // includes acknowledged batches and all compactions
+    private LogMetadata durableMetadata; // includes acknowledged batches and all compactions
     private long durableIndex;
-    private boolean scheduled;
+    private boolean writerScheduled;
     private boolean closed;
 
     // The index range that is stored in Xodus. Confined to the writer thread.
-    private long storedFirst;
-    private long storedLast;
+    private long firstStoredIndex;
+    private long lastStoredIndex;
 
     /** An atomic change to the log. {@code after} is the metadata once it is applied. */
     private record Batch(Change change, LogMetadata after, CompletableFuture<Void> future) {}
 
     private sealed interface Change {}
 
-    private record Append(List<LogEntry> countEntries, @Nullable HardState state)
-            implements Change {}
+    private record Append(List<LogEntry> entries, @Nullable HardState state) implements Change {}
 
     private record Reset() implements Change {}
 
@@ -84,12 +84,12 @@ final class XodusRaftLog implements RaftLog {
             StorageEnv env,
             XodusSettings settings,
             AutoCloseable directoryLock,
-            FailureLatch failure,
+            FailureLatch failureLatch,
             XodusDatabase database) {
         this.env = env;
         this.settings = settings;
         this.directoryLock = directoryLock;
-        this.failure = failure;
+        this.failureLatch = failureLatch;
         this.database = database;
         loadMetadata();
     }
@@ -112,28 +112,30 @@ final class XodusRaftLog implements RaftLog {
 
     private static XodusRaftLog openLocked(
             StorageEnv env, XodusSettings settings, AutoCloseable directoryLock) {
-        FailureLatch failure = new FailureLatch(env);
+        FailureLatch failureLatch = new FailureLatch(env);
         try {
             XodusDatabase database =
-                    CurrentGeneration.openCurrent(env, StorageProvider.Part.LOG, settings, failure);
-            return new XodusRaftLog(env, settings, directoryLock, failure, database);
+                    CurrentGeneration.openCurrent(
+                            env, StorageProvider.Part.LOG, settings, failureLatch);
+            return new XodusRaftLog(env, settings, directoryLock, failureLatch, database);
         } catch (IOException e) {
             throw StorageException.of("cannot open the log in " + env.directory(), e);
         }
     }
 
     private void loadMetadata() {
-        XodusDatabase opened = database;
-        Transaction transaction = opened.snapshot();
+        XodusDatabase openedDatabase = database;
+        Transaction transaction = openedDatabase.beginReadTransaction();
         try {
-            durable = XodusDatabase.callXodus(() -> LogRecords.load(opened, transaction));
+            durableMetadata =
+                    XodusDatabase.callXodus(() -> LogRecords.load(openedDatabase, transaction));
         } finally {
             transaction.abort();
         }
-        metadata = durable;
-        durableIndex = durable.lastIndex();
-        storedFirst = durable.baseIndex() + 1;
-        storedLast = durable.lastIndex();
+        metadata = durableMetadata;
+        durableIndex = durableMetadata.lastIndex();
+        firstStoredIndex = durableMetadata.baseIndex() + 1;
+        lastStoredIndex = durableMetadata.lastIndex();
     }
 
     /**
@@ -142,7 +144,7 @@ final class XodusRaftLog implements RaftLog {
      */
     private LogMetadata currentMetadata() {
         if (closed) throw new StorageException.ClosedException("Xodus raft log");
-        failure.throwIfFailed();
+        failureLatch.throwIfFailed();
         return metadata;
     }
 
@@ -192,9 +194,9 @@ final class XodusRaftLog implements RaftLog {
     @Override
     public long term(long index) {
         synchronized (lock) {
-            LogMetadata current = currentMetadata();
-            if (index != current.baseIndex()) requireInRange(current, index);
-            return current.term(index);
+            LogMetadata currentMetadata = currentMetadata();
+            if (index != currentMetadata.baseIndex()) requireInRange(currentMetadata, index);
+            return currentMetadata.term(index);
         }
     }
 
@@ -212,29 +214,33 @@ final class XodusRaftLog implements RaftLog {
 
     @Override
     public void initialize(LogIdentity newIdentity) {
-        CompletableFuture<Void> done;
+        CompletableFuture<Void> future;
         synchronized (lock) {
-            LogMetadata current = currentMetadata();
-            if (current.identity() != null && !current.identity().equals(newIdentity)) {
-                throw new IllegalArgumentException("the log belongs to " + current.identity());
+            LogMetadata currentMetadata = currentMetadata();
+            if (currentMetadata.identity() != null
+                    && !currentMetadata.identity().equals(newIdentity)) {
+                throw new IllegalArgumentException(
+                        "the log belongs to " + currentMetadata.identity());
             }
-            done = enqueue(new Initialize(), current.initialize(newIdentity));
+            future = enqueue(new Initialize(), currentMetadata.initialize(newIdentity));
         }
-        IoThread.await(done);
+        IoThread.await(future);
     }
 
     @Override
     public CompletableFuture<Void> append(List<LogEntry> entries, @Nullable HardState state) {
         synchronized (lock) {
-            LogMetadata current = currentMetadata();
+            LogMetadata currentMetadata = currentMetadata();
             if (!entries.isEmpty()) {
-                requireContiguous(current, entries);
+                requireContiguous(currentMetadata, entries);
                 long first = entries.getFirst().index();
-                pending.tailMap(first, true).clear();
-                for (LogEntry entry : entries) pending.put(entry.index(), entry);
+                pendingEntries.tailMap(first, true).clear();
+                for (LogEntry entry : entries) pendingEntries.put(entry.index(), entry);
                 durableIndex = Math.min(durableIndex, first - 1);
             }
-            return enqueue(new Append(List.copyOf(entries), state), current.append(entries, state));
+            return enqueue(
+                    new Append(List.copyOf(entries), state),
+                    currentMetadata.append(entries, state));
         }
     }
 
@@ -244,8 +250,8 @@ final class XodusRaftLog implements RaftLog {
             throw new IllegalArgumentException(
                     "entry " + first + " leaves a gap after " + metadata.lastIndex());
         }
-        long committed = Math.min(metadata.hardState().commit(), metadata.lastIndex());
-        if (first <= Math.max(metadata.baseIndex(), committed)) {
+        long lastCommittedIndex = Math.min(metadata.hardState().commit(), metadata.lastIndex());
+        if (first <= Math.max(metadata.baseIndex(), lastCommittedIndex)) {
             throw new IllegalArgumentException(
                     "entry " + first + " would replace a committed entry");
         }
@@ -259,14 +265,14 @@ final class XodusRaftLog implements RaftLog {
 
     @Override
     public void reset(long index, long term) {
-        CompletableFuture<Void> done;
+        CompletableFuture<Void> future;
         synchronized (lock) {
-            LogMetadata current = currentMetadata();
-            pending.clear();
+            LogMetadata currentMetadata = currentMetadata();
+            pendingEntries.clear();
             durableIndex = Math.min(durableIndex, index);
-            done = enqueue(new Reset(), current.reset(index, term));
+            future = enqueue(new Reset(), currentMetadata.reset(index, term));
         }
-        IoThread.await(done);
+        IoThread.await(future);
     }
 
     /** Queues a change for the writer thread. The caller must hold {@link #lock}. */
@@ -279,22 +285,22 @@ final class XodusRaftLog implements RaftLog {
     }
 
     private void schedule() {
-        if (scheduled) return;
-        scheduled = true;
+        if (writerScheduled) return;
+        writerScheduled = true;
         writer.execute(this::processQueue);
     }
 
     @Override
     public void compact(long index) {
         synchronized (lock) {
-            LogMetadata current = currentMetadata();
-            if (index <= current.baseIndex()) return;
+            LogMetadata currentMetadata = currentMetadata();
+            if (index <= currentMetadata.baseIndex()) return;
             if (index > durableIndex) {
                 throw new IllegalArgumentException(
                         "cannot compact to " + index + ": the durable index is " + durableIndex);
             }
-            metadata = current.compact(index, current.term(index));
-            durable = durable.compact(index, current.term(index));
+            metadata = currentMetadata.compact(index, currentMetadata.term(index));
+            durableMetadata = durableMetadata.compact(index, currentMetadata.term(index));
             schedule();
         }
     }
@@ -308,7 +314,7 @@ final class XodusRaftLog implements RaftLog {
                 boolean deleted = deleteCompacted(DELETE_BATCH_SIZE);
                 synchronized (lock) {
                     if (deleted || !queue.isEmpty()) continue;
-                    scheduled = false;
+                    writerScheduled = false;
                     return;
                 }
             }
@@ -328,11 +334,11 @@ final class XodusRaftLog implements RaftLog {
     }
 
     private static long countEntries(List<Batch> group) {
-        long entries = 0;
+        long count = 0;
         for (Batch batch : group) {
-            if (batch.change instanceof Append append) entries += append.countEntries.size();
+            if (batch.change instanceof Append append) count += append.entries.size();
         }
-        return entries;
+        return count;
     }
 
     private List<Batch> takeGroup() {
@@ -343,7 +349,7 @@ final class XodusRaftLog implements RaftLog {
                 Batch batch = queue.remove();
                 group.add(batch);
                 if (batch.change instanceof Append append) {
-                    for (LogEntry entry : append.countEntries) bytes += entry.data().length;
+                    for (LogEntry entry : append.entries) bytes += entry.data().length;
                 }
             }
         }
@@ -351,11 +357,11 @@ final class XodusRaftLog implements RaftLog {
     }
 
     private void write(List<Batch> group) {
-        failure.throwIfFailed();
+        failureLatch.throwIfFailed();
         long startNanos = System.nanoTime();
         XodusDatabase target = database;
-        long first = storedFirst;
-        long last = storedLast;
+        long first = firstStoredIndex;
+        long last = lastStoredIndex;
         boolean written = false;
         try {
             target.update(transaction -> {
@@ -364,8 +370,8 @@ final class XodusRaftLog implements RaftLog {
             written = true;
         } finally {
             if (!written) {
-                storedFirst = first;
-                storedLast = last;
+                firstStoredIndex = first;
+                lastStoredIndex = last;
             }
         }
         long writtenNanos = System.nanoTime();
@@ -385,12 +391,12 @@ final class XodusRaftLog implements RaftLog {
                 if (state != null) LogRecords.putHardState(target, transaction, state);
             }
             case Reset() -> {
-                LogRecords.delete(target, transaction, storedFirst, storedLast);
+                LogRecords.delete(target, transaction, firstStoredIndex, lastStoredIndex);
                 LogMetadata after = batch.after;
                 LogRecords.putBase(target, transaction, after.baseIndex(), after.baseTerm());
                 LogRecords.putHardState(target, transaction, after.hardState());
-                storedFirst = after.baseIndex() + 1;
-                storedLast = after.baseIndex();
+                firstStoredIndex = after.baseIndex() + 1;
+                lastStoredIndex = after.baseIndex();
             }
             case Initialize() ->
                     LogRecords.putIdentity(
@@ -400,9 +406,11 @@ final class XodusRaftLog implements RaftLog {
 
     private void put(XodusDatabase target, Transaction transaction, List<LogEntry> entries) {
         long first = entries.getFirst().index();
-        if (first <= storedLast) LogRecords.delete(target, transaction, first, storedLast);
+        if (first <= lastStoredIndex) {
+            LogRecords.delete(target, transaction, first, lastStoredIndex);
+        }
         for (LogEntry entry : entries) LogRecords.put(target, transaction, entry);
-        storedLast = entries.getLast().index();
+        lastStoredIndex = entries.getLast().index();
     }
 
     private void acknowledge(List<Batch> group) {
@@ -410,39 +418,43 @@ final class XodusRaftLog implements RaftLog {
             Batch last = group.getLast();
             // A compaction can happen while an append is in flight, but not during a reset, which
             // blocks its caller.
-            durable =
+            durableMetadata =
                     last.change instanceof Reset
                             ? last.after
-                            : last.after.compact(durable.baseIndex(), durable.baseTerm());
+                            : last.after.compact(
+                                    durableMetadata.baseIndex(), durableMetadata.baseTerm());
             for (Batch batch : group) {
                 if (!(batch.change instanceof Append append)) continue;
                 // Keep entries that a later append has put at the same index.
-                for (LogEntry entry : append.countEntries) pending.remove(entry.index(), entry);
+                for (LogEntry entry : append.entries) pendingEntries.remove(entry.index(), entry);
             }
-            long replacedFrom = pending.isEmpty() ? Long.MAX_VALUE : pending.firstKey();
+            long replacedFrom =
+                    pendingEntries.isEmpty() ? Long.MAX_VALUE : pendingEntries.firstKey();
             durableIndex =
-                    Math.min(durable.lastIndex(), Math.min(replacedFrom - 1, metadata.lastIndex()));
+                    Math.min(
+                            durableMetadata.lastIndex(),
+                            Math.min(replacedFrom - 1, metadata.lastIndex()));
         }
         for (Batch batch : group) batch.future.complete(null);
     }
 
     /** Rolls back a group and all batches queued after it, and fails their futures. */
-    private void rollBack(List<Batch> group, StorageException reason) {
-        List<Batch> failed = new ArrayList<>(group);
+    private void rollBack(List<Batch> group, StorageException cause) {
+        List<Batch> failedBatches = new ArrayList<>(group);
         synchronized (lock) {
-            failed.addAll(queue);
+            failedBatches.addAll(queue);
             queue.clear();
-            pending.clear();
-            metadata = durable;
+            pendingEntries.clear();
+            metadata = durableMetadata;
             durableIndex = metadata.lastIndex();
         }
-        for (Batch batch : failed) batch.future.completeExceptionally(reason);
+        for (Batch batch : failedBatches) batch.future.completeExceptionally(cause);
     }
 
     private void fail(List<Batch> group, Throwable e) {
         StorageException.FatalException fatal =
                 new StorageException.FatalException("the raft log writer failed: " + e, e);
-        failure.markFailed(fatal);
+        failureLatch.markFailed(fatal);
         rollBack(group, fatal);
     }
 
@@ -456,15 +468,16 @@ final class XodusRaftLog implements RaftLog {
             long checkpointSequence = database.checkpointSequence();
             database.close();
             database =
-                    CurrentGeneration.openCurrent(env, StorageProvider.Part.LOG, settings, failure);
-            XodusDatabase opened = database;
-            Transaction transaction = opened.snapshot();
-            LogMetadata recovered =
-                    XodusDatabase.callXodus(() -> LogRecords.load(opened, transaction));
+                    CurrentGeneration.openCurrent(
+                            env, StorageProvider.Part.LOG, settings, failureLatch);
+            XodusDatabase openedDatabase = database;
+            Transaction transaction = openedDatabase.beginReadTransaction();
+            LogMetadata recoveredMetadata =
+                    XodusDatabase.callXodus(() -> LogRecords.load(openedDatabase, transaction));
             transaction.abort();
-            storedFirst = recovered.baseIndex() + 1;
-            storedLast = recovered.lastIndex();
-            return opened.checkpointSequence() > checkpointSequence;
+            firstStoredIndex = recoveredMetadata.baseIndex() + 1;
+            lastStoredIndex = recoveredMetadata.lastIndex();
+            return openedDatabase.checkpointSequence() > checkpointSequence;
         } catch (IOException | StorageException e) {
             throw reopenFailed(e);
         } finally {
@@ -476,7 +489,7 @@ final class XodusRaftLog implements RaftLog {
     private StorageException reopenFailed(Exception e) {
         var fatal =
                 new StorageException.FatalException("cannot reopen the log after a full disk", e);
-        failure.markFailed(fatal);
+        failureLatch.markFailed(fatal);
         return fatal;
     }
 
@@ -485,22 +498,22 @@ final class XodusRaftLog implements RaftLog {
      * next sync. Returns false if there was nothing to delete or the deletion failed.
      */
     private boolean deleteCompacted(long maxEntries) {
-        long base;
+        long baseIndex;
         synchronized (lock) {
             // Use the durable base index. The current one may come from a reset that can still fail
             // on a full disk.
-            base = durable.baseIndex();
+            baseIndex = durableMetadata.baseIndex();
         }
-        if (storedFirst > base || failure.hasFailed()) return false;
-        long to = Math.min(base, storedFirst + maxEntries - 1);
+        if (firstStoredIndex > baseIndex || failureLatch.hasFailed()) return false;
+        long to = Math.min(baseIndex, firstStoredIndex + maxEntries - 1);
         XodusDatabase target = database;
         try {
             target.update(transaction -> {
                 long term = LogRecords.read(target, transaction, to).term();
-                LogRecords.delete(target, transaction, storedFirst, to);
+                LogRecords.delete(target, transaction, firstStoredIndex, to);
                 LogRecords.putBase(target, transaction, to, term);
             });
-            storedFirst = to + 1;
+            firstStoredIndex = to + 1;
             return true;
         } catch (StorageException e) {
             // On a full disk, this is retried after the next group. Any other failure is permanent,
@@ -524,27 +537,28 @@ final class XodusRaftLog implements RaftLog {
     private List<LogEntry> readLocked(long from, long toExclusive, long maxBytes) {
         XodusDatabase source;
         Transaction transaction;
-        List<LogEntry> unwritten = new ArrayList<>(); // a suffix of the range, possibly all of it
+        List<LogEntry> unwrittenEntries =
+                new ArrayList<>(); // a suffix of the range, possibly all of it
         synchronized (lock) {
-            LogMetadata current = currentMetadata();
+            LogMetadata currentMetadata = currentMetadata();
             if (from >= toExclusive) return List.of();
-            requireInRange(current, from);
-            requireInRange(current, toExclusive - 1);
-            unwritten.addAll(pending.subMap(from, toExclusive).values());
-            if (unwritten.size() == toExclusive - from) {
-                return concatWithinLimit(List.of(), unwritten, maxBytes);
+            requireInRange(currentMetadata, from);
+            requireInRange(currentMetadata, toExclusive - 1);
+            unwrittenEntries.addAll(pendingEntries.subMap(from, toExclusive).values());
+            if (unwrittenEntries.size() == toExclusive - from) {
+                return concatWithinLimit(List.of(), unwrittenEntries, maxBytes);
             }
             source = database;
-            transaction = source.snapshot();
+            transaction = source.beginReadTransaction();
         }
         try {
-            long storedEnd = toExclusive - unwritten.size();
+            long storedEnd = toExclusive - unwrittenEntries.size();
             List<LogEntry> storedEntries =
                     XodusDatabase.callXodus(
                             () -> LogRecords.read(source, transaction, from, storedEnd, maxBytes));
             return storedEntries.size() < storedEnd - from
                     ? storedEntries
-                    : concatWithinLimit(storedEntries, unwritten, maxBytes);
+                    : concatWithinLimit(storedEntries, unwrittenEntries, maxBytes);
         } catch (StorageException e) {
             throw source.onReadFailure(e);
         } finally {
@@ -596,7 +610,7 @@ final class XodusRaftLog implements RaftLog {
      */
     private Void syncCompaction() {
         try {
-            if (!failure.hasFailed()) database.sync();
+            if (!failureLatch.hasFailed()) database.sync();
         } catch (StorageException e) {
             // The entries reappear at the next start, and are deleted again.
         }

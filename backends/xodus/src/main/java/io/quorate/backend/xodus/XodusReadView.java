@@ -38,9 +38,9 @@ final class XodusReadView implements ReadView {
     @Override
     public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
         return read(() -> {
-            ByteIterable stored =
-                    database().data().get(transaction(), StateWriter.key(keyspace, key));
-            return stored == null ? null : decode(stored);
+            ByteIterable storedValue =
+                    database().dataStore().get(transaction(), StateWriter.key(keyspace, key));
+            return storedValue == null ? null : decode(storedValue);
         });
     }
 
@@ -52,8 +52,8 @@ final class XodusReadView implements ReadView {
         return snapshot.transaction();
     }
 
-    private byte[] decode(ByteIterable stored) {
-        return database().values().decode(transaction(), stored);
+    private byte[] decode(ByteIterable storedValue) {
+        return database().values().decode(transaction(), storedValue);
     }
 
     /**
@@ -108,14 +108,14 @@ final class XodusReadView implements ReadView {
             this.from = from == null ? new byte[] {id} : prefixed(id, from);
             byte[] end = keyspace.id() == 255 ? null : new byte[] {(byte) (id + 1)};
             this.toExclusive = toExclusive == null ? end : prefixed(id, toExclusive);
-            cursor = database().data().openCursor(transaction());
+            cursor = database().dataStore().openCursor(transaction());
         }
 
         private static byte[] prefixed(byte id, byte[] key) {
-            byte[] stored = new byte[1 + key.length];
-            stored[0] = id;
-            System.arraycopy(key, 0, stored, 1, key.length);
-            return stored;
+            byte[] prefixedKey = new byte[1 + key.length];
+            prefixedKey[0] = id;
+            System.arraycopy(key, 0, prefixedKey, 1, key.length);
+            return prefixedKey;
         }
 
         @Override
@@ -130,12 +130,12 @@ final class XodusReadView implements ReadView {
             boolean found = started ? advance() : seekFirst();
             started = true;
             if (!found) return null;
-            byte[] stored = XodusDatabase.bytes(cursor.getKey());
+            byte[] prefixedKey = XodusDatabase.bytes(cursor.getKey());
             boolean inRange =
-                    Arrays.compareUnsigned(stored, from) >= 0
+                    Arrays.compareUnsigned(prefixedKey, from) >= 0
                             && (toExclusive == null
-                                    || Arrays.compareUnsigned(stored, toExclusive) < 0);
-            return inRange ? Arrays.copyOfRange(stored, 1, stored.length) : null;
+                                    || Arrays.compareUnsigned(prefixedKey, toExclusive) < 0);
+            return inRange ? Arrays.copyOfRange(prefixedKey, 1, prefixedKey.length) : null;
         }
 
         private boolean advance() {

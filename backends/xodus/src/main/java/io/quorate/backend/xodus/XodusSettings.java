@@ -21,10 +21,11 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
         return of(settings, Math.min(128 * MIB, Runtime.getRuntime().maxMemory() / 8));
     }
 
-    private static XodusSettings of(Settings settings, long cacheBytes) {
+    private static XodusSettings of(Settings settings, long defaultCacheBytes) {
         long fileBytes = settings.getByteSize("file-bytes", 16 * MIB, 64 * KIB, 1024 * MIB);
         int pageBytes = (int) settings.getByteSize("page-bytes", 4 * KIB, KIB, 64 * KIB);
-        long cache = settings.getByteSize("cache-bytes", cacheBytes, 64 * KIB, 1L << 40);
+        long configuredCacheBytes =
+                settings.getByteSize("cache-bytes", defaultCacheBytes, 64 * KIB, 1L << 40);
         settings.rejectUnknown();
         if (!isValidGeometry(fileBytes, pageBytes)) {
             throw new IllegalArgumentException(
@@ -34,14 +35,17 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
                             + " and "
                             + fileBytes);
         }
-        return new XodusSettings(fileBytes, pageBytes, cache);
+        return new XodusSettings(fileBytes, pageBytes, configuredCacheBytes);
     }
 
     /** Returns whether the file and page sizes are valid. */
     static boolean isValidGeometry(long fileBytes, int pageBytes) {
-        boolean page =
+        boolean validPageSize =
                 Integer.bitCount(pageBytes) == 1 && pageBytes >= KIB && pageBytes <= 64 * KIB;
-        return page && fileBytes > 0 && fileBytes <= 1024 * MIB && fileBytes % (64 * KIB) == 0;
+        return validPageSize
+                && fileBytes > 0
+                && fileBytes <= 1024 * MIB
+                && fileBytes % (64 * KIB) == 0;
     }
 
     /**

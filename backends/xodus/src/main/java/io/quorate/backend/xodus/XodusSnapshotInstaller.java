@@ -24,12 +24,12 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
 
     private final XodusStateStore store;
     private final LogPosition position;
-    private final IoThread thread = new IoThread("quorate-state-install");
+    private final IoThread ioThread = new IoThread("quorate-state-install");
     private @Nullable BulkLoader loader; // created lazily
     private @Nullable StateMetadata preparedMetadata; // null until prepared
-    private List<Entry> pending = new ArrayList<>();
+    private List<Entry> pendingEntries = new ArrayList<>();
     private long pendingBytes;
-    private int lastId = -1;
+    private int lastKeyspaceId = -1;
     private byte[] lastKey = new byte[0];
     private boolean closed;
 
@@ -47,29 +47,29 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
             throw new IllegalStateException("the snapshot is already prepared; commit it");
         }
         requireAscending(keyspace.id(), key);
-        pending.add(new Entry(StateWriter.key(keyspace, key), value));
+        pendingEntries.add(new Entry(StateWriter.key(keyspace, key), value));
         pendingBytes += key.length + value.length;
-        if (pendingBytes >= BATCH_BYTES || pending.size() >= BATCH_ENTRIES) {
-            thread.call(this::write);
+        if (pendingBytes >= BATCH_BYTES || pendingEntries.size() >= BATCH_ENTRIES) {
+            ioThread.call(this::writePending);
         }
     }
 
-    private Void write() {
+    private Void writePending() {
         if (loader == null) loader = new BulkLoader(store.createDatabase());
-        for (Entry entry : pending) loader.put(entry.key, entry.value);
-        pending = new ArrayList<>();
+        for (Entry entry : pendingEntries) loader.put(entry.key, entry.value);
+        pendingEntries = new ArrayList<>();
         pendingBytes = 0;
         return null;
     }
 
     @Override
-    @SuppressWarnings("NullAway") // write() creates the loader
+    @SuppressWarnings("NullAway") // writePending() creates the loader
     public synchronized void prepare() {
         requireOpen();
         if (preparedMetadata != null) return;
         preparedMetadata =
-                thread.call(() -> {
-                    write();
+                ioThread.call(() -> {
+                    writePending();
                     return loader.finish(position);
                 });
     }
@@ -86,12 +86,12 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
     @Override
     public synchronized void close() {
         if (closed) return;
-        BulkLoader abandoned = loader;
+        BulkLoader abandonedLoader = loader;
         loader = null;
         try {
-            if (abandoned != null) {
-                thread.call(() -> {
-                    abandoned.discard();
+            if (abandonedLoader != null) {
+                ioThread.call(() -> {
+                    abandonedLoader.discard();
                     return null;
                 });
             }
@@ -102,7 +102,7 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
 
     private void markClosed() {
         closed = true;
-        thread.shutdown();
+        ioThread.shutdown();
         store.endInstall();
     }
 
@@ -111,11 +111,13 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
     }
 
     private void requireAscending(int id, byte[] key) {
-        boolean ascends = id > lastId || id == lastId && Arrays.compareUnsigned(key, lastKey) > 0;
+        boolean ascends =
+                id > lastKeyspaceId
+                        || id == lastKeyspaceId && Arrays.compareUnsigned(key, lastKey) > 0;
         if (!ascends) {
             throw new IllegalArgumentException("keyspace IDs and keys must be in ascending order");
         }
-        lastId = id;
+        lastKeyspaceId = id;
         lastKey = key;
     }
 }

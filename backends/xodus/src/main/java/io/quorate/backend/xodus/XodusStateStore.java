@@ -42,19 +42,19 @@ final class XodusStateStore implements StateStore {
     private final IoThread writer = new IoThread("quorate-state-commit");
     private final IoThread syncer = new IoThread("quorate-state-force");
     private final Set<DatabaseRef> databaseRefs = ConcurrentHashMap.newKeySet();
-    private final FailureLatch failure;
+    private final FailureLatch failureLatch;
     private final AtomicInteger queuedSyncs = new AtomicInteger();
 
-    private volatile StateMetadata meta;
+    private volatile StateMetadata metadata;
     private volatile LogPosition durableApplied;
     private volatile boolean closed;
 
     // Guarded by lock, which is never held during I/O.
     private final Object lock = new Object();
-    private DatabaseRef current;
+    private DatabaseRef currentRef;
     // Reusable snapshots of the latest commit.
     private final Deque<ReadSnapshot> idleSnapshots = new ArrayDeque<>();
-    private long commits;
+    private long commitCount;
     private long lastGeneration;
     private @Nullable XodusSnapshotInstaller installer;
 
@@ -64,7 +64,7 @@ final class XodusStateStore implements StateStore {
      */
     private final class DatabaseRef {
         final XodusDatabase database;
-        private final AtomicInteger references = new AtomicInteger(1);
+        private final AtomicInteger refCount = new AtomicInteger(1);
 
         DatabaseRef(XodusDatabase database) {
             this.database = database;
@@ -72,11 +72,11 @@ final class XodusStateStore implements StateStore {
         }
 
         void retain() {
-            references.incrementAndGet();
+            refCount.incrementAndGet();
         }
 
         void release() {
-            if (references.decrementAndGet() == 0 && !closed) syncer.execute(this::delete);
+            if (refCount.decrementAndGet() == 0 && !closed) syncer.execute(this::delete);
         }
 
         private void delete() {
@@ -87,7 +87,7 @@ final class XodusStateStore implements StateStore {
             } catch (StorageException.NoSpaceException e) {
                 // The next open deletes the remaining files.
             } catch (StorageException e) {
-                failure.markFailed(e);
+                failureLatch.markFailed(e);
             }
         }
     }
@@ -96,18 +96,18 @@ final class XodusStateStore implements StateStore {
             StorageEnv env,
             XodusSettings settings,
             AutoCloseable directoryLock,
-            FailureLatch failure,
+            FailureLatch failureLatch,
             XodusDatabase database) {
         this.env = env;
         this.settings = settings;
         this.directoryLock = directoryLock;
-        this.failure = failure;
-        current = new DatabaseRef(database);
+        this.failureLatch = failureLatch;
+        currentRef = new DatabaseRef(database);
         lastGeneration = database.generation();
-        Transaction transaction = database.snapshot();
-        meta = XodusDatabase.callXodus(() -> StateMetadata.read(database, transaction));
+        Transaction transaction = database.beginReadTransaction();
+        metadata = XodusDatabase.callXodus(() -> StateMetadata.read(database, transaction));
         transaction.abort();
-        durableApplied = meta.applied();
+        durableApplied = metadata.applied();
     }
 
     /** Opens and recovers the state store in a directory, or creates a new one. */
@@ -129,11 +129,11 @@ final class XodusStateStore implements StateStore {
     private static XodusStateStore openLocked(
             StorageEnv env, XodusSettings settings, AutoCloseable directoryLock) {
         try {
-            FailureLatch failure = new FailureLatch(env);
+            FailureLatch failureLatch = new FailureLatch(env);
             XodusDatabase database =
                     CurrentGeneration.openCurrent(
-                            env, StorageProvider.Part.STATE, settings, failure);
-            return new XodusStateStore(env, settings, directoryLock, failure, database);
+                            env, StorageProvider.Part.STATE, settings, failureLatch);
+            return new XodusStateStore(env, settings, directoryLock, failureLatch, database);
         } catch (IOException e) {
             throw StorageException.of("cannot open the state in " + env.directory(), e);
         }
@@ -141,13 +141,13 @@ final class XodusStateStore implements StateStore {
 
     private void requireUsable() {
         if (closed) throw new StorageException.ClosedException("Xodus state store");
-        failure.throwIfFailed();
+        failureLatch.throwIfFailed();
     }
 
     @Override
     public LogPosition applied() {
         requireUsable();
-        return meta.applied();
+        return metadata.applied();
     }
 
     @Override
@@ -161,35 +161,35 @@ final class XodusStateStore implements StateStore {
             WriteBatch batch, LogPosition position, Durability durability) {
         requireUsable();
         long startNanos = System.nanoTime();
-        writer.call(() -> commitOnThread(batch, position));
+        writer.call(() -> commitOnWriterThread(batch, position));
         return switch (durability) {
             case LAZY -> CompletableFuture.completedFuture(null);
             case SYNC -> {
-                CompletableFuture<Void> done = new CompletableFuture<>();
-                syncer.execute(() -> sync(done, startNanos));
-                yield done;
+                CompletableFuture<Void> future = new CompletableFuture<>();
+                syncer.execute(() -> sync(future, startNanos));
+                yield future;
             }
         };
     }
 
-    private Void commitOnThread(WriteBatch batch, LogPosition position) {
+    private Void commitOnWriterThread(WriteBatch batch, LogPosition position) {
         requireUsable();
-        StateMetadata before = meta;
-        if (position.index() < before.applied().index()) {
+        StateMetadata previousMetadata = metadata;
+        if (position.index() < previousMetadata.applied().index()) {
             throw new IllegalArgumentException(
                     "cannot commit at index "
                             + position.index()
                             + ": already at index "
-                            + before.applied().index());
+                            + previousMetadata.applied().index());
         }
         XodusDatabase database = currentDatabase();
-        StateMetadata[] after = new StateMetadata[1];
+        StateMetadata[] newMetadata = new StateMetadata[1];
         database.update(transaction -> {
-            StateWriter stateWriter = new StateWriter(database, transaction, before);
+            StateWriter stateWriter = new StateWriter(database, transaction, previousMetadata);
             stateWriter.apply(batch);
-            after[0] = stateWriter.finish(position);
+            newMetadata[0] = stateWriter.finish(position);
         });
-        publish(after[0]);
+        publish(newMetadata[0]);
         // Files that Xodus has garbage-collected are deleted only by a sync.
         if (database.hasGarbage() && queuedSyncs.get() == 0) {
             queuedSyncs.incrementAndGet();
@@ -203,35 +203,35 @@ final class XodusStateStore implements StateStore {
 
     private XodusDatabase currentDatabase() {
         synchronized (lock) {
-            return current.database;
+            return currentRef.database;
         }
     }
 
-    private void publish(StateMetadata after) {
-        List<ReadSnapshot> old;
+    private void publish(StateMetadata newMetadata) {
+        List<ReadSnapshot> staleSnapshots;
         synchronized (lock) {
-            meta = after;
-            commits++;
-            old = List.copyOf(idleSnapshots);
+            metadata = newMetadata;
+            commitCount++;
+            staleSnapshots = List.copyOf(idleSnapshots);
             idleSnapshots.clear();
         }
-        for (ReadSnapshot snapshot : old) snapshot.release().run();
+        for (ReadSnapshot snapshot : staleSnapshots) snapshot.release().run();
     }
 
-    private void sync(CompletableFuture<Void> done, long startNanos) {
+    private void sync(CompletableFuture<Void> future, long startNanos) {
         try {
             requireUsable();
             syncCurrent();
             env.observe(StorageEnv.Timing.STATE_COMMIT, System.nanoTime() - startNanos);
-            done.complete(null);
+            future.complete(null);
         } catch (StorageException e) {
-            done.completeExceptionally(e);
+            future.completeExceptionally(e);
         }
     }
 
     private void syncQuietly() {
         try {
-            if (!closed && !failure.hasFailed()) syncCurrent();
+            if (!closed && !failureLatch.hasFailed()) syncCurrent();
         } catch (StorageException e) {
             // After a full disk, the next sync retries. Any other failure has already been
             // reported.
@@ -242,12 +242,12 @@ final class XodusStateStore implements StateStore {
         DatabaseRef ref;
         LogPosition syncedPosition;
         synchronized (lock) {
-            ref = current;
-            syncedPosition = meta.applied();
+            ref = currentRef;
+            syncedPosition = metadata.applied();
         }
         ref.database.sync();
         synchronized (lock) {
-            if (current == ref) durableApplied = syncedPosition;
+            if (currentRef == ref) durableApplied = syncedPosition;
         }
     }
 
@@ -261,15 +261,15 @@ final class XodusStateStore implements StateStore {
         DatabaseRef ref;
         long commitNumber;
         synchronized (lock) {
-            ReadSnapshot reusable = idleSnapshots.poll();
-            if (reusable != null) return reusable;
-            ref = current;
+            ReadSnapshot idleSnapshot = idleSnapshots.poll();
+            if (idleSnapshot != null) return idleSnapshot;
+            ref = currentRef;
             ref.retain();
-            commitNumber = commits;
+            commitNumber = commitCount;
         }
         try {
             XodusDatabase database = ref.database;
-            Transaction transaction = database.snapshot();
+            Transaction transaction = database.beginReadTransaction();
             LogPosition position =
                     XodusDatabase.callXodus(() -> StateMetadata.read(database, transaction))
                             .applied();
@@ -289,7 +289,7 @@ final class XodusStateStore implements StateStore {
 
     private void returnSnapshot(ReadSnapshot snapshot) {
         synchronized (lock) {
-            if (snapshot.commitNumber() == commits) {
+            if (snapshot.commitNumber() == commitCount) {
                 idleSnapshots.push(snapshot);
                 return;
             }
@@ -329,24 +329,27 @@ final class XodusStateStore implements StateStore {
             generation = ++lastGeneration;
         }
         try {
-            return XodusDatabase.create(env.io(), env.directory(), generation, settings, failure);
+            return XodusDatabase.create(
+                    env.io(), env.directory(), generation, settings, failureLatch);
         } catch (IOException e) {
-            throw translate("cannot create a Xodus environment in " + env.directory(), e);
+            throw toStorageException("cannot create a Xodus environment in " + env.directory(), e);
         }
     }
 
-    private StorageException translate(String operation, IOException e) {
+    private StorageException toStorageException(String operation, IOException e) {
         StorageException exception = StorageException.of(operation, e);
-        if (exception instanceof StorageException.FatalException) failure.markFailed(exception);
+        if (exception instanceof StorageException.FatalException) {
+            failureLatch.markFailed(exception);
+        }
         return exception;
     }
 
     /** Makes a loaded and synced environment the active one. */
-    void replace(XodusDatabase database, StateMetadata after) {
-        writer.call(() -> replaceOnThread(database, after));
+    void replace(XodusDatabase database, StateMetadata newMetadata) {
+        writer.call(() -> replaceOnWriterThread(database, newMetadata));
     }
 
-    private Void replaceOnThread(XodusDatabase database, StateMetadata after) {
+    private Void replaceOnWriterThread(XodusDatabase database, StateMetadata newMetadata) {
         requireUsable();
         try {
             CurrentGeneration.write(env.io(), env.directory(), database.generation());
@@ -360,14 +363,14 @@ final class XodusStateStore implements StateStore {
                     ? database.markFailed(exception)
                     : exception;
         }
-        DatabaseRef old;
+        DatabaseRef oldRef;
         synchronized (lock) {
-            old = current;
-            current = new DatabaseRef(database);
-            durableApplied = after.applied();
+            oldRef = currentRef;
+            currentRef = new DatabaseRef(database);
+            durableApplied = newMetadata.applied();
         }
-        publish(after);
-        old.release();
+        publish(newMetadata);
+        oldRef.release();
         return null;
     }
 
@@ -380,47 +383,47 @@ final class XodusStateStore implements StateStore {
     @Override
     public long sizeInUse() {
         requireUsable();
-        return meta.liveBytes();
+        return metadata.liveBytes();
     }
 
     /** Copies the live data into a new environment. Blocks commits, but not views. */
     @Override
     public void defragment() {
         requireUsable();
-        writer.call(this::defragmentOnThread);
+        writer.call(this::defragmentOnWriterThread);
         // Wait until the sync thread has deleted the old environment, so that the caller sees the
         // freed space.
         syncer.call(() -> null);
     }
 
-    private Void defragmentOnThread() {
+    private Void defragmentOnWriterThread() {
         DatabaseRef ref;
         synchronized (lock) {
-            ref = current;
+            ref = currentRef;
             ref.retain(); // keep the environment alive during the copy
         }
         try {
-            return copyOnThread(ref.database);
+            return copyToNewEnvironment(ref.database);
         } finally {
             ref.release();
         }
     }
 
-    private Void copyOnThread(XodusDatabase source) {
+    private Void copyToNewEnvironment(XodusDatabase source) {
         BulkLoader loader = new BulkLoader(createDatabase());
-        boolean done = false;
+        boolean success = false;
         try {
-            replaceOnThread(loader.database(), copy(source, loader));
-            done = true;
+            replaceOnWriterThread(loader.database(), copy(source, loader));
+            success = true;
         } finally {
-            if (!done) loader.discard();
+            if (!success) loader.discard();
         }
         return null;
     }
 
     private StateMetadata copy(XodusDatabase source, BulkLoader loader) {
-        Transaction transaction = source.snapshot();
-        try (Cursor cursor = source.data().openCursor(transaction)) {
+        Transaction transaction = source.beginReadTransaction();
+        try (Cursor cursor = source.dataStore().openCursor(transaction)) {
             while (XodusDatabase.callXodus(cursor::getNext)) {
                 ByteIterable key = XodusDatabase.iterable(XodusDatabase.bytes(cursor.getKey()));
                 byte[] value =
@@ -428,7 +431,7 @@ final class XodusStateStore implements StateStore {
                                 () -> source.values().decode(transaction, cursor.getValue()));
                 loader.put(key, value);
             }
-            return loader.finish(meta.applied());
+            return loader.finish(metadata.applied());
         } catch (StorageException e) {
             throw source.onReadFailure(e);
         } finally {
@@ -441,7 +444,7 @@ final class XodusStateStore implements StateStore {
         requireUsable();
         DatabaseRef ref;
         synchronized (lock) {
-            ref = current;
+            ref = currentRef;
             ref.retain();
         }
         try {

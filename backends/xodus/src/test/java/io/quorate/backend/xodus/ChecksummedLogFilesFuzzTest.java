@@ -23,7 +23,7 @@ class ChecksummedLogFilesFuzzTest {
     private static final int PAGE_BYTES = 1 << 10;
     private static final int DATA_BYTES = 1500;
 
-    private final UnaryOperator<byte[]> corrupt =
+    private final UnaryOperator<byte[]> corruptor =
             FuzzInputs.corrupt(assertDoesNotThrow(ChecksummedLogFilesFuzzTest::validInput));
 
     /**
@@ -35,7 +35,7 @@ class ChecksummedLogFilesFuzzTest {
             maxLength = 24,
             allocationMiB = 16)
     void files(byte[] input) throws IOException {
-        ByteBuffer in = ByteBuffer.wrap(corrupt.apply(input));
+        ByteBuffer in = ByteBuffer.wrap(corruptor.apply(input));
         var checkpoint =
                 new Checkpoint(
                         in.getLong(),
@@ -52,8 +52,9 @@ class ChecksummedLogFilesFuzzTest {
             checkpointFile.write(checkpoint.encodeSlot(), checkpoint.slotOffset());
             dataFile.write(in, 0);
         }
-        var failure = new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(disk));
-        ChecksummedLogFiles files = ChecksummedLogFiles.open(disk, DIRECTORY, "a", failure);
+        var failureLatch =
+                new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(disk));
+        ChecksummedLogFiles files = ChecksummedLogFiles.open(disk, DIRECTORY, "a", failureLatch);
         files.verify();
         files.closeAll();
     }

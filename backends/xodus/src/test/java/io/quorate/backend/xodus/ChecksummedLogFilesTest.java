@@ -22,13 +22,14 @@ class ChecksummedLogFilesTest {
     private static final int FILE_BYTES = 64 << 10;
 
     private final SimulatedDisk disk = new SimulatedDisk();
-    private final FailureLatch failure = new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY));
+    private final FailureLatch failureLatch =
+            new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY));
 
     @Test
     void fileRemovedAfterCaptureIsKeptUntilNextCheckpoint() throws IOException {
         XodusSettings settings = new XodusSettings(FILE_BYTES, 1024, 1 << 20);
         ChecksummedLogFiles files =
-                ChecksummedLogFiles.create(disk, DIRECTORY, "a", settings, failure);
+                ChecksummedLogFiles.create(disk, DIRECTORY, "a", settings, failureLatch);
         files.openOrCreateBlock(0, 0);
         files.write(new byte[FILE_BYTES], 0, FILE_BYTES);
         files.close();
@@ -50,9 +51,9 @@ class ChecksummedLogFilesTest {
         assertEquals(List.of((long) FILE_BYTES), addresses(disk.crash(new Random(1))));
     }
 
-    private List<Long> addresses(SimulatedDisk restarted) throws IOException {
+    private List<Long> addresses(SimulatedDisk restartedDisk) throws IOException {
         List<Long> addresses = new ArrayList<>();
-        ChecksummedLogFiles.open(restarted, DIRECTORY, "a", failure)
+        ChecksummedLogFiles.open(restartedDisk, DIRECTORY, "a", failureLatch)
                 .getBlocks()
                 .forEach(block -> addresses.add(block.getAddress()));
         return addresses;

@@ -34,14 +34,14 @@ class LogCompactionTest {
             log.append(entries(1, COUNT - 1), null).join();
             // Each group allows twice its entry count to be deleted, so keep the last group small.
             log.append(entries(COUNT, 1), new HardState(1, 1, COUNT)).join();
-            DiskOperationBlocker writes =
+            DiskOperationBlocker writeBlocker =
                     new DiskOperationBlocker(disk, operation -> operation == Operation.EXTEND);
             log.compact(COUNT);
-            writes.awaitBlocked();
-            CompletableFuture<SimulatedDisk> durable =
+            writeBlocker.awaitBlocked();
+            CompletableFuture<SimulatedDisk> diskSnapshot =
                     log.append(entries(COUNT + 1, 1), null).thenApply(done -> disk.copy());
-            writes.release();
-            diskAfterAppend = durable.get(60, TimeUnit.SECONDS);
+            writeBlocker.release();
+            diskAfterAppend = diskSnapshot.get(60, TimeUnit.SECONDS);
         }
         try (RaftLog log = open(diskAfterAppend)) {
             assertTrue(log.baseIndex() < COUNT, "the whole compaction ran before the append");

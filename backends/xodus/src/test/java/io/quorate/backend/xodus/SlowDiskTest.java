@@ -37,23 +37,24 @@ class SlowDiskTest {
                         .with("cache-bytes", "64KiB");
         try (StateStore store = new XodusStorageProvider().openState(env)) {
             fill(store);
-            DiskOperationBlocker reads =
+            DiskOperationBlocker readBlocker =
                     new DiskOperationBlocker(
                             disk,
                             operation ->
                                     operation == Operation.READ
                                             && Thread.currentThread() == slowReader);
-            try (ReadView first = store.view();
-                    ReadView second = store.view()) {
-                slowReader = Thread.ofPlatform().unstarted(() -> readAll(first));
+            try (ReadView firstView = store.view();
+                    ReadView secondView = store.view()) {
+                slowReader = Thread.ofPlatform().unstarted(() -> readAll(firstView));
                 slowReader.start();
                 try {
-                    reads.awaitBlocked();
-                    CompletableFuture<byte[]> other =
-                            CompletableFuture.supplyAsync(() -> second.get(KEYS, key(COUNT - 1)));
-                    assertArrayEquals(VALUE, other.get(60, TimeUnit.SECONDS));
+                    readBlocker.awaitBlocked();
+                    CompletableFuture<byte[]> concurrentRead =
+                            CompletableFuture.supplyAsync(
+                                    () -> secondView.get(KEYS, key(COUNT - 1)));
+                    assertArrayEquals(VALUE, concurrentRead.get(60, TimeUnit.SECONDS));
                 } finally {
-                    reads.release();
+                    readBlocker.release();
                     slowReader.join();
                 }
             }

@@ -44,19 +44,19 @@ final class SrvClusterLookup {
     }
 
     /**
-     * Returns all members in the records, even those whose hosts do not resolve yet. A member that
-     * omitted one would form a different cluster.
+     * Returns all members in the records, even those whose hosts do not resolve yet. If the local
+     * member left any of them out, it would form a different cluster than its peers.
      *
      * @throws DnsException if the records cannot be read, or the local member cannot be identified
      *     yet
      */
     InitialCluster resolve(DiscoveryEnv env) throws DnsException {
-        SortedMap<String, SrvRecord> byUrl = new TreeMap<>();
-        for (SrvRecord target : targets()) byUrl.put(url(target), target);
+        SortedMap<String, SrvRecord> recordsByUrl = new TreeMap<>();
+        for (SrvRecord target : lookupTargets()) recordsByUrl.put(url(target), target);
         SortedMap<String, List<String>> members = new TreeMap<>();
-        String localUrl = findLocalUrl(env, byUrl);
+        String localUrl = findLocalUrl(env, recordsByUrl);
         String localName = "";
-        for (String url : byUrl.keySet()) {
+        for (String url : recordsByUrl.keySet()) {
             String name = String.valueOf(members.size());
             if (url.equals(localUrl)) localName = name;
             members.put(name, List.of(url));
@@ -66,19 +66,19 @@ final class SrvClusterLookup {
     }
 
     /** Returns the TLS and the plaintext records. One of the two sets may be absent. */
-    private List<SrvRecord> targets() throws DnsException {
+    private List<SrvRecord> lookupTargets() throws DnsException {
         List<SrvRecord> targets = new ArrayList<>();
-        List<DnsException> notFound = new ArrayList<>();
+        List<DnsException> notFoundErrors = new ArrayList<>();
         for (boolean secure : new boolean[] {true, false}) {
             try {
                 targets.addAll(resolver.lookupServices(secure, SERVICE, clusterName, domain));
             } catch (DnsException e) {
                 if (e.isTemporary()) throw e;
-                notFound.add(e);
+                notFoundErrors.add(e);
             }
         }
-        if (notFound.size() == 2) {
-            throw DnsException.combine(notFound.getFirst(), notFound.getLast());
+        if (notFoundErrors.size() == 2) {
+            throw DnsException.combine(notFoundErrors.getFirst(), notFoundErrors.getLast());
         }
         return targets;
     }
@@ -88,20 +88,20 @@ final class SrvClusterLookup {
     }
 
     /** Returns the URL in the records that refers to the local member. */
-    private String findLocalUrl(DiscoveryEnv env, SortedMap<String, SrvRecord> byUrl)
+    private String findLocalUrl(DiscoveryEnv env, SortedMap<String, SrvRecord> recordsByUrl)
             throws DnsException {
-        String advertised = env.peerUrls().getFirst();
-        if (byUrl.containsKey(advertised)) return advertised;
-        MemberUrl advertisedUrl = MemberUrl.parse(advertised);
-        Set<InetAddress> addresses = addresses(advertisedUrl.asciiHost());
+        String advertisedPeerUrl = env.peerUrls().getFirst();
+        if (recordsByUrl.containsKey(advertisedPeerUrl)) return advertisedPeerUrl;
+        MemberUrl advertisedUrl = MemberUrl.parse(advertisedPeerUrl);
+        Set<InetAddress> addresses = resolveAddresses(advertisedUrl.asciiHost());
         List<String> matches = new ArrayList<>();
         DnsException lookupFailure = null;
-        for (Map.Entry<String, SrvRecord> entry : byUrl.entrySet()) {
+        for (Map.Entry<String, SrvRecord> entry : recordsByUrl.entrySet()) {
             SrvRecord target = entry.getValue();
             if (target.port() != advertisedUrl.port()) continue;
             try {
                 boolean isLocal =
-                        addresses(target.hostName()).stream().anyMatch(addresses::contains);
+                        resolveAddresses(target.hostName()).stream().anyMatch(addresses::contains);
                 if (isLocal) matches.add(entry.getKey());
             } catch (DnsException e) {
                 lookupFailure = e;
@@ -112,19 +112,19 @@ final class SrvClusterLookup {
         throw new DiscoveryException(
                 matches.isEmpty()
                         ? "cannot find local etcd member \"%s\" in SRV records; none of %s resolves to %s"
-                                .formatted(env.name(), byUrl.keySet(), advertised)
+                                .formatted(env.name(), recordsByUrl.keySet(), advertisedPeerUrl)
                         : "the SRV records %s all resolve to %s; keep only one of them"
-                                .formatted(matches, advertised));
+                                .formatted(matches, advertisedPeerUrl));
     }
 
-    private Set<InetAddress> addresses(String host) throws DnsException {
+    private Set<InetAddress> resolveAddresses(String host) throws DnsException {
         return new HashSet<>(resolver.lookupAddresses(host));
     }
 
-    private String requireSameScheme(MemberUrl advertisedUrl, String found) {
-        if (found.startsWith(advertisedUrl.scheme() + "://")) return found;
+    private String requireSameScheme(MemberUrl advertisedUrl, String matchedUrl) {
+        if (matchedUrl.startsWith(advertisedUrl.scheme() + "://")) return matchedUrl;
         throw new DiscoveryException(
                 "bootstrap at %s from DNS for %s has scheme mismatch with expected peer %s"
-                        .formatted(found, domain, advertisedUrl));
+                        .formatted(matchedUrl, domain, advertisedUrl));
     }
 }

@@ -27,8 +27,8 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 class DnsDiscoveryTest extends DiscoveryContract {
-    private static final String SECURE = "_etcd-server-ssl._tcp.example.com";
-    private static final String PLAIN = "_etcd-server._tcp.example.com";
+    private static final String TLS_SRV_NAME = "_etcd-server-ssl._tcp.example.com";
+    private static final String PLAINTEXT_SRV_NAME = "_etcd-server._tcp.example.com";
 
     private FakeNameServer nameServer;
 
@@ -66,7 +66,7 @@ class DnsDiscoveryTest extends DiscoveryContract {
         for (List<String> urls : members.values()) {
             URI url = URI.create(urls.getFirst());
             records.computeIfAbsent(
-                            url.getScheme().equals("https") ? SECURE : PLAIN,
+                            url.getScheme().equals("https") ? TLS_SRV_NAME : PLAINTEXT_SRV_NAME,
                             name -> new ArrayList<>())
                     .add(new Service(0, 0, url.getPort(), url.getHost()));
         }
@@ -88,10 +88,10 @@ class DnsDiscoveryTest extends DiscoveryContract {
                 .addHost("host-of-b.example.com", "10.0.0.2", "10.0.0.8");
         Service a = new Service(0, 0, 2380, "a.example.com");
         Service b = new Service(0, 0, 2380, "b.example.com");
-        Service unresolvable = new Service(0, 0, 2380, "c.example.com");
-        nameServer.serve(PLAIN, a, b, unresolvable);
+        Service unresolvableTarget = new Service(0, 0, 2380, "c.example.com");
+        nameServer.serve(PLAINTEXT_SRV_NAME, a, b, unresolvableTarget);
         InitialCluster first = discover("http://host-of-b.example.com:2380");
-        nameServer.serve(PLAIN, unresolvable, b, a);
+        nameServer.serve(PLAINTEXT_SRV_NAME, unresolvableTarget, b, a);
         InitialCluster second = discover("http://10.0.0.1:2380");
         assertEquals(
                 "0=http://a.example.com:2380,1=http://b.example.com:2380,2=http://c.example.com:2380",
@@ -105,14 +105,14 @@ class DnsDiscoveryTest extends DiscoveryContract {
     @Tag("DN-05")
     void failsIfLocalMemberIsMissingOrAmbiguous() {
         nameServer.addHost("a.example.com", "10.0.0.1").addHost("alias.example.com", "10.0.0.1");
-        nameServer.serve(PLAIN, new Service(0, 0, 2380, "a.example.com"));
+        nameServer.serve(PLAINTEXT_SRV_NAME, new Service(0, 0, 2380, "a.example.com"));
         assertEquals(
                 "cannot find local etcd member \"q\" in SRV records; none of"
                         + " [http://a.example.com:2380] resolves to http://10.0.0.1:7001",
                 failureMessage("http://10.0.0.1:7001"));
         assertTrue(failureMessage("https://10.0.0.1:2380").contains("has scheme mismatch"));
         nameServer.serve(
-                PLAIN,
+                PLAINTEXT_SRV_NAME,
                 new Service(0, 0, 2380, "a.example.com"),
                 new Service(0, 0, 2380, "alias.example.com"));
         assertTrue(failureMessage("http://10.0.0.1:2380").endsWith("keep only one of them"));
@@ -133,14 +133,14 @@ class DnsDiscoveryTest extends DiscoveryContract {
      */
     @Test
     void retriesUntilNameServerIsReady() throws IOException {
-        nameServer.serve(PLAIN, new Service(0, 0, 2380, "a.example.com"));
+        nameServer.serve(PLAINTEXT_SRV_NAME, new Service(0, 0, 2380, "a.example.com"));
         int port = nameServer.port();
         Map<String, String> settings = settings();
         nameServer.close();
         List<Runnable> stepsBetweenRetries =
                 new ArrayList<>(
                         List.of(
-                                () -> nameServer = restarted(port),
+                                () -> nameServer = restartNameServer(port),
                                 () -> nameServer.addHost("a.example.com", "10.0.0.1")));
         AtomicLong now = new AtomicLong();
         DnsRetryLoop.Clock clock =
@@ -168,10 +168,11 @@ class DnsDiscoveryTest extends DiscoveryContract {
         assertEquals(32, Duration.ofNanos(now.get()).toSeconds());
     }
 
-    private static FakeNameServer restarted(int port) {
+    private static FakeNameServer restartNameServer(int port) {
         try {
             return new FakeNameServer(
-                    port, Map.of(PLAIN, List.of(new Service(0, 0, 2380, "a.example.com"))));
+                    port,
+                    Map.of(PLAINTEXT_SRV_NAME, List.of(new Service(0, 0, 2380, "a.example.com"))));
         } catch (IOException e) {
             throw new AssertionError(e);
         }

@@ -33,7 +33,7 @@ final class DiscoverySession {
     private final DiscoveryEnv env;
     private final String token;
     private final Sleeper sleeper;
-    private int failures;
+    private int consecutiveFailures;
 
     /** Sleeps; replaced in tests. */
     interface Sleeper {
@@ -64,16 +64,16 @@ final class DiscoverySession {
      */
     InitialCluster join() {
         String id = Long.toHexString(env.memberId(token));
-        Entry self = new Entry(id, registrationValue());
+        Entry localEntry = new Entry(id, registrationValue());
         try {
-            State state = read(self);
+            State state = readAndCheckNotFull(localEntry);
             int size = clusterSize(state);
             withRetries(() -> {
-                registry.register(self);
+                registry.register(localEntry);
                 return true;
             });
-            state = read(self);
-            while (state.members().size() < size) state = awaitMoreMembers(state, size, self);
+            state = readAndCheckNotFull(localEntry);
+            while (state.members().size() < size) state = awaitMoreMembers(state, size, localEntry);
             return toCluster(state.members().subList(0, size));
         } catch (InterruptedException e) {
             throw new DiscoveryException("interrupted while waiting for other members", e);
@@ -81,20 +81,21 @@ final class DiscoverySession {
     }
 
     /** Waits for another registration, or for a timeout, and returns the new state. */
-    private State awaitMoreMembers(State state, int size, Entry self) throws InterruptedException {
-        int found = state.members().size();
+    private State awaitMoreMembers(State state, int size, Entry localEntry)
+            throws InterruptedException {
+        int memberCount = state.members().size();
         LOG.log(
                 INFO,
                 "found peers from discovery service; waiting for more",
-                LogFields.of("found-peers", found, "needed-peers", size - found));
+                LogFields.of("found-peers", memberCount, "needed-peers", size - memberCount));
         withRetries(() -> {
             registry.awaitChange(state.revision());
             return true;
         });
-        State next = read(self);
+        State newState = readAndCheckNotFull(localEntry);
         // Avoids a busy loop if the service does not support long polling.
-        if (next.members().size() == found) sleeper.sleep(Duration.ofSeconds(1));
-        return next;
+        if (newState.members().size() == memberCount) sleeper.sleep(Duration.ofSeconds(1));
+        return newState;
     }
 
     private String registrationValue() {
@@ -103,11 +104,11 @@ final class DiscoverySession {
     }
 
     /** Reads the registry, and fails if the cluster is full without this member. */
-    private State read(Entry self) throws InterruptedException {
+    private State readAndCheckNotFull(Entry localEntry) throws InterruptedException {
         State state = withRetries(registry::read);
         int size = clusterSize(state);
         List<String> ids = state.members().stream().map(Entry::id).toList();
-        int position = ids.indexOf(self.id());
+        int position = ids.indexOf(localEntry.id());
         if (position >= size || position < 0 && ids.size() >= size) {
             throw joinFailure(
                     "cluster is full",
@@ -149,12 +150,13 @@ final class DiscoverySession {
         while (true) {
             try {
                 T result = operation.run();
-                failures = 0;
+                consecutiveFailures = 0;
                 return result;
             } catch (UnavailableException e) {
-                failures++;
+                consecutiveFailures++;
                 Duration backoff =
-                        Duration.ofSeconds(1L << Math.min(failures, MAX_BACKOFF_EXPONENT));
+                        Duration.ofSeconds(
+                                1L << Math.min(consecutiveFailures, MAX_BACKOFF_EXPONENT));
                 LOG.log(
                         WARNING,
                         "retry connecting to discovery service",

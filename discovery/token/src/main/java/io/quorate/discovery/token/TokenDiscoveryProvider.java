@@ -31,7 +31,7 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
     @Override
     Target createTarget(Settings settings) {
         String token = settings.getString("token", "");
-        ClientConfig config = config(settings);
+        ClientConfig config = clientConfig(settings);
         settings.rejectUnknown();
         if (token.isEmpty()) {
             throw new DiscoveryException("no token is configured; set --discovery-token");
@@ -39,9 +39,9 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
         return new Target(new V3DiscoveryRegistry(config, token), token);
     }
 
-    private static ClientConfig config(Settings settings) {
+    private static ClientConfig clientConfig(Settings settings) {
         List<String> endpoints = List.of(settings.getString("endpoints", "").split(","));
-        Optional<ClientTlsConfig> tls = tls(settings);
+        Optional<ClientTlsConfig> tls = tlsConfig(settings);
         Duration dialTimeout =
                 settings.getDuration(
                         "dial-timeout", Duration.ofSeconds(2), Duration.ofMillis(1), MAX_TIMEOUT);
@@ -81,10 +81,10 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
     /**
      * As in etcd's clients, TLS is used if it is requested explicitly or if any TLS file is set.
      */
-    private static Optional<ClientTlsConfig> tls(Settings settings) {
-        Optional<Path> cert = file(settings, "cert");
-        Optional<Path> key = file(settings, "key");
-        Optional<Path> caFile = file(settings, "cacert");
+    private static Optional<ClientTlsConfig> tlsConfig(Settings settings) {
+        Optional<Path> cert = optionalPath(settings, "cert");
+        Optional<Path> key = optionalPath(settings, "key");
+        Optional<Path> caFile = optionalPath(settings, "cacert");
         boolean insecureTransport = settings.getBoolean("insecure-transport", true);
         boolean skipVerify = settings.getBoolean("insecure-skip-tls-verify", false);
         if (cert.isPresent() != key.isPresent()) {
@@ -97,7 +97,7 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
                 : Optional.empty();
     }
 
-    private static Optional<Path> file(Settings settings, String name) {
+    private static Optional<Path> optionalPath(Settings settings, String name) {
         String text = settings.getString(name, "");
         return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
     }

@@ -42,13 +42,13 @@ public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
         String proxy = settings.getString("proxy", "");
         String caFile = settings.getString("cacert", "");
         settings.rejectUnknown();
-        HttpUrl directory = parse(url, "--discovery");
+        HttpUrl directoryUrl = parse(url, "--discovery");
         Optional<MemberUrl> proxyUrl = Optional.empty();
         if (!proxy.isEmpty()) {
             String withScheme = proxy.contains("://") ? proxy : "http://" + proxy;
             proxyUrl = Optional.of(parse(withScheme, "--discovery-proxy").origin());
         }
-        TlsLayer tls = directory.origin().isSecure() ? tlsLayer(caFile) : TlsLayer.DEFAULT;
+        TlsLayer tls = directoryUrl.origin().isSecure() ? tlsLayer(caFile) : TlsLayer.DEFAULT;
         var client = new HttpClient(tls, CONNECT_TIMEOUT, 1, proxyUrl);
         // The entire URL is the cluster token.
         return new Target(new V2DiscoveryRegistry(client, url, LONG_POLL_TIMEOUT), url);

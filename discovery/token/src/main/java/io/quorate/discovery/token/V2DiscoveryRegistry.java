@@ -30,7 +30,7 @@ import java.util.Set;
 final class V2DiscoveryRegistry implements DiscoveryRegistry {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final String FORM = "application/x-www-form-urlencoded";
+    private static final String FORM_CONTENT_TYPE = "application/x-www-form-urlencoded";
     private static final Set<Integer> REDIRECT_STATUSES = Set.of(301, 302, 307, 308);
     private static final int MAX_REDIRECTS = 10;
 
@@ -38,7 +38,7 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     private static final int NODE_EXISTS = 105;
 
     private final HttpClient client;
-    private final String directory;
+    private final String directoryUrl;
     private final HttpUrl location;
     private final Duration longPollTimeout;
 
@@ -50,7 +50,7 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     V2DiscoveryRegistry(HttpClient client, String url, Duration longPollTimeout) {
         this.longPollTimeout = longPollTimeout;
         this.client = client;
-        this.directory = url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
+        this.directoryUrl = url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
         this.location = HttpUrl.parse(url);
     }
 
@@ -64,8 +64,8 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     record KeysResponse(int errorCode, Map<?, ?> node, long index) {
         KeysResponse {
 
-            if (node.get("nodes") instanceof List<?> all
-                    && !all.stream().allMatch(Map.class::isInstance)) {
+            if (node.get("nodes") instanceof List<?> children
+                    && !children.stream().allMatch(Map.class::isInstance)) {
                 throw new IllegalArgumentException("a node is not a JSON object");
             }
         }
@@ -82,9 +82,9 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
 
     @Override
     public State read() throws UnavailableException, InterruptedException {
-        KeysResponse size = request("/_config/size", "");
-        if (size.errorCode == KEY_NOT_FOUND) {
-            return new State(Optional.empty(), List.of(), size.index);
+        KeysResponse sizeResponse = request("/_config/size", "");
+        if (sizeResponse.errorCode == KEY_NOT_FOUND) {
+            return new State(Optional.empty(), List.of(), sizeResponse.index);
         }
         KeysResponse directoryResponse = request("", "");
         if (directoryResponse.errorCode == KEY_NOT_FOUND) {
@@ -92,12 +92,14 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
                     "token not found", "create a new one: " + setSizeCommand());
         }
         List<Entry> members =
-                nodes(directoryResponse.node).stream()
+                childNodes(directoryResponse.node).stream()
                         .sorted(Comparator.comparingLong(Node::createdIndex))
                         .map(node -> new Entry(node.name, node.value))
                         .toList();
         return new State(
-                Optional.of(node(size.node).value.strip()), members, directoryResponse.index);
+                Optional.of(node(sizeResponse.node).value.strip()),
+                members,
+                directoryResponse.index);
     }
 
     @Override
@@ -107,8 +109,9 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
         if (response.errorCode != NODE_EXISTS) return;
         // Either an earlier attempt of this member succeeded, or another member has the same peer
         // URLs.
-        KeysResponse existing = request("/" + member.id(), "");
-        if (existing.errorCode == 0 && node(existing.node).value.equals(member.value())) return;
+        KeysResponse existingResponse = request("/" + member.id(), "");
+        if (existingResponse.errorCode == 0
+                && node(existingResponse.node).value.equals(member.value())) return;
         throw DiscoverySession.joinFailure(
                 "found duplicate id",
                 "another member has registered with the same --initial-advertise-peer-urls, "
@@ -135,7 +138,8 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
             String target = url.target().startsWith("/") ? url.target() : "/" + url.target();
             Request request = Request.of(form.isEmpty() ? "GET" : "PUT", target, timeout);
             if (!form.isEmpty()) {
-                request = request.withBody(FORM, form.getBytes(StandardCharsets.UTF_8));
+                request =
+                        request.withBody(FORM_CONTENT_TYPE, form.getBytes(StandardCharsets.UTF_8));
             }
             Response response;
             try {
@@ -144,15 +148,17 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
                 if (Thread.interrupted()) throw new InterruptedException();
                 throw e;
             }
-            Optional<String> next = response.header("Location");
-            if (!REDIRECT_STATUSES.contains(response.status()) || next.isEmpty()) return response;
+            Optional<String> locationHeader = response.header("Location");
+            if (!REDIRECT_STATUSES.contains(response.status()) || locationHeader.isEmpty()) {
+                return response;
+            }
             if (redirects == MAX_REDIRECTS) throw new IOException("too many redirects");
-            url = redirect(url, next.get());
+            url = resolveRedirect(url, locationHeader.get());
         }
     }
 
     /** Resolves a {@code Location} header that is an absolute URL or an absolute path. */
-    private static HttpUrl redirect(HttpUrl from, String location) throws IOException {
+    private static HttpUrl resolveRedirect(HttpUrl from, String location) throws IOException {
         try {
             HttpUrl to =
                     HttpUrl.parse(location.startsWith("/") ? from.origin() + location : location);
@@ -194,33 +200,33 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
                 throw new IllegalArgumentException("the response is not a JSON object");
             }
             long index =
-                    indexHeader.map(Long::parseLong).orElseGet(() -> number(fields.get("index")));
-            int error = (int) number(fields.get("errorCode"));
-            if (error == 0) {
+                    indexHeader.map(Long::parseLong).orElseGet(() -> toLong(fields.get("index")));
+            int errorCode = (int) toLong(fields.get("errorCode"));
+            if (errorCode == 0) {
                 if (!(fields.get("node") instanceof Map<?, ?> node)) {
                     throw new IllegalArgumentException("the response has no node");
                 }
-                return new KeysResponse(error, node, index);
+                return new KeysResponse(errorCode, node, index);
             }
-            if (error == KEY_NOT_FOUND || error == NODE_EXISTS) {
-                return new KeysResponse(error, Map.of(), index);
+            if (errorCode == KEY_NOT_FOUND || errorCode == NODE_EXISTS) {
+                return new KeysResponse(errorCode, Map.of(), index);
             }
             throw DiscoverySession.joinFailure(
                     fields.get("message") + " (" + fields.get("cause") + ")",
-                    "check that " + directory + " is a discovery URL and is writable");
+                    "check that " + directoryUrl + " is a discovery URL and is writable");
         } catch (ClassCastException | IllegalArgumentException e) {
             throw DiscoverySession.joinFailure(
                     "bad discovery endpoint",
                     "%s returned HTTP status %d, but no response of etcd's v2 keys API; check --discovery"
-                            .formatted(directory, status));
+                            .formatted(directoryUrl, status));
         }
     }
 
     /** Returns the children of a directory, except hidden ones. */
-    static List<Node> nodes(Map<?, ?> directory) {
+    static List<Node> childNodes(Map<?, ?> directoryUrl) {
         List<Node> nodes = new ArrayList<>();
-        if (directory.get("nodes") instanceof List<?> all) {
-            for (Object element : all) {
+        if (directoryUrl.get("nodes") instanceof List<?> children) {
+            for (Object element : children) {
                 Node node = node((Map<?, ?>) element);
                 if (!node.name.startsWith("_")) nodes.add(node);
             }
@@ -234,16 +240,16 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
         return new Node(
                 key.substring(key.lastIndexOf('/') + 1),
                 value == null ? "" : value.toString(),
-                number(fields.get("createdIndex")));
+                toLong(fields.get("createdIndex")));
     }
 
-    private static long number(@Nullable Object value) {
+    private static long toLong(@Nullable Object value) {
         return value instanceof Double number ? number.longValue() : 0;
     }
 
     @Override
     public String setSizeCommand() {
-        return "curl -X PUT " + directory + "/_config/size -d value=3";
+        return "curl -X PUT " + directoryUrl + "/_config/size -d value=3";
     }
 
     @Override

@@ -19,8 +19,8 @@ class DiscoveryRegistryFuzzTest {
 
     @FuzzTarget(rejects = DiscoveryException.class)
     void response(byte[] input) {
-        var answer = registry.parseResponse(200, Optional.empty(), new String(input, UTF_8));
-        for (V2DiscoveryRegistry.Node node : V2DiscoveryRegistry.nodes(answer.node())) {
+        var response = registry.parseResponse(200, Optional.empty(), new String(input, UTF_8));
+        for (V2DiscoveryRegistry.Node node : V2DiscoveryRegistry.childNodes(response.node())) {
             InitialCluster members = InitialCluster.parse(node.value(), "token");
             assertEquals(members, InitialCluster.parse(members.toString(), "token"));
         }

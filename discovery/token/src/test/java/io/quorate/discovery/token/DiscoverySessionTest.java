@@ -61,7 +61,10 @@ class DiscoverySessionTest {
 
     private void registerAll(String... names) {
         for (String name : names) {
-            members.add(new Entry(Long.toHexString(member(name).memberId("t")), pair(name)));
+            members.add(
+                    new Entry(
+                            Long.toHexString(memberEnv(name).memberId("t")),
+                            registrationValue(name)));
         }
     }
 
@@ -70,7 +73,7 @@ class DiscoverySessionTest {
     void memberThatLosesRegistrationRaceIsRejected() {
         size = "1";
         pendingMembers.add(new Entry("1", "a=http://a:1"));
-        DiscoveryRegistry racing =
+        DiscoveryRegistry racingRegistry =
                 new InMemoryRegistry() {
                     @Override
                     public void register(Entry member) {
@@ -78,7 +81,7 @@ class DiscoverySessionTest {
                         members.add(member);
                     }
                 };
-        assertThrows(DiscoveryException.class, () -> join("b", racing));
+        assertThrows(DiscoveryException.class, () -> join("b", racingRegistry));
     }
 
     @Test
@@ -97,11 +100,11 @@ class DiscoverySessionTest {
     @ParameterizedTest
     @Tag("DS-05")
     @ValueSource(strings = {"three", "0", "-1", "", "10000", "1.5"})
-    void invalidSizeIsRejected(String invalid) {
-        size = invalid;
+    void invalidSizeIsRejected(String invalidSize) {
+        size = invalidSize;
         assertEquals(
                 "failed to join discovery cluster (discovery: size key is bad); it is \"%s\" and must be a number: put 3"
-                        .formatted(invalid),
+                        .formatted(invalidSize),
                 failureMessage("a"));
     }
 
@@ -114,7 +117,7 @@ class DiscoverySessionTest {
     void unavailableRegistryIsRetriedWithExponentialBackoff() {
         remainingFailures = 10;
         size = "2";
-        DiscoveryRegistry flaky =
+        DiscoveryRegistry flakyRegistry =
                 new InMemoryRegistry() {
                     private boolean failedOnce;
 
@@ -126,7 +129,7 @@ class DiscoverySessionTest {
                         super.awaitChange(revision);
                     }
                 };
-        assertEquals("a=http://a:1,b=http://b:1", join("a", flaky).toString());
+        assertEquals("a=http://a:1,b=http://b:1", join("a", flakyRegistry).toString());
         assertEquals(
                 List.of(2L, 4L, 8L, 16L, 32L, 64L, 128L, 256L, 256L, 256L, 2L, 4L), backoffSeconds);
     }
@@ -136,7 +139,7 @@ class DiscoverySessionTest {
     }
 
     private InitialCluster join(String name, DiscoveryRegistry registry) {
-        return new DiscoverySession(registry, member(name), "t", this::recordBackoff).join();
+        return new DiscoverySession(registry, memberEnv(name), "t", this::recordBackoff).join();
     }
 
     private void recordBackoff(Duration duration) {
@@ -147,12 +150,12 @@ class DiscoverySessionTest {
         return assertThrows(DiscoveryException.class, () -> join(name)).getMessage();
     }
 
-    private static TestDiscoveryEnv member(String name) {
+    private static TestDiscoveryEnv memberEnv(String name) {
         String url = "http://" + name + ":1";
         return TestDiscoveryEnv.of(name, List.of(url), new TokenDiscoveryProvider(), Map.of());
     }
 
-    private static String pair(String name) {
+    private static String registrationValue(String name) {
         return name + "=http://" + name + ":1";
     }
 

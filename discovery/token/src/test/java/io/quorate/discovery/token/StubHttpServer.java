@@ -16,7 +16,7 @@ final class StubHttpServer implements AutoCloseable {
     private final ServerSocket socket;
     private final Map<String, String> responses =
             Collections.synchronizedMap(new LinkedHashMap<>());
-    private volatile Runnable onPut = () -> {};
+    private volatile Runnable putAction = () -> {};
 
     StubHttpServer() throws IOException {
         socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -40,14 +40,14 @@ final class StubHttpServer implements AutoCloseable {
 
     /** Sets an action that runs on each PUT, before the response is sent. */
     void onPut(Runnable action) {
-        onPut = action;
+        putAction = action;
     }
 
     private void serve() {
         while (!socket.isClosed()) {
             try (Socket client = socket.accept()) {
                 String request = readRequest(client);
-                if (request.startsWith("PUT")) onPut.run();
+                if (request.startsWith("PUT")) putAction.run();
                 String response =
                         responses.getOrDefault(request, "404 Not Found\nno stub for " + request);
                 int end = response.replace("\r\n", "  ").indexOf('\n');

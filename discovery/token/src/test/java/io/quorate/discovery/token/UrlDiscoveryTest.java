@@ -41,7 +41,7 @@ class UrlDiscoveryTest {
     @BeforeEach
     void open() throws IOException {
         server = new StubHttpServer();
-        localId = Long.toHexString(member().memberId(server.url() + "/t"));
+        localId = Long.toHexString(memberEnv().memberId(server.url() + "/t"));
         server.stub("GET /t/_config/size", SIZE_RESPONSE.formatted("2"));
     }
 
@@ -50,17 +50,17 @@ class UrlDiscoveryTest {
         server.close();
     }
 
-    private static String node(String id, String value, int created) {
+    private static String node(String id, String value, int createdIndex) {
         return "{\"key\":\"/t/%s\",\"value\":\"%s\",\"createdIndex\":%d}"
-                .formatted(id, value, created);
+                .formatted(id, value, createdIndex);
     }
 
-    private static String directory(String... nodes) {
+    private static String directoryResponse(String... nodes) {
         return "200 OK\n{\"action\":\"get\",\"node\":{\"key\":\"/t\",\"dir\":true,\"nodes\":[%s]}}"
                 .formatted(String.join(",", nodes));
     }
 
-    private String put() {
+    private String registerRequest() {
         return "PUT /t/" + localId + "?prevExist=false value=b%3Dhttp%3A%2F%2Fb%3A1";
     }
 
@@ -69,9 +69,11 @@ class UrlDiscoveryTest {
     @Tag("DS-08")
     void memberRegistersAndUsesUrlAsClusterToken() {
         String localNode = node(localId, "b=http://b:1", 8);
-        server.stub("GET /t", directory(MEMBER_A));
-        server.stub(put(), "201 Created\n{\"action\":\"create\",\"node\":" + localNode + "}");
-        server.onPut(() -> server.stub("GET /t", directory(localNode, MEMBER_A)));
+        server.stub("GET /t", directoryResponse(MEMBER_A));
+        server.stub(
+                registerRequest(),
+                "201 Created\n{\"action\":\"create\",\"node\":" + localNode + "}");
+        server.onPut(() -> server.stub("GET /t", directoryResponse(localNode, MEMBER_A)));
         InitialCluster cluster = discover();
         assertEquals("a=http://a:1,b=http://b:1", cluster.toString());
         assertEquals(server.url() + "/t", cluster.token());
@@ -81,10 +83,10 @@ class UrlDiscoveryTest {
     @Test
     @Tag("DS-05")
     void existingIdIsAcceptedOnlyWithSameValue() {
-        String exists =
+        String keyExistsResponse =
                 "412 Precondition Failed\n{\"errorCode\":105,\"message\":\"Key already exists\"}";
-        server.stub("GET /t", directory(MEMBER_A, node(localId, "b=http://b:1", 8)));
-        server.stub(put(), exists);
+        server.stub("GET /t", directoryResponse(MEMBER_A, node(localId, "b=http://b:1", 8)));
+        server.stub(registerRequest(), keyExistsResponse);
         server.stub(
                 "GET /t/" + localId, "200 OK\n{\"node\":" + node(localId, "b=http://b:1", 8) + "}");
         assertEquals("a=http://a:1,b=http://b:1", discover().toString());
@@ -100,13 +102,13 @@ class UrlDiscoveryTest {
         server.stub(
                 "GET /t/_config/size",
                 "404 Not Found\n{\"errorCode\":100,\"message\":\"Key not found\",\"index\":5}");
-        String unknown = failureMessage();
+        String unknownTokenError = failureMessage();
         assertTrue(
-                unknown.endsWith(
+                unknownTokenError.endsWith(
                         "(discovery: size key not found); set the cluster size: curl -X PUT "
                                 + server.url()
                                 + "/t/_config/size -d value=3"),
-                unknown);
+                unknownTokenError);
         server.stub("GET /t/_config/size", "200 OK\n<html>Welcome</html>");
         String htmlError = failureMessage();
         assertTrue(htmlError.contains("(discovery: bad discovery endpoint)"), htmlError);
@@ -123,23 +125,24 @@ class UrlDiscoveryTest {
         localId = Long.toHexString(env.memberId(url));
         String localNode = node(localId, "b=http://b:1", 8);
         server.stub("GET " + url + "/_config/size", SIZE_RESPONSE.formatted("2"));
-        server.stub("GET " + url, directory(MEMBER_A, localNode));
+        server.stub("GET " + url, directoryResponse(MEMBER_A, localNode));
         server.stub(
-                put().replace("PUT /t", "PUT " + url), "201 Created\n{\"node\":" + localNode + "}");
+                registerRequest().replace("PUT /t", "PUT " + url),
+                "201 Created\n{\"node\":" + localNode + "}");
         assertEquals("a=http://a:1,b=http://b:1", plugin.discover(env).toString());
     }
 
     @Test
     void redirectsAreFollowedWithTheSameMethodAndBody() {
         String localNode = node(localId, "b=http://b:1", 8);
-        String moved = "307 Temporary Redirect\r\nLocation: %s\n";
-        server.stub("GET /t", moved.formatted(server.url() + "/u"));
-        server.stub("GET /u", directory(MEMBER_A));
-        server.stub(put(), moved.formatted("/u/self"));
+        String redirectResponse = "307 Temporary Redirect\r\nLocation: %s\n";
+        server.stub("GET /t", redirectResponse.formatted(server.url() + "/u"));
+        server.stub("GET /u", directoryResponse(MEMBER_A));
+        server.stub(registerRequest(), redirectResponse.formatted("/u/self"));
         server.stub(
                 "PUT /u/self value=b%3Dhttp%3A%2F%2Fb%3A1",
                 "201 Created\n{\"node\":" + localNode + "}");
-        server.onPut(() -> server.stub("GET /u", directory(localNode, MEMBER_A)));
+        server.onPut(() -> server.stub("GET /u", directoryResponse(localNode, MEMBER_A)));
         assertEquals("a=http://a:1,b=http://b:1", discover().toString());
     }
 
@@ -180,10 +183,10 @@ class UrlDiscoveryTest {
     }
 
     private InitialCluster discover() {
-        return new UrlDiscoveryProvider().discover(member());
+        return new UrlDiscoveryProvider().discover(memberEnv());
     }
 
-    private TestDiscoveryEnv member() {
+    private TestDiscoveryEnv memberEnv() {
         return TestDiscoveryEnv.of(
                 "b",
                 List.of("http://b:1"),

@@ -90,16 +90,16 @@ class EmbeddedExtensionIT {
 
     @Nested
     class PerClassScope {
-        private static EmbeddedServer shared;
+        private static EmbeddedServer sharedServer;
 
         @BeforeAll
         static void injectSharedServer(EmbeddedServer server) {
-            shared = server;
+            sharedServer = server;
         }
 
         @RepeatedTest(2)
         void testsShareServerFromBeforeAll(EmbeddedServer server) throws IOException {
-            assertSame(shared, server);
+            assertSame(sharedServer, server);
             assertTrue(httpGet(server.endpoint() + "/health").contains("\"true\""));
         }
     }

@@ -15,9 +15,9 @@ final class BatchWriter implements AutoCloseable {
     private final WriteBatchWithIndex writes = new WriteBatchWithIndex(true);
     private long liveBytes;
 
-    BatchWriter(RocksDatabase database, CommitMetadata before) {
+    BatchWriter(RocksDatabase database, CommitMetadata previousMetadata) {
         this.database = database;
-        liveBytes = before.liveBytes();
+        liveBytes = previousMetadata.liveBytes();
     }
 
     void apply(io.quorate.spi.storage.WriteBatch batch) {
@@ -43,9 +43,9 @@ final class BatchWriter implements AutoCloseable {
     }
 
     private void delete(byte[] storedKey) throws RocksDBException {
-        byte[] old = currentValue(storedKey);
-        if (old == null) return;
-        subtractLiveBytes(storedKey, old);
+        byte[] oldValue = currentValue(storedKey);
+        if (oldValue == null) return;
+        subtractLiveBytes(storedKey, oldValue);
         writes.delete(storedKey);
     }
 
@@ -53,18 +53,18 @@ final class BatchWriter implements AutoCloseable {
         return writes.getFromBatchAndDB(database.rocks(), database.readOptions(), storedKey);
     }
 
-    private void subtractLiveBytes(byte[] storedKey, byte[] old) {
-        if (old != null) liveBytes -= storedKey.length - 2 + old.length;
+    private void subtractLiveBytes(byte[] storedKey, byte[] oldValue) {
+        if (oldValue != null) liveBytes -= storedKey.length - 2 + oldValue.length;
     }
 
     private void clear(Keyspace keyspace) throws RocksDBException {
-        byte[] first = RocksStateStore.key(keyspace, new byte[0]);
-        try (RocksIterator stored = database.rocks().newIterator(database.readOptions());
-                RocksIterator merged = writes.newIteratorWithBase(stored)) {
+        byte[] firstKey = RocksStateStore.key(keyspace, new byte[0]);
+        try (RocksIterator baseIterator = database.rocks().newIterator(database.readOptions());
+                RocksIterator mergedIterator = writes.newIteratorWithBase(baseIterator)) {
             java.util.List<byte[]> keys = new java.util.ArrayList<>();
-            for (merged.seek(first); merged.isValid(); merged.next()) {
-                byte[] storedKey = merged.key();
-                if (!Arrays.equals(storedKey, 0, 2, first, 0, 2)) break;
+            for (mergedIterator.seek(firstKey); mergedIterator.isValid(); mergedIterator.next()) {
+                byte[] storedKey = mergedIterator.key();
+                if (!Arrays.equals(storedKey, 0, 2, firstKey, 0, 2)) break;
                 keys.add(storedKey);
             }
             for (byte[] storedKey : keys) delete(storedKey);
@@ -73,12 +73,12 @@ final class BatchWriter implements AutoCloseable {
 
     /** Writes the batch and its log position atomically. The changes are visible on return. */
     CommitMetadata write(LogPosition position) {
-        CommitMetadata after = new CommitMetadata(position, liveBytes);
+        CommitMetadata newMetadata = new CommitMetadata(position, liveBytes);
         try (org.rocksdb.WriteOptions options =
                 new org.rocksdb.WriteOptions().setDisableWAL(true)) {
-            writes.put(CommitMetadata.KEY, after.encode());
+            writes.put(CommitMetadata.KEY, newMetadata.encode());
             database.rocks().write(options, writes);
-            return after;
+            return newMetadata;
         } catch (RocksDBException e) {
             throw RocksDatabase.translate("cannot write " + database.path(), e);
         }

@@ -37,7 +37,7 @@ final class RocksDatabase implements AutoCloseable {
     private final FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true);
     private final ReadOptions readOptions = new ReadOptions().setVerifyChecksums(true);
     private final RocksDB rocks;
-    private int references = 1; // guarded by this
+    private int refCount = 1; // guarded by this
     private boolean deleteOnClose; // guarded by this
 
     RocksDatabase(Path path, long cacheBytes, long memtableBytes) {
@@ -77,13 +77,13 @@ final class RocksDatabase implements AutoCloseable {
 
     /** Adds a reference. */
     synchronized void retain() {
-        references++;
+        refCount++;
     }
 
     /** Releases a reference. The last release closes the database. */
     void release() {
         synchronized (this) {
-            if (--references > 0) return;
+            if (--refCount > 0) return;
         }
         rocks.close();
         readOptions.close();

@@ -19,9 +19,9 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
     private final LogPosition position;
     private final WriteBatch batch = new WriteBatch();
     private long liveBytes;
-    private int lastId = -1;
+    private int lastKeyspaceId = -1;
     private byte[] lastKey;
-    private CommitMetadata prepared;
+    private CommitMetadata preparedMetadata;
     private boolean closed;
 
     RocksSnapshotInstaller(RocksStateStore store, RocksDatabase target, LogPosition position) {
@@ -33,14 +33,15 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
     @Override
     public void put(Keyspace keyspace, byte[] key, byte[] value) {
         requireOpen();
-        if (prepared != null) {
+        if (preparedMetadata != null) {
             throw new IllegalStateException("the snapshot is already prepared; commit it");
         }
         int id = keyspace.id();
-        if (id < lastId || id == lastId && Arrays.compareUnsigned(key, lastKey) <= 0) {
+        if (id < lastKeyspaceId
+                || id == lastKeyspaceId && Arrays.compareUnsigned(key, lastKey) <= 0) {
             throw new IllegalArgumentException("keyspace IDs and keys must be in ascending order");
         }
-        lastId = id;
+        lastKeyspaceId = id;
         lastKey = key;
         try {
             batch.put(RocksStateStore.key(keyspace, key), value);
@@ -67,7 +68,7 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
     @Override
     public void prepare() {
         requireOpen();
-        if (prepared != null) return;
+        if (preparedMetadata != null) return;
         CommitMetadata meta = new CommitMetadata(position, liveBytes);
         try {
             batch.put(CommitMetadata.KEY, meta.encode());
@@ -80,13 +81,13 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
         } catch (StorageException e) {
             throw store.reportIfFatal(e);
         }
-        prepared = meta;
+        preparedMetadata = meta;
     }
 
     @Override
     public void commit() {
         prepare();
-        store.replace(target, prepared);
+        store.replace(target, preparedMetadata);
         markClosed();
     }
 

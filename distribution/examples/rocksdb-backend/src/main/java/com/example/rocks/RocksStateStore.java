@@ -45,7 +45,7 @@ final class RocksStateStore implements StateStore {
     private int lastDatabaseNumber;
     private boolean installing;
 
-    private volatile LogPosition durable;
+    private volatile LogPosition durableApplied;
     private final AtomicReference<StorageException> failure = new AtomicReference<>();
     private volatile boolean closed;
 
@@ -65,8 +65,8 @@ final class RocksStateStore implements StateStore {
         deleteStaleDatabases();
         database = openDatabase(lastDatabaseNumber);
         meta = CommitMetadata.decode(database.get(CommitMetadata.KEY));
-        durable = meta.applied();
-        if (durable.index() < pointer.syncedIndex) {
+        durableApplied = meta.applied();
+        if (durableApplied.index() < pointer.syncedIndex) {
             database.release();
             throw new StorageException.CorruptionException(
                     database.path()
@@ -145,10 +145,11 @@ final class RocksStateStore implements StateStore {
                 path + " is corrupt; restore the member", null);
     }
 
-    private void updatePointer(RocksDatabase current, LogPosition synced) throws IOException {
-        String name = current.path().getFileName().toString();
+    private void updatePointer(RocksDatabase activeDatabase, LogPosition syncedPosition)
+            throws IOException {
+        String name = activeDatabase.path().getFileName().toString();
         int number = Integer.parseInt(name.substring("db-".length()));
-        write(new Pointer(number, synced.index()));
+        write(new Pointer(number, syncedPosition.index()));
     }
 
     private void write(Pointer pointer) throws IOException {
@@ -178,8 +179,8 @@ final class RocksStateStore implements StateStore {
 
     private void requireUsable() {
         if (closed) throw new StorageException.ClosedException("RocksDB state store");
-        StorageException failed = failure.get();
-        if (failed != null) throw failed;
+        StorageException cause = failure.get();
+        if (cause != null) throw cause;
     }
 
     /**
@@ -203,7 +204,7 @@ final class RocksStateStore implements StateStore {
     @Override
     public LogPosition durableApplied() {
         requireUsable();
-        return durable;
+        return durableApplied;
     }
 
     @Override
@@ -224,22 +225,22 @@ final class RocksStateStore implements StateStore {
             throw reportIfFatal(e);
         }
         if (durability == Durability.LAZY) return CompletableFuture.completedFuture(null);
-        CompletableFuture<Void> done = new CompletableFuture<>();
+        CompletableFuture<Void> future = new CompletableFuture<>();
         RocksDatabase target = database;
         target.retain();
-        flusher.execute(() -> flush(target, position, done));
-        return done;
+        flusher.execute(() -> flush(target, position, future));
+        return future;
     }
 
-    private void flush(RocksDatabase target, LogPosition position, CompletableFuture<Void> done) {
+    private void flush(RocksDatabase target, LogPosition position, CompletableFuture<Void> future) {
         long startNanos = System.nanoTime();
         try {
             target.flush();
             markSynced(target, position);
             env.observe(StorageEnv.Timing.STATE_COMMIT, System.nanoTime() - startNanos);
-            done.complete(null);
+            future.complete(null);
         } catch (StorageException e) {
-            done.completeExceptionally(reportIfFatal(e));
+            future.completeExceptionally(reportIfFatal(e));
         } finally {
             target.release();
         }
@@ -256,7 +257,7 @@ final class RocksStateStore implements StateStore {
         } catch (IOException e) {
             throw StorageException.of("cannot write " + POINTER_FILE + " in " + env.directory(), e);
         }
-        durable = position;
+        durableApplied = position;
     }
 
     @Override
@@ -282,28 +283,28 @@ final class RocksStateStore implements StateStore {
     }
 
     /** Replaces the active database with a loaded and flushed one. */
-    synchronized void replace(RocksDatabase installed, CommitMetadata installedMeta) {
+    synchronized void replace(RocksDatabase installedDatabase, CommitMetadata installedMeta) {
         requireUsable();
         IoThread thread = new IoThread("rocks-install");
         try {
             thread.call(() -> {
                 try {
-                    updatePointer(installed, installedMeta.applied());
+                    updatePointer(installedDatabase, installedMeta.applied());
                     return null;
                 } catch (IOException e) {
                     throw reportIfFatal(
-                            StorageException.of("cannot install " + installed.path(), e));
+                            StorageException.of("cannot install " + installedDatabase.path(), e));
                 }
             });
         } finally {
             thread.shutdown();
         }
-        RocksDatabase old = database;
-        database = installed;
+        RocksDatabase oldDatabase = database;
+        database = installedDatabase;
         meta = installedMeta;
-        durable = installedMeta.applied();
-        old.markForDeletion();
-        old.release();
+        durableApplied = installedMeta.applied();
+        oldDatabase.markForDeletion();
+        oldDatabase.release();
     }
 
     static byte[] key(Keyspace keyspace, byte[] key) {

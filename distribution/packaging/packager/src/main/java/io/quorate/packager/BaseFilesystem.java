@@ -48,7 +48,7 @@ final class BaseFilesystem {
     private static final Pattern LDD_LINE = Pattern.compile("(/.*) \\(0x");
 
     private final Path root;
-    private final Set<Path> copied = new TreeSet<>();
+    private final Set<Path> copiedFiles = new TreeSet<>();
 
     private BaseFilesystem(Path root) {
         this.root = root;
@@ -56,20 +56,20 @@ final class BaseFilesystem {
 
     /** Populates the root filesystem and returns the SBOM components of the copied files. */
     static List<SbomComponent> copy(Path runtime, Path root) throws IOException {
-        BaseFilesystem system = new BaseFilesystem(root);
-        List<Path> binaries = system.addCommands();
+        BaseFilesystem filesystem = new BaseFilesystem(root);
+        List<Path> binaries = filesystem.addCommands();
         for (Path file : FileTrees.files(runtime)) {
             String name = file.getFileName().toString();
             if (name.endsWith(".so") && !name.matches(DESKTOP_LIBRARIES)) binaries.add(file);
         }
-        system.addLibraries(binaries);
-        for (String data : DATA_PATHS) system.addIfExists(Path.of(data));
-        for (String empty : List.of("dev", "proc", "sys", "tmp")) {
-            Files.createDirectory(root.resolve(empty));
+        filesystem.addLibraries(binaries);
+        for (String dataPath : DATA_PATHS) filesystem.addIfExists(Path.of(dataPath));
+        for (String emptyDirectory : List.of("dev", "proc", "sys", "tmp")) {
+            Files.createDirectory(root.resolve(emptyDirectory));
         }
         FileTrees.write(root.resolve("etc/nsswitch.conf"), "hosts: files dns\n");
         FileTrees.write(root.resolve("etc/hosts"), "127.0.0.1 localhost\n::1 localhost\n");
-        return HostPackages.describe(system.copied, root);
+        return HostPackages.describe(filesystem.copiedFiles, root);
     }
 
     private List<Path> addCommands() throws IOException {
@@ -108,6 +108,6 @@ final class BaseFilesystem {
 
     private void add(Path file, String targetPath) throws IOException {
         FileTrees.copy(file, FileTrees.resolveUnder(root, targetPath));
-        copied.add(file.toRealPath());
+        copiedFiles.add(file.toRealPath());
     }
 }

@@ -50,9 +50,9 @@ final class ContainerImage {
 
     private Path write() throws IOException {
         Files.createDirectories(layout.resolve("blobs/sha256"));
-        List<Blob> layers = layers();
-        Blob config = json("config.v1+json", config(layers));
-        writeIndex(json("manifest.v1+json", manifest(config, layers)));
+        List<Blob> layers = writeLayers();
+        Blob config = writeJsonBlob("config.v1+json", config(layers));
+        writeIndex(writeJsonBlob("manifest.v1+json", manifest(config, layers)));
         List<String> paths = layers.stream().map(Blob::path).toList();
         JsonFiles.write(
                 layout.resolve("manifest.json"),
@@ -76,19 +76,19 @@ final class ContainerImage {
     }
 
     /** Builds the layers, least frequently changed first, so that releases can share them. */
-    private List<Blob> layers() throws IOException {
+    private List<Blob> writeLayers() throws IOException {
         addSystemFiles(staging.root());
         String home = "." + recipe.home();
         return List.of(
-                layer(staging.root(), "--exclude=" + home + "/*", "."),
-                layer(
-                        volumes(),
+                writeLayer(staging.root(), "--exclude=" + home + "/*", "."),
+                writeLayer(
+                        createVolumes(),
                         "--owner=" + NONROOT_UID,
                         "--group=" + NONROOT_UID,
                         "./etcd-data",
                         "./var/lib/etcd"),
-                layer(staging.root(), home + "/runtime"),
-                layer(staging.root(), "--exclude=" + home + "/runtime", home));
+                writeLayer(staging.root(), home + "/runtime"),
+                writeLayer(staging.root(), "--exclude=" + home + "/runtime", home));
     }
 
     private void addSystemFiles(Path root) throws IOException {
@@ -104,7 +104,7 @@ final class ContainerImage {
     }
 
     /** Creates the volume mount points. A new volume inherits the owner of its mount point. */
-    private Path volumes() throws IOException {
+    private Path createVolumes() throws IOException {
         Path root = staging.work().resolve("volumes");
         Path workingDirectory = Files.createDirectories(root.resolve("var/lib/etcd"));
         // Guides written when the image's working directory was / run "bin/sh".
@@ -120,19 +120,19 @@ final class ContainerImage {
         labels.put("org.opencontainers.image.version", recipe.version());
         labels.put("org.opencontainers.image.licenses", recipe.license());
         recipe.support().ifPresent(text -> labels.put("org.opencontainers.image.authors", text));
-        Map<String, Object> process = new HashMap<>();
-        process.put("User", NONROOT_UID + ":" + NONROOT_UID);
-        process.put("Cmd", List.of("/usr/local/bin/etcd"));
-        process.put("WorkingDir", "/var/lib/etcd");
-        process.put("Env", List.of("PATH=/usr/local/bin:/usr/bin", "LANG=C.UTF-8"));
-        process.put("ExposedPorts", Map.of("2379/tcp", Map.of(), "2380/tcp", Map.of()));
-        process.put("Labels", labels);
+        Map<String, Object> runtimeConfig = new HashMap<>();
+        runtimeConfig.put("User", NONROOT_UID + ":" + NONROOT_UID);
+        runtimeConfig.put("Cmd", List.of("/usr/local/bin/etcd"));
+        runtimeConfig.put("WorkingDir", "/var/lib/etcd");
+        runtimeConfig.put("Env", List.of("PATH=/usr/local/bin:/usr/bin", "LANG=C.UTF-8"));
+        runtimeConfig.put("ExposedPorts", Map.of("2379/tcp", Map.of(), "2380/tcp", Map.of()));
+        runtimeConfig.put("Labels", labels);
         List<String> digests = layers.stream().map(Blob::digest).toList();
         return Map.ofEntries(
                 Map.entry("created", FileTrees.TIMESTAMP.toString()),
                 Map.entry("os", "linux"),
                 Map.entry("architecture", JavaRuntime.architecture()),
-                Map.entry("config", process),
+                Map.entry("config", runtimeConfig),
                 Map.entry("rootfs", Map.of("type", "layers", "diff_ids", digests)));
     }
 
@@ -161,17 +161,17 @@ final class ContainerImage {
         return recipe.name() + ":" + recipe.version();
     }
 
-    private Blob layer(Path root, String... tarArguments) throws IOException {
+    private Blob writeLayer(Path root, String... tarArguments) throws IOException {
         Path file = staging.work().resolve("blob");
         ExternalTools.tar(file, root, tarArguments);
-        return store("layer.v1.tar", file);
+        return storeBlob("layer.v1.tar", file);
     }
 
-    private Blob json(String type, Object value) throws IOException {
-        return store(type, JsonFiles.write(staging.work().resolve("blob"), value));
+    private Blob writeJsonBlob(String type, Object value) throws IOException {
+        return storeBlob(type, JsonFiles.write(staging.work().resolve("blob"), value));
     }
 
-    private Blob store(String type, Path file) throws IOException {
+    private Blob storeBlob(String type, Path file) throws IOException {
         Blob blob = new Blob(type, FileTrees.sha256(file), Files.size(file));
         Files.move(file, layout.resolve(blob.path()));
         return blob;

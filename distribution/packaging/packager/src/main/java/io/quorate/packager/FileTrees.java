@@ -29,8 +29,8 @@ final class FileTrees {
     private FileTrees() {}
 
     /** Resolves an absolute path against another root directory. */
-    static Path resolveUnder(Path root, String absolute) {
-        return root.resolve(absolute.substring(1));
+    static Path resolveUnder(Path root, String absolutePath) {
+        return root.resolve(absolutePath.substring(1));
     }
 
     static List<Path> list(Path directory) throws IOException {

@@ -26,29 +26,29 @@ final class HostPackages {
      */
     static List<SbomComponent> describe(Set<Path> files, Path root) throws IOException {
         List<SbomComponent> components = new ArrayList<>();
-        Set<Path> unowned = new TreeSet<>(files);
-        for (Path list :
+        Set<Path> unownedFiles = new TreeSet<>(files);
+        for (Path fileList :
                 Files.isDirectory(DPKG_INFO_DIRECTORY)
                         ? FileTrees.list(DPKG_INFO_DIRECTORY)
                         : List.<Path>of()) {
-            String name = list.getFileName().toString();
+            String name = fileList.getFileName().toString();
             if (!name.endsWith(".list")) continue;
-            Set<String> owned =
-                    new HashSet<>(Files.readAllLines(list, StandardCharsets.ISO_8859_1));
-            if (unowned.removeIf(file -> isOwned(file.toString(), owned))) {
+            Set<String> ownedPaths =
+                    new HashSet<>(Files.readAllLines(fileList, StandardCharsets.ISO_8859_1));
+            if (unownedFiles.removeIf(file -> isOwned(file.toString(), ownedPaths))) {
                 components.add(describePackage(name.substring(0, name.lastIndexOf('.')), root));
             }
         }
-        for (Path file : unowned) {
+        for (Path file : unownedFiles) {
             components.add(SbomComponent.named("file", file.toString(), "").withHashOf(file));
         }
         return components;
     }
 
     /** With a merged {@code /usr}, dpkg may list a file with or without the {@code /usr} prefix. */
-    private static boolean isOwned(String file, Set<String> owned) {
-        return owned.contains(file)
-                || file.startsWith("/usr/") && owned.contains(file.substring("/usr".length()));
+    private static boolean isOwned(String file, Set<String> ownedPaths) {
+        return ownedPaths.contains(file)
+                || file.startsWith("/usr/") && ownedPaths.contains(file.substring("/usr".length()));
     }
 
     private static SbomComponent describePackage(String id, Path root) throws IOException {

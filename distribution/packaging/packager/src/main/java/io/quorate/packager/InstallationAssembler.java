@@ -58,15 +58,15 @@ final class InstallationAssembler {
 
     /** The entry may end in {@code --sha256=HEX}, which plain HTTP requires. */
     private void install(String plugin) throws IOException {
-        int checksum = plugin.lastIndexOf(" --sha256=");
-        if (checksum < 0) {
+        int checksumOffset = plugin.lastIndexOf(" --sha256=");
+        if (checksumOffset < 0) {
             runEtcd("plugins", "install", plugin);
         } else {
             runEtcd(
                     "plugins",
                     "install",
-                    plugin.substring(0, checksum),
-                    plugin.substring(checksum + 1));
+                    plugin.substring(0, checksumOffset),
+                    plugin.substring(checksumOffset + 1));
         }
     }
 
@@ -116,10 +116,10 @@ final class InstallationAssembler {
     }
 
     private void applyBranding() throws IOException {
-        Path unit = home.resolve("conf/etcd.service");
-        replaceLine(unit, "ExecStart=", recipe.home() + "/bin/etcd");
+        Path unitFile = home.resolve("conf/etcd.service");
+        replaceLine(unitFile, "ExecStart=", recipe.home() + "/bin/etcd");
         if (recipe.product().isPresent()) {
-            replaceLine(unit, "Description=", recipe.title().replace("%", "%%"));
+            replaceLine(unitFile, "Description=", recipe.title().replace("%", "%%"));
         }
         replaceLine(
                 home.resolve("conf/compose.yml"),

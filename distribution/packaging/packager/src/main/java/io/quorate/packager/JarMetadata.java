@@ -18,31 +18,36 @@ import java.util.stream.Stream;
  * not cover completely.
  */
 final class JarMetadata {
-    private static final Pattern VERSIONED = Pattern.compile("(.+?)(?:-([0-9].*))?\\.jar");
+    private static final Pattern JAR_NAME_PATTERN = Pattern.compile("(.+?)(?:-([0-9].*))?\\.jar");
 
     private JarMetadata() {}
 
     /** Describes a jar with its checksum and the artifacts that are shaded into it. */
-    static SbomComponent describe(Path jar, List<SbomComponent> known) throws IOException {
+    static SbomComponent describe(Path jar, List<SbomComponent> knownComponents)
+            throws IOException {
         String file = jar.getFileName().toString();
-        List<SbomComponent> embedded = artifacts(jar);
-        SbomComponent self =
-                Stream.concat(known.stream(), embedded.stream())
+        List<SbomComponent> embeddedArtifacts = artifacts(jar);
+        SbomComponent jarComponent =
+                Stream.concat(knownComponents.stream(), embeddedArtifacts.stream())
                         .filter(component -> component.jarName().equals(file))
                         .findFirst()
                         .orElseGet(() -> fromFileName(file));
-        List<Map<String, Object>> merged =
-                embedded.stream()
-                        .filter(component -> !component.name().equals(self.name()))
+        List<Map<String, Object>> shadedComponents =
+                embeddedArtifacts.stream()
+                        .filter(component -> !component.name().equals(jarComponent.name()))
                         .map(component ->
                                 component.with("bom-ref", file + "!" + component.ref()).fields())
                         .toList();
-        return (merged.isEmpty() ? self : self.with("components", merged)).withHashOf(jar);
+        return (shadedComponents.isEmpty()
+                        ? jarComponent
+                        : jarComponent.with("components", shadedComponents))
+                .withHashOf(jar);
     }
 
     private static SbomComponent fromFileName(String file) {
-        Matcher name = VERSIONED.matcher(file);
-        return SbomComponent.named("library", name.replaceFirst("$1"), name.replaceFirst("$2"));
+        Matcher matcher = JAR_NAME_PATTERN.matcher(file);
+        return SbomComponent.named(
+                "library", matcher.replaceFirst("$1"), matcher.replaceFirst("$2"));
     }
 
     /**
@@ -58,25 +63,25 @@ final class JarMetadata {
                 Properties pom = new Properties();
                 pom.load(file.getInputStream(entry));
                 artifacts.add(
-                        maven(
+                        mavenComponent(
                                 pom.getProperty("groupId", ""),
                                 pom.getProperty("artifactId", ""),
                                 pom.getProperty("version", "")));
             }
-            String merged =
+            String mergedArtifacts =
                     Optional.ofNullable(file.getManifest())
                             .map(manifest ->
                                     manifest.getMainAttributes().getValue("Merged-Artifacts"))
                             .orElse("");
-            for (String artifact : merged.split(" ")) {
+            for (String artifact : mergedArtifacts.split(" ")) {
                 String[] parts = artifact.split(":");
-                if (parts.length == 3) artifacts.add(maven(parts[0], parts[1], parts[2]));
+                if (parts.length == 3) artifacts.add(mavenComponent(parts[0], parts[1], parts[2]));
             }
         }
         return artifacts;
     }
 
-    private static SbomComponent maven(String group, String artifact, String version) {
+    private static SbomComponent mavenComponent(String group, String artifact, String version) {
         String url = "pkg:maven/%s/%s@%s?type=jar".formatted(group, artifact, version);
         return SbomComponent.library(artifact, version, url).with("group", group);
     }

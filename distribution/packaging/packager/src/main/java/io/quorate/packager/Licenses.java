@@ -21,7 +21,7 @@ final class Licenses {
 
     static void write(Path base, Recipe recipe, Path home) throws IOException {
         Path directory = Files.createDirectories(home.resolve("licenses"));
-        List<String> known = Files.readAllLines(base.resolve("licenses/README.md"));
+        List<String> baseLicenseLines = Files.readAllLines(base.resolve("licenses/README.md"));
         Set<String> lines = new TreeSet<>();
         for (Path jar : FileTrees.jars(home)) {
             String prefix = "- " + jar.getFileName() + ": ";
@@ -31,7 +31,7 @@ final class Licenses {
                             + home.relativize(jar.getParent())
                             + "; see the license files in this directory";
             lines.add(
-                    known.stream()
+                    baseLicenseLines.stream()
                             .filter(line -> line.startsWith(prefix))
                             .findFirst()
                             .orElse(pluginLine));

@@ -23,8 +23,8 @@ final class LinuxPackages {
 
     private LinuxPackages() {}
 
-    static Path deb(StagingArea staging) throws IOException {
-        Path root = payload(staging, "deb");
+    static Path buildDeb(StagingArea staging) throws IOException {
+        Path root = createPayload(staging, "deb");
         Map<String, String> variables = templateVariables(staging.recipe());
         variables.put("architecture", JavaRuntime.architecture().replace("ppc64le", "ppc64el"));
         variables.put(
@@ -47,7 +47,7 @@ final class LinuxPackages {
                                                 variables.get("version"),
                                                 variables.get("architecture"))
                                         + ".deb");
-        build(
+        runBuildTool(
                 "dpkg-deb",
                 "--root-owner-group",
                 "-Zzstd",
@@ -58,24 +58,24 @@ final class LinuxPackages {
         return file;
     }
 
-    static Path rpm(StagingArea staging) throws IOException {
-        Path root = payload(staging, "rpm");
+    static Path buildRpm(StagingArea staging) throws IOException {
+        Path root = createPayload(staging, "rpm");
         Map<String, String> variables = templateVariables(staging.recipe());
         variables.replaceAll((_, text) -> text.replace("%", "%%"));
-        Path top = staging.work().resolve("rpmbuild");
-        Path spec = top.resolve("package.spec");
+        Path topDirectory = staging.work().resolve("rpmbuild");
+        Path spec = topDirectory.resolve("package.spec");
         FileTrees.write(spec, renderTemplate("package.spec", variables));
-        build(
+        runBuildTool(
                 "rpmbuild",
                 "-bb",
-                "--define=_topdir " + top,
+                "--define=_topdir " + topDirectory,
                 "--define=payload " + root,
                 spec.toString());
-        Path rpm = FileTrees.files(top.resolve("RPMS")).getFirst();
+        Path rpm = FileTrees.files(topDirectory.resolve("RPMS")).getFirst();
         return Files.move(rpm, staging.artifacts().resolve(rpm.getFileName()));
     }
 
-    private static Path payload(StagingArea staging, String name) throws IOException {
+    private static Path createPayload(StagingArea staging, String name) throws IOException {
         Path root = Files.createDirectory(staging.work().resolve(name));
         ExternalTools.run(
                 "cp",
@@ -112,15 +112,17 @@ final class LinuxPackages {
      */
     static String renderTemplate(String resource, Map<String, String> variables) {
         return PLACEHOLDER
-                .matcher(resource(resource))
+                .matcher(readResource(resource))
                 .replaceAll(match -> {
                     String name = match.group(1);
                     return Matcher.quoteReplacement(
-                            name.endsWith(".sh") ? resource(name).strip() : variables.get(name));
+                            name.endsWith(".sh")
+                                    ? readResource(name).strip()
+                                    : variables.get(name));
                 });
     }
 
-    private static String resource(String name) {
+    private static String readResource(String name) {
         try (InputStream in = LinuxPackages.class.getResourceAsStream(name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
@@ -128,10 +130,11 @@ final class LinuxPackages {
         }
     }
 
-    private static void build(String... command) throws IOException {
-        ProcessBuilder tool = new ProcessBuilder(command);
-        tool.environment()
+    private static void runBuildTool(String... command) throws IOException {
+        ProcessBuilder processBuilder = new ProcessBuilder(command);
+        processBuilder
+                .environment()
                 .put("SOURCE_DATE_EPOCH", Long.toString(FileTrees.TIMESTAMP.getEpochSecond()));
-        ExternalTools.run(tool);
+        ExternalTools.run(processBuilder);
     }
 }

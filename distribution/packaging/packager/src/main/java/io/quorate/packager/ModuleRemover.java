@@ -51,40 +51,41 @@ final class ModuleRemover {
                         component.ref());
             }
         }
-        Set<String> excluded = new HashSet<>();
+        Set<String> excludedRefs = new HashSet<>();
         for (String name : names) {
             if (!refsByModule.containsKey(name)) {
                 throw PackagingException.unknown("module", name, refsByModule.keySet());
             }
-            excluded.add(refsByModule.get(name));
+            excludedRefs.add(refsByModule.get(name));
         }
-        Set<String> removable = sbom.transitiveClosure(excluded, jars::containsKey);
-        List<String> retained =
-                jars.keySet().stream().filter(ref -> !removable.contains(ref)).toList();
-        Predicate<String> keepable = ref -> jars.containsKey(ref) && !excluded.contains(ref);
-        removable.removeAll(sbom.transitiveClosure(retained, keepable));
-        removable.removeAll(
-                sbom.transitiveClosure(sbom.dependenciesOf(sbom.product().ref()), keepable));
-        for (String ref : removable) Files.delete(jars.get(ref));
+        Set<String> removableRefs = sbom.transitiveClosure(excludedRefs, jars::containsKey);
+        List<String> retainedRefs =
+                jars.keySet().stream().filter(ref -> !removableRefs.contains(ref)).toList();
+        Predicate<String> canKeep = ref -> jars.containsKey(ref) && !excludedRefs.contains(ref);
+        removableRefs.removeAll(sbom.transitiveClosure(retainedRefs, canKeep));
+        removableRefs.removeAll(
+                sbom.transitiveClosure(sbom.dependenciesOf(sbom.product().ref()), canKeep));
+        for (String ref : removableRefs) Files.delete(jars.get(ref));
         checkRequiredModules(lib);
     }
 
     private static void checkRequiredModules(Path lib) {
-        ModuleFinder remaining = ModuleFinder.of(lib);
-        ModuleFinder all = ModuleFinder.compose(remaining, ModuleFinder.ofSystem());
-        Set<String> unsatisfied = new TreeSet<>();
-        for (ModuleReference module : remaining.findAll()) {
+        ModuleFinder remainingModules = ModuleFinder.of(lib);
+        ModuleFinder allModules = ModuleFinder.compose(remainingModules, ModuleFinder.ofSystem());
+        Set<String> unsatisfiedRequires = new TreeSet<>();
+        for (ModuleReference module : remainingModules.findAll()) {
             for (ModuleDescriptor.Requires dependency : module.descriptor().requires()) {
                 boolean optional =
                         dependency.modifiers().contains(ModuleDescriptor.Requires.Modifier.STATIC);
-                if (!optional && all.find(dependency.name()).isEmpty()) {
-                    unsatisfied.add(module.descriptor().name() + " requires " + dependency.name());
+                if (!optional && allModules.find(dependency.name()).isEmpty()) {
+                    unsatisfiedRequires.add(
+                            module.descriptor().name() + " requires " + dependency.name());
                 }
             }
         }
-        if (!unsatisfied.isEmpty()) {
+        if (!unsatisfiedRequires.isEmpty()) {
             throw new PackagingException(
-                    String.join(", ", unsatisfied)
+                    String.join(", ", unsatisfiedRequires)
                             + "; keep that module, or also remove the modules that require it");
         }
     }

@@ -27,17 +27,19 @@ enum PackageFormat {
      * @param log receives a message for each skipped format
      */
     static Set<PackageFormat> select(List<String> names, Consumer<String> log) {
-        List<String> known = Arrays.stream(values()).map(PackageFormat::cliName).toList();
-        Set<PackageFormat> selected = EnumSet.noneOf(PackageFormat.class);
-        for (String name : names.isEmpty() ? known : names) {
-            if (!known.contains(name)) throw PackagingException.unknown("format", name, known);
-            PackageFormat format = values()[known.indexOf(name)];
+        List<String> knownNames = Arrays.stream(values()).map(PackageFormat::cliName).toList();
+        Set<PackageFormat> selectedFormats = EnumSet.noneOf(PackageFormat.class);
+        for (String name : names.isEmpty() ? knownNames : names) {
+            if (!knownNames.contains(name)) {
+                throw PackagingException.unknown("format", name, knownNames);
+            }
+            PackageFormat format = values()[knownNames.indexOf(name)];
             String message = "cannot build format " + name + "; install " + format.tool;
-            if (ExternalTools.find(format.tool).isPresent()) selected.add(format);
+            if (ExternalTools.find(format.tool).isPresent()) selectedFormats.add(format);
             else if (names.isEmpty()) log.accept(message);
             else throw new PackagingException(message);
         }
-        return selected;
+        return selectedFormats;
     }
 
     private String cliName() {

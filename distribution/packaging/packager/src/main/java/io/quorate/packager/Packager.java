@@ -46,14 +46,14 @@ final class Packager {
     void pack(Set<PackageFormat> formats, Path outputDirectory) throws IOException {
         DurableFiles.createDirectories(outputDirectory);
         deleteAbandonedWork(outputDirectory);
-        Path work = Files.createTempDirectory(outputDirectory.toRealPath(), WORK_PREFIX);
-        try (FileChannel lock = FileChannel.open(work.resolve(WORK_LOCK), CREATE, WRITE)) {
+        Path workDirectory = Files.createTempDirectory(outputDirectory.toRealPath(), WORK_PREFIX);
+        try (FileChannel lock = FileChannel.open(workDirectory.resolve(WORK_LOCK), CREATE, WRITE)) {
             lock.lock();
-            StagingArea staging = new StagingArea(recipe, work);
+            StagingArea staging = new StagingArea(recipe, workDirectory);
             build(formats, staging);
             publish(staging.artifacts(), outputDirectory);
         } finally {
-            DurableFiles.deleteTree(work);
+            DurableFiles.deleteTree(workDirectory);
         }
     }
 
@@ -62,12 +62,16 @@ final class Packager {
      * directory.
      */
     private static void deleteAbandonedWork(Path outputDirectory) throws IOException {
-        for (Path work : FileTrees.list(outputDirectory)) {
-            if (!work.getFileName().toString().matches(Pattern.quote(WORK_PREFIX) + "[0-9]+")) {
+        for (Path workDirectory : FileTrees.list(outputDirectory)) {
+            if (!workDirectory
+                    .getFileName()
+                    .toString()
+                    .matches(Pattern.quote(WORK_PREFIX) + "[0-9]+")) {
                 continue;
             }
-            try (FileChannel lock = FileChannel.open(work.resolve(WORK_LOCK), CREATE, WRITE)) {
-                if (lock.tryLock() != null) DurableFiles.deleteTree(work);
+            try (FileChannel lock =
+                    FileChannel.open(workDirectory.resolve(WORK_LOCK), CREATE, WRITE)) {
+                if (lock.tryLock() != null) DurableFiles.deleteTree(workDirectory);
             }
         }
     }
@@ -75,7 +79,7 @@ final class Packager {
     private void build(Set<PackageFormat> formats, StagingArea staging) throws IOException {
         Files.createDirectories(staging.artifacts());
         Sbom jarsSbom = InstallationAssembler.assemble(base, recipe, staging.home());
-        if (formats.contains(PackageFormat.TARBALL)) writeSbom(tarball(staging, ""), jarsSbom);
+        if (formats.contains(PackageFormat.TARBALL)) writeSbom(writeTarball(staging, ""), jarsSbom);
         if (formats.equals(Set.of(PackageFormat.TARBALL))) return;
 
         log.accept("linking a Java runtime");
@@ -83,23 +87,24 @@ final class Packager {
         sbom.write(staging.home().resolve(Sbom.FILE));
         if (formats.contains(PackageFormat.WITH_RUNTIME)) {
             writeSbom(
-                    tarball(staging, "-linux-" + JavaRuntime.architecture() + "-with-runtime"),
+                    writeTarball(staging, "-linux-" + JavaRuntime.architecture() + "-with-runtime"),
                     sbom);
         }
         if (Stream.of(PackageFormat.IMAGE, PackageFormat.DEB, PackageFormat.RPM)
                 .noneMatch(formats::contains)) return;
 
         JavaRuntime.pin(staging.runtime());
-        List<SbomComponent> system = BaseFilesystem.copy(staging.runtime(), staging.root());
+        List<SbomComponent> systemComponents =
+                BaseFilesystem.copy(staging.runtime(), staging.root());
         AotCaches.record(staging, log);
         if (formats.contains(PackageFormat.IMAGE)) {
-            writeSbom(ContainerImage.write(staging), sbom.with(system));
+            writeSbom(ContainerImage.write(staging), sbom.with(systemComponents));
         }
-        if (formats.contains(PackageFormat.DEB)) writeSbom(LinuxPackages.deb(staging), sbom);
-        if (formats.contains(PackageFormat.RPM)) writeSbom(LinuxPackages.rpm(staging), sbom);
+        if (formats.contains(PackageFormat.DEB)) writeSbom(LinuxPackages.buildDeb(staging), sbom);
+        if (formats.contains(PackageFormat.RPM)) writeSbom(LinuxPackages.buildRpm(staging), sbom);
     }
 
-    private static Path tarball(StagingArea staging, String suffix) throws IOException {
+    private static Path writeTarball(StagingArea staging, String suffix) throws IOException {
         Path file = staging.artifacts().resolve(staging.releaseName() + suffix + ".tar.gz");
         FileTrees.normalize(staging.home());
         // The S flag leaves the targets of symbolic links unchanged.

@@ -18,14 +18,14 @@ final class PackagingException extends RuntimeException {
      * Returns an exception for an unknown name that lists the valid names and suggests the nearest
      * one.
      */
-    static PackagingException unknown(String kind, String name, Collection<String> known) {
+    static PackagingException unknown(String kind, String name, Collection<String> validNames) {
         String suggestion =
-                ClosestMatch.find(name, known)
+                ClosestMatch.find(name, validNames)
                         .map(nearest -> "; did you mean \"" + nearest + "\"?")
                         .orElse(".");
         return new PackagingException(
                 "unknown %s \"%s\"%s Valid values: %s"
-                        .formatted(kind, name, suggestion, String.join(", ", known)));
+                        .formatted(kind, name, suggestion, String.join(", ", validNames)));
     }
 
     /** Returns the message, which is never null. */

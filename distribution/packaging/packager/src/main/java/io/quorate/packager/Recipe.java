@@ -143,22 +143,22 @@ record Recipe(
     }
 
     /** Bounds the depth and the expanded size of the document, since loading is recursive. */
-    private static void checkStructure(Path file, ParserImpl events) {
+    private static void checkStructure(Path file, ParserImpl parser) {
         // Whether each open collection has an anchor.
-        Deque<Boolean> anchored = new ArrayDeque<>();
-        while (events.hasNext()) {
-            Event event = events.next();
+        Deque<Boolean> anchorStack = new ArrayDeque<>();
+        while (parser.hasNext()) {
+            Event event = parser.next();
             if (event instanceof CollectionStartEvent start) {
-                anchored.push(start.getAnchor().isPresent());
+                anchorStack.push(start.getAnchor().isPresent());
             } else if (event instanceof CollectionEndEvent) {
-                anchored.pop();
-            } else if (event instanceof AliasEvent && anchored.contains(true)) {
+                anchorStack.pop();
+            } else if (event instanceof AliasEvent && anchorStack.contains(true)) {
                 throw new PackagingException(
                         file
                                 + " has an alias inside an anchored list or map; replace the alias"
                                 + " with its value");
             }
-            if (anchored.size() > MAX_DEPTH) {
+            if (anchorStack.size() > MAX_DEPTH) {
                 throw new PackagingException(
                         file + " is nested more than " + MAX_DEPTH + " levels deep");
             }

@@ -70,47 +70,53 @@ record Sbom(
      * Returns the given components and their transitive dependencies, following only allowed
      * components.
      */
-    Set<String> transitiveClosure(Collection<String> roots, Predicate<String> allowed) {
-        Set<String> reached = new HashSet<>();
-        List<String> pending = new ArrayList<>(roots);
-        while (!pending.isEmpty()) {
-            String ref = pending.removeLast();
-            if (allowed.test(ref) && reached.add(ref)) pending.addAll(dependenciesOf(ref));
+    Set<String> transitiveClosure(Collection<String> roots, Predicate<String> isAllowed) {
+        Set<String> visitedRefs = new HashSet<>();
+        List<String> pendingRefs = new ArrayList<>(roots);
+        while (!pendingRefs.isEmpty()) {
+            String ref = pendingRefs.removeLast();
+            if (isAllowed.test(ref) && visitedRefs.add(ref)) {
+                pendingRefs.addAll(dependenciesOf(ref));
+            }
         }
-        return reached;
+        return visitedRefs;
     }
 
     /** Returns the SBOM of a product that consists of exactly these jars. */
     Sbom forJars(Recipe recipe, List<Path> jars) throws IOException {
-        Map<String, SbomComponent> present = new TreeMap<>();
+        Map<String, SbomComponent> componentsByRef = new TreeMap<>();
         for (Path jar : jars) {
             SbomComponent component = JarMetadata.describe(jar, components);
-            present.put(component.ref(), component);
+            componentsByRef.put(component.ref(), component);
         }
         Map<String, List<String>> graph = new HashMap<>(dependencies);
-        graph.keySet().retainAll(present.keySet());
-        graph.replaceAll((_, refs) -> refs.stream().filter(present::containsKey).toList());
-        Set<String> direct = new TreeSet<>(present.keySet());
-        graph.values().forEach(direct::removeAll);
-        dependenciesOf(product.ref()).stream().filter(present::containsKey).forEach(direct::add);
+        graph.keySet().retainAll(componentsByRef.keySet());
+        graph.replaceAll((_, refs) -> refs.stream().filter(componentsByRef::containsKey).toList());
+        Set<String> directDependencies = new TreeSet<>(componentsByRef.keySet());
+        graph.values().forEach(directDependencies::removeAll);
+        dependenciesOf(product.ref()).stream()
+                .filter(componentsByRef::containsKey)
+                .forEach(directDependencies::add);
         SbomComponent application =
                 SbomComponent.named("application", recipe.name(), recipe.version())
                         .withLicense(recipe.license());
-        graph.put(application.ref(), List.copyOf(direct));
-        return new Sbom(application, List.copyOf(present.values()), graph);
+        graph.put(application.ref(), List.copyOf(directDependencies));
+        return new Sbom(application, List.copyOf(componentsByRef.values()), graph);
     }
 
     /** Returns a copy with additional direct dependencies of the product. */
-    Sbom with(List<SbomComponent> additional) {
+    Sbom with(List<SbomComponent> additionalComponents) {
         Map<String, List<String>> graph = new HashMap<>(dependencies);
         graph.put(
                 product.ref(),
                 Stream.concat(
                                 dependenciesOf(product.ref()).stream(),
-                                additional.stream().map(SbomComponent::ref))
+                                additionalComponents.stream().map(SbomComponent::ref))
                         .toList());
         return new Sbom(
-                product, Stream.concat(components.stream(), additional.stream()).toList(), graph);
+                product,
+                Stream.concat(components.stream(), additionalComponents.stream()).toList(),
+                graph);
     }
 
     void write(Path file) throws IOException {

@@ -30,9 +30,9 @@ record SbomComponent(Map<String, Object> fields) {
     }
 
     SbomComponent with(String field, Object value) {
-        Map<String, Object> extended = new HashMap<>(fields);
-        extended.put(field, value);
-        return new SbomComponent(extended);
+        Map<String, Object> newFields = new HashMap<>(fields);
+        newFields.put(field, value);
+        return new SbomComponent(newFields);
     }
 
     SbomComponent withHashOf(Path file) throws IOException {

@@ -75,10 +75,10 @@ class RecipeFuzzTest {
         Path file = directory.resolve(DistributionConfig.FILE);
         Files.createDirectories(file.getParent());
         Files.write(file, input);
-        DistributionConfig read = DistributionConfig.load(Optional.of(directory));
-        read.writeTo(directory);
+        DistributionConfig config = DistributionConfig.load(Optional.of(directory));
+        config.writeTo(directory);
         assertEquals(
-                read, assertDoesNotThrow(() -> DistributionConfig.load(Optional.of(directory))));
+                config, assertDoesNotThrow(() -> DistributionConfig.load(Optional.of(directory))));
     }
 
     static List<String> distributionConfSeeds() {

@@ -1,7 +1,7 @@
 package io.quorate.cli;
 
 /**
- * The details in which the output of etcd's tools differs.
+ * The differences between the help and error output of etcdctl and that of etcdutl.
  *
  * @param helpIncludesDescription whether a command's help starts with its description
  * @param repeatsErrorAfterUsage whether a usage error is printed again after the usage text

@@ -156,15 +156,15 @@ public record Command(
     }
 
     Command withFlag(Flag flag) {
-        List<Flag> extended = new ArrayList<>(flags);
-        extended.add(flag);
+        List<Flag> newFlags = new ArrayList<>(flags);
+        newFlags.add(flag);
         return new Command(
                 use,
                 summary,
                 description,
                 example,
                 group,
-                extended,
+                newFlags,
                 persistentFlags,
                 children,
                 choices,
@@ -172,8 +172,8 @@ public record Command(
     }
 
     Command withChild(Command child) {
-        List<Command> extended = new ArrayList<>(children);
-        extended.add(child);
+        List<Command> newChildren = new ArrayList<>(children);
+        newChildren.add(child);
         return new Command(
                 use,
                 summary,
@@ -182,7 +182,7 @@ public record Command(
                 group,
                 flags,
                 persistentFlags,
-                extended,
+                newChildren,
                 choices,
                 action);
     }
@@ -199,12 +199,12 @@ public record Command(
 
     /** Returns the flags that this command declares, plus {@code --help}. */
     List<Flag> localFlags() {
-        List<Flag> local = new ArrayList<>(flags);
-        local.addAll(persistentFlags);
+        List<Flag> localFlags = new ArrayList<>(flags);
+        localFlags.addAll(persistentFlags);
         if (flags.stream().noneMatch(flag -> flag.name().equals(HELP))) {
-            local.add(Flag.bool(HELP, "help for " + name()).withShorthand("h"));
+            localFlags.add(Flag.bool(HELP, "help for " + name()).withShorthand("h"));
         }
-        return local;
+        return localFlags;
     }
 
     static final String HELP = "help";

@@ -28,9 +28,9 @@ record CommandPath(List<Command> commands) {
     }
 
     CommandPath append(Command child) {
-        List<Command> extended = new ArrayList<>(commands);
-        extended.add(child);
-        return new CommandPath(extended);
+        List<Command> newCommands = new ArrayList<>(commands);
+        newCommands.add(child);
+        return new CommandPath(newCommands);
     }
 
     /** Returns the command names separated by spaces, such as {@code etcdctl member list}. */
@@ -40,22 +40,22 @@ record CommandPath(List<Command> commands) {
 
     /** Returns the flags that the last command inherits from its ancestors. */
     List<Flag> inheritedFlags() {
-        List<Flag> inherited = new ArrayList<>();
+        List<Flag> inheritedFlags = new ArrayList<>();
         for (Command command : commands.subList(0, commands.size() - 1)) {
             for (Flag flag : command.persistentFlags()) {
                 boolean shadowed =
                         last().flags().stream().anyMatch(f -> f.name().equals(flag.name()));
-                if (!shadowed) inherited.add(flag);
+                if (!shadowed) inheritedFlags.add(flag);
             }
         }
-        return inherited;
+        return inheritedFlags;
     }
 
     /** Returns all flags that the last command accepts. */
     List<Flag> flags() {
-        List<Flag> combined = new ArrayList<>(last().localFlags());
-        combined.addAll(inheritedFlags());
-        return combined;
+        List<Flag> allFlags = new ArrayList<>(last().localFlags());
+        allFlags.addAll(inheritedFlags());
+        return allFlags;
     }
 
     /**
@@ -63,10 +63,10 @@ record CommandPath(List<Command> commands) {
      * --help} is added only after a command is selected, unless the command declares it.
      */
     private FlagSet lookupFlags() {
-        List<Flag> known = new ArrayList<>(last().flags());
-        known.addAll(last().persistentFlags());
-        known.addAll(inheritedFlags());
-        return new FlagSet(known);
+        List<Flag> knownFlags = new ArrayList<>(last().flags());
+        knownFlags.addAll(last().persistentFlags());
+        knownFlags.addAll(inheritedFlags());
+        return new FlagSet(knownFlags);
     }
 
     /** A resolved command and its remaining arguments. */
@@ -74,11 +74,12 @@ record CommandPath(List<Command> commands) {
 
     /** Descends the command tree for as long as the arguments name subcommands. */
     Match resolve(List<String> args) {
-        FlagSet known = lookupFlags();
-        Optional<String> next = known.positionalArgs(args).stream().findFirst();
-        Optional<Command> child = next.flatMap(last()::child);
+        FlagSet knownFlags = lookupFlags();
+        Optional<String> commandName = knownFlags.positionalArgs(args).stream().findFirst();
+        Optional<Command> child = commandName.flatMap(last()::child);
         if (child.isEmpty()) return new Match(this, args);
-        return append(child.get()).resolve(known.removeFirstPositional(args, next.get()));
+        return append(child.get())
+                .resolve(knownFlags.removeFirstPositional(args, commandName.get()));
     }
 
     /** Returns the first positional argument if it should have named a subcommand of the root. */

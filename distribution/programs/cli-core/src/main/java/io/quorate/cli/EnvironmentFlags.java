@@ -50,7 +50,7 @@ public final class EnvironmentFlags {
         for (Map.Entry<Flag, String> entry : variables.values().entrySet()) {
             try {
                 values = values.with(entry.getKey(), entry.getValue());
-            } catch (UsageException ignoredAsEtcdctlDoes) {
+            } catch (UsageException ignored) {
                 continue;
             }
         }

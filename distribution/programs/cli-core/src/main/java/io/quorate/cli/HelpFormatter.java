@@ -68,18 +68,18 @@ final class HelpFormatter {
                 path.last().children().stream()
                         .mapToInt(child -> child.name().length())
                         .reduce(MIN_NAME_WIDTH, Math::max);
-        List<Command> sorted =
+        List<Command> sortedCommands =
                 path.last().children().stream()
                         .sorted(Comparator.comparing(Command::name))
                         .toList();
         if (!path.isRoot() || groups.isEmpty()) {
             out.append("\n\nAvailable Commands:");
-            sorted.forEach(child -> appendCommand(out, child, width));
+            sortedCommands.forEach(child -> appendCommand(out, child, width));
             return;
         }
         for (String group : groups) {
             out.append("\n\n").append(group);
-            sorted.stream()
+            sortedCommands.stream()
                     .filter(child -> child.group().equals(group))
                     .forEach(child -> appendCommand(out, child, width));
         }
@@ -97,10 +97,11 @@ final class HelpFormatter {
 
     /** Returns one line per flag, sorted by name. */
     static String flagUsages(List<Flag> flags) {
-        List<Flag> sorted = flags.stream().sorted(Comparator.comparing(Flag::name)).toList();
-        int width = sorted.stream().mapToInt(flag -> flagSynopsis(flag).length()).max().orElse(0);
+        List<Flag> sortedFlags = flags.stream().sorted(Comparator.comparing(Flag::name)).toList();
+        int width =
+                sortedFlags.stream().mapToInt(flag -> flagSynopsis(flag).length()).max().orElse(0);
         StringBuilder out = new StringBuilder();
-        for (Flag flag : sorted) {
+        for (Flag flag : sortedFlags) {
             String synopsis = flagSynopsis(flag);
             out.append(synopsis)
                     .append(" ".repeat(width - synopsis.length() + 3))

@@ -24,7 +24,7 @@ import java.util.Optional;
  */
 public final class Program {
     private final Command root;
-    private final HelpFormatter help;
+    private final HelpFormatter helpFormatter;
     private final CliDialect dialect;
     private final String helpFooter;
     private final Terminal terminal;
@@ -56,7 +56,7 @@ public final class Program {
             Terminal terminal,
             Map<String, String> environment) {
         this.dialect = dialect;
-        this.help = new HelpFormatter(groups);
+        this.helpFormatter = new HelpFormatter(groups);
         this.helpFooter = helpFooter;
         this.terminal = terminal;
         this.environment = environment;
@@ -68,12 +68,12 @@ public final class Program {
                         .withChild(helpCommand(root, groups.isEmpty() ? "" : groups.getLast()));
     }
 
-    private Command helpCommand(Command tool, String group) {
+    private Command helpCommand(Command rootCommand, String group) {
         return Command.leaf("help [command]", "Help about any command", this::runHelpCommand)
                 .withGroup(group)
                 .withDescription(
                         "Help provides help for any command in the application.\nSimply type "
-                                + tool.name()
+                                + rootCommand.name()
                                 + " help [path to command] for full details.");
     }
 
@@ -121,7 +121,7 @@ public final class Program {
             path.last().action().orElseThrow().run(invocation(path, flags, args));
             return true;
         } catch (UsageException e) {
-            terminal.printlnErr(help.usage(path));
+            terminal.printlnErr(helpFormatter.usage(path));
             return false;
         }
     }
@@ -138,22 +138,22 @@ public final class Program {
     }
 
     private int dispatch(List<String> args) {
-        CommandPath start = new CommandPath(List.of(root));
+        CommandPath rootPath = new CommandPath(List.of(root));
         if (!args.isEmpty() && ShellCompletion.isRequest(args.getFirst())) {
-            return new ShellCompletion(start, terminal).run(args);
+            return new ShellCompletion(rootPath, terminal).run(args);
         }
-        CommandPath.Match match = start.resolve(args);
-        Optional<String> unknown = match.path().unknownCommand(match.args());
-        if (unknown.isPresent()) {
-            terminal.printlnErr("Error: " + unknownCommand(unknown.get()));
+        CommandPath.Match match = rootPath.resolve(args);
+        Optional<String> unknownName = match.path().unknownCommand(match.args());
+        if (unknownName.isPresent()) {
+            terminal.printlnErr("Error: " + unknownCommandMessage(unknownName.get()));
             terminal.printlnErr("Run '" + root.name() + " --help' for usage.");
-            repeatError(unknownCommand(unknown.get()));
+            repeatError(unknownCommandMessage(unknownName.get()));
             return ExitException.ERROR;
         }
         return execute(match, args);
     }
 
-    private String unknownCommand(String arg) {
+    private String unknownCommandMessage(String arg) {
         StringBuilder message = new StringBuilder("unknown command ");
         message.append(GoFormat.quote(arg)).append(" for ").append(GoFormat.quote(root.name()));
         List<String> suggestions = CommandSuggestions.of(arg, root.children());
@@ -172,12 +172,14 @@ public final class Program {
                 return ExitException.SUCCESS;
             }
             checkChoices(path, flags.arguments());
-            if (action.get() instanceof ValidatingAction validating) validating.validate(flags);
+            if (action.get() instanceof ValidatingAction validatingAction) {
+                validatingAction.validate(flags);
+            }
             action.get().run(invocation(path, flags, args));
             return ExitException.SUCCESS;
         } catch (UsageException e) {
             terminal.printlnErr("Error: " + e.getMessage());
-            terminal.printlnErr(help.usage(path));
+            terminal.printlnErr(helpFormatter.usage(path));
             repeatError(e.getMessage());
             return ExitException.ERROR;
         }
@@ -206,18 +208,20 @@ public final class Program {
     private void printHelp(CommandPath path) {
         terminal.print(
                 ByteStrings.encodeUtf8(
-                        dialect.helpIncludesDescription() ? help.help(path) : help.usage(path)));
+                        dialect.helpIncludesDescription()
+                                ? helpFormatter.help(path)
+                                : helpFormatter.usage(path)));
         if (!helpFooter.isEmpty()) terminal.println(helpFooter);
     }
 
     private void runHelpCommand(Invocation invocation) {
-        CommandPath start = new CommandPath(List.of(root));
-        CommandPath.Match match = start.resolve(invocation.arguments());
+        CommandPath rootPath = new CommandPath(List.of(root));
+        CommandPath.Match match = rootPath.resolve(invocation.arguments());
         if (match.path().unknownCommand(match.args()).isPresent()) {
-            List<String> quoted = new ArrayList<>();
-            for (String arg : invocation.arguments()) quoted.add("`" + arg + "`");
-            terminal.printlnErr("Unknown help topic [" + String.join(" ", quoted) + "]");
-            terminal.printlnErr(help.usage(start).stripTrailing());
+            List<String> quotedArgs = new ArrayList<>();
+            for (String arg : invocation.arguments()) quotedArgs.add("`" + arg + "`");
+            terminal.printlnErr("Unknown help topic [" + String.join(" ", quotedArgs) + "]");
+            terminal.printlnErr(helpFormatter.usage(rootPath).stripTrailing());
         } else {
             printHelp(match.path());
         }
@@ -233,19 +237,19 @@ public final class Program {
      * charset, which can lose bytes, so they are read from {@code /proc/self/cmdline} where
      * possible.
      *
-     * @param decoded the arguments of {@code main}
+     * @param decodedArgs the arguments of {@code main}
      */
-    public static List<String> rawArguments(String[] decoded) {
+    public static List<String> rawArguments(String[] decodedArgs) {
         try {
             String cmdline = ByteStrings.of(Files.readAllBytes(Path.of("/proc/self/cmdline")));
             List<String> entries = Arrays.asList(cmdline.split("\0", -1));
             // Each argument ends with a NUL byte, so the last element is empty.
             int end = entries.size() - 1;
-            if (end >= decoded.length) return entries.subList(end - decoded.length, end);
+            if (end >= decodedArgs.length) return entries.subList(end - decodedArgs.length, end);
         } catch (IOException procUnavailable) {
-            return toByteStrings(decoded);
+            return toByteStrings(decodedArgs);
         }
-        return toByteStrings(decoded);
+        return toByteStrings(decodedArgs);
     }
 
     private static List<String> toByteStrings(String[] args) {

@@ -76,7 +76,8 @@ final class ShellCompletion {
         return ExitException.SUCCESS;
     }
 
-    private Result complete(List<String> precedingArgs, String partial) throws CompletionException {
+    private Result complete(List<String> precedingArgs, String partialArg)
+            throws CompletionException {
         CommandPath.Match match = root.resolve(precedingArgs);
         if (match.path().unknownCommand(match.args()).isPresent()) {
             throw new CompletionException(
@@ -88,15 +89,17 @@ final class ShellCompletion {
         FlagSet flagSet = new FlagSet(path.flags());
         boolean afterDashes = match.args().contains("--");
         if (!afterDashes) {
-            Optional<Result> value = completeFlagValue(path, flagSet, match.args(), partial);
+            Optional<Result> value = completeFlagValue(path, flagSet, match.args(), partialArg);
             if (value.isPresent()) return value.get();
         }
         FlagValues values = parse(flagSet, match.args());
         if (values.getBoolean(Command.HELP)) {
             return new Result(List.of(), DIRECTIVE_NO_FILE_COMPLETION);
         }
-        if (!afterDashes && partial.startsWith("-")) return completeFlagName(path, values, partial);
-        return completeArgument(path, values, partial);
+        if (!afterDashes && partialArg.startsWith("-")) {
+            return completeFlagName(path, values, partialArg);
+        }
+        return completeArgument(path, values, partialArg);
     }
 
     private static FlagValues parse(FlagSet flagSet, List<String> args) throws CompletionException {
@@ -113,13 +116,15 @@ final class ShellCompletion {
 
     /** Returns the candidate values if the partial argument is the value of a flag. */
     private static Optional<Result> completeFlagValue(
-            CommandPath path, FlagSet flagSet, List<String> args, String partial)
+            CommandPath path, FlagSet flagSet, List<String> args, String partialArg)
             throws CompletionException {
-        int equals = partial.indexOf('=');
-        boolean inlineValue = partial.startsWith("-") && equals > 0;
-        if (partial.startsWith("-") && !inlineValue) return Optional.empty();
+        int equalsIndex = partialArg.indexOf('=');
+        boolean inlineValue = partialArg.startsWith("-") && equalsIndex > 0;
+        if (partialArg.startsWith("-") && !inlineValue) return Optional.empty();
         String flagArg =
-                inlineValue ? partial.substring(0, equals) : args.isEmpty() ? "" : args.getLast();
+                inlineValue
+                        ? partialArg.substring(0, equalsIndex)
+                        : args.isEmpty() ? "" : args.getLast();
         if (flagArg.length() < 2 || flagArg.charAt(0) != '-') return Optional.empty();
         if (!inlineValue && flagArg.contains("=")) return Optional.empty();
         boolean longForm = flagArg.startsWith("--");
@@ -140,7 +145,7 @@ final class ShellCompletion {
         return Optional.of(new Result(flag.choices(), DIRECTIVE_DEFAULT));
     }
 
-    private static Result completeFlagName(CommandPath path, FlagValues values, String partial) {
+    private static Result completeFlagName(CommandPath path, FlagValues values, String partialArg) {
         List<String> candidates = new ArrayList<>();
         for (Flag flag :
                 path.flags().stream()
@@ -148,17 +153,17 @@ final class ShellCompletion {
                         .sorted(Comparator.comparing(Flag::name))
                         .toList()) {
             if (values.isSet(flag.name()) && flag.type() != FlagType.STRINGS) continue;
-            if (("--" + flag.name()).startsWith(partial)) {
+            if (("--" + flag.name()).startsWith(partialArg)) {
                 candidates.add("--" + flag.name() + "\t" + flag.usage());
             }
-            if (!flag.shorthand().isEmpty() && ("-" + flag.shorthand()).startsWith(partial)) {
+            if (!flag.shorthand().isEmpty() && ("-" + flag.shorthand()).startsWith(partialArg)) {
                 candidates.add("-" + flag.shorthand() + "\t" + flag.usage());
             }
         }
         return new Result(candidates, DIRECTIVE_NO_FILE_COMPLETION);
     }
 
-    private static Result completeArgument(CommandPath path, FlagValues values, String partial) {
+    private static Result completeArgument(CommandPath path, FlagValues values, String partialArg) {
         Command command = path.last();
         List<String> candidates = new ArrayList<>();
         boolean isFirstArgument = values.arguments().isEmpty();
@@ -166,13 +171,13 @@ final class ShellCompletion {
                 command.flags().stream().anyMatch(flag -> values.isSet(flag.name()));
         if (isFirstArgument && !hasLocalFlags) {
             command.children().stream()
-                    .filter(child -> child.name().startsWith(partial))
+                    .filter(child -> child.name().startsWith(partialArg))
                     .sorted(Comparator.comparing(Command::name))
                     .forEach(child -> candidates.add(child.name() + "\t" + child.summary()));
         }
         if (isFirstArgument) {
             command.choices().stream()
-                    .filter(choice -> choice.startsWith(partial))
+                    .filter(choice -> choice.startsWith(partialArg))
                     .forEach(candidates::add);
         }
         boolean hasFixedChoices =

@@ -23,18 +23,18 @@ final class CompletionScriptIT {
     @Tag("CT-60")
     void bashOffersCandidatesFromTool() throws IOException, InterruptedException {
         Assumptions.assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "bash is not installed");
-        Path tool = directory.resolve("tool");
+        Path toolExecutable = directory.resolve("tool");
         Files.writeString(
-                tool,
+                toolExecutable,
                 """
                 #!/bin/sh
                 echo "$@" >>"$0.args"
                 printf 'member\\nmake-mirror\\n:4\\n'
                 """);
-        Files.setPosixFilePermissions(tool, PosixFilePermissions.fromString("rwx------"));
+        Files.setPosixFilePermissions(toolExecutable, PosixFilePermissions.fromString("rwx------"));
         Path script = directory.resolve("script");
         Files.writeString(script, ByteStrings.decodeUtf8(CompletionScript.of("bash", "tool")));
-        String session =
+        String bashCommands =
                 """
                 source '%s'
                 COMP_WORDS=('%s' -w json me)
@@ -42,8 +42,8 @@ final class CompletionScriptIT {
                 __tool_complete
                 printf '%%s\\n' "${COMPREPLY[@]}"
                 """
-                        .formatted(script, tool);
-        Process bash = new ProcessBuilder("/bin/bash", "-c", session).start();
+                        .formatted(script, toolExecutable);
+        Process bash = new ProcessBuilder("/bin/bash", "-c", bashCommands).start();
         String stdout = new String(bash.getInputStream().readAllBytes());
         String stderr = new String(bash.getErrorStream().readAllBytes());
         bash.waitFor(60, TimeUnit.SECONDS);

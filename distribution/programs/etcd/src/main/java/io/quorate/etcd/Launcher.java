@@ -114,30 +114,30 @@ public final class Launcher {
      * @param defaults flag defaults that override those of {@link ServerFlags}
      */
     private int runMember(List<String> arguments, Map<String, String> defaults) {
-        Arguments parsed;
+        Arguments parsedArguments;
         try {
-            parsed = CommandLine.parse(arguments);
-            parsed.values().overrideDefaults(defaults);
+            parsedArguments = CommandLine.parse(arguments);
+            parsedArguments.values().overrideDefaults(defaults);
         } catch (UsageException e) {
             err.println(Redaction.maskUrlCredentials(e.getMessage()));
             err.println(HelpText.USAGE);
             return EXIT_USAGE;
         }
-        if (parsed.help()) {
-            return print(distribution -> {
+        if (parsedArguments.helpRequested()) {
+            return printToStdout(distribution -> {
                 err.println(HelpText.USAGE);
                 return HelpText.flags(distribution);
             });
         }
-        if (parsed.positional().isEmpty() && parsed.values().bool("version")) {
-            return print(VersionText::of);
+        if (parsedArguments.positional().isEmpty() && parsedArguments.values().bool("version")) {
+            return printToStdout(VersionText::of);
         }
-        return configure(arguments, parsed).map(this::serve).orElse(EXIT_FAILURE);
+        return configure(arguments, parsedArguments).map(this::runServer).orElse(EXIT_FAILURE);
     }
 
-    private int print(Function<DistributionConfig, String> text) {
+    private int printToStdout(Function<DistributionConfig, String> formatter) {
         try {
-            out.print(text.apply(DistributionDefaults.read(home)));
+            out.print(formatter.apply(DistributionDefaults.read(home)));
             out.flush();
             return EXIT_OK;
         } catch (ConfigException e) {
@@ -147,11 +147,12 @@ public final class Launcher {
     }
 
     /** Builds the configuration. Logs the error and returns empty if it is invalid. */
-    public Optional<ServerConfig> configure(List<String> arguments, Arguments parsed) {
+    public Optional<ServerConfig> configure(List<String> arguments, Arguments parsedArguments) {
         try {
             ServerConfig config =
-                    configuration(
-                            parsed, CommandLine.redacted(arguments, ServerFlag::redactForHttp));
+                    buildConfig(
+                            parsedArguments,
+                            CommandLine.redact(arguments, ServerFlag::redactForHttp));
             logArguments(arguments);
             return Optional.of(config);
         } catch (ShadowedVariableException e) {
@@ -166,19 +167,22 @@ public final class Launcher {
         return Optional.empty();
     }
 
-    private ServerConfig configuration(Arguments parsed, List<String> commandLine) {
-        if (parsed.positional().isPresent()) {
-            throw new ConfigException("\"" + parsed.positional().get() + "\" is not a valid flag");
+    private ServerConfig buildConfig(Arguments parsedArguments, List<String> commandLine) {
+        if (parsedArguments.positional().isPresent()) {
+            throw new ConfigException(
+                    "\"" + parsedArguments.positional().get() + "\" is not a valid flag");
         }
-        String file = parsed.values().string("config-file");
+        String file = parsedArguments.values().string("config-file");
         if (file.isEmpty()) file = environment.getOrDefault("ETCD_CONFIG_FILE", "");
         if (file.isEmpty()) {
-            EnvironmentVariables.apply(environment, parsed.values(), log);
-            DistributionDefaults.apply(DistributionDefaults.read(home), parsed.values(), log);
-            return ServerConfigFactory.build(parsed.values(), false, home, log, commandLine);
+            EnvironmentVariables.apply(environment, parsedArguments.values(), log);
+            DistributionDefaults.apply(
+                    DistributionDefaults.read(home), parsedArguments.values(), log);
+            return ServerConfigFactory.build(
+                    parsedArguments.values(), false, home, log, commandLine);
         }
         ParsedFlags values = ConfigFile.read(Path.of(file), log);
-        values.overrideDefaults(parsed.values().defaultOverrides());
+        values.overrideDefaults(parsedArguments.values().defaultOverrides());
         DistributionDefaults.apply(DistributionDefaults.read(home), values, log);
         try {
             return ServerConfigFactory.build(values, true, home, log, commandLine);
@@ -192,16 +196,16 @@ public final class Launcher {
     }
 
     private void logArguments(List<String> arguments) {
-        log.info("Running: ", "args", CommandLine.redacted(arguments, ServerFlag::redact));
+        log.info("Running: ", "args", CommandLine.redact(arguments, ServerFlag::redact));
     }
 
-    private int serve(ServerConfig config) {
+    private int runServer(ServerConfig config) {
         EtcdServer server;
         try {
             server = EtcdServer.start(config);
         } catch (StartException | StorageException e) {
             // Operators need only the message; the stack trace is logged at debug level.
-            Object error = log.enabled(Log.Level.DEBUG) ? e : String.valueOf(e.getMessage());
+            Object error = log.isEnabled(Log.Level.DEBUG) ? e : String.valueOf(e.getMessage());
             log.fatal("failed to start", "error", error);
             return EXIT_FAILURE;
         } catch (ConfigException e) {
@@ -247,13 +251,13 @@ public final class Launcher {
                         || message.startsWith("--initial-cluster has");
         if (!isMembershipError) return;
         log.error("bootstrap failed", "error", failure);
-        String peers = String.join(",", MemberUrl.toStrings(config.addresses().advertisePeer()));
+        String peerUrls = String.join(",", MemberUrl.toStrings(config.addresses().advertisePeer()));
         if (config.bootstrap()
                 .initialCluster()
                 .equals(ServerFlags.get("initial-cluster").defaultValue())) {
             log.warn("forgot to set --initial-cluster?");
         }
-        if (peers.equals(ServerFlags.get("initial-advertise-peer-urls").defaultValue())) {
+        if (peerUrls.equals(ServerFlags.get("initial-advertise-peer-urls").defaultValue())) {
             log.warn("forgot to set --initial-advertise-peer-urls?");
         }
     }
@@ -263,7 +267,7 @@ public final class Launcher {
         log.info("notifying init daemon");
         String socket = environment.getOrDefault("NOTIFY_SOCKET", "");
         try {
-            if (!socket.isEmpty()) SystemdNotify.ready(socket);
+            if (!socket.isEmpty()) SystemdNotify.notifyReady(socket);
             log.info("successfully notified init daemon");
         } catch (IOException e) {
             log.error("failed to notify systemd for readiness", "error", e);

@@ -37,13 +37,13 @@ final class VersionText {
 
     /** Returns the Git commit of this build, or {@code unknown} if it was not recorded. */
     static String gitSha() {
-        Properties build = new Properties();
+        Properties buildProperties = new Properties();
         try (InputStream input = VersionText.class.getResourceAsStream("build.properties")) {
-            if (input != null) build.load(input);
+            if (input != null) buildProperties.load(input);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return build.getProperty("git.sha", "unknown");
+        return buildProperties.getProperty("git.sha", "unknown");
     }
 
     private static String os() {

@@ -33,14 +33,14 @@ class DistributionDefaultsTest {
     @Test
     void flagVariableAndFileOverrideDefault() throws Exception {
         writeDistribution("--name=vendor");
-        assertEquals("vendor", configure().name());
-        assertEquals("flag", configure("--name=flag").name());
+        assertEquals("vendor", buildConfig().name());
+        assertEquals("flag", buildConfig("--name=flag").name());
         environment.put("ETCD_NAME", "variable");
-        assertEquals("variable", configure().name());
+        assertEquals("variable", buildConfig().name());
         Path file = Files.writeString(home.resolve("etcd.yml"), "snapshot-count: 5");
-        assertEquals("vendor", configure("--config-file=" + file).name());
+        assertEquals("vendor", buildConfig("--config-file=" + file).name());
         Files.writeString(file, "name: file");
-        assertEquals("file", configure("--config-file=" + file).name());
+        assertEquals("file", buildConfig("--config-file=" + file).name());
     }
 
     @Test
@@ -51,20 +51,20 @@ class DistributionDefaultsTest {
                 "--storage-state=rocks");
         assertEquals(
                 Map.of("rocks", Map.of("a", "1", "b", "3")),
-                configure("--storage-setting=rocks.b=3").storage().settings());
-        assertEquals(Map.of(), configure("--storage-state=file").storage().settings());
+                buildConfig("--storage-setting=rocks.b=3").storage().settings());
+        assertEquals(Map.of(), buildConfig("--storage-state=file").storage().settings());
     }
 
     @Test
     void userDiscoveryMethodOverridesDefault() throws Exception {
         writeDistribution("--discovery-endpoints=http://a:1", "--discovery-token=t");
-        assertEquals("token", configure().bootstrap().discovery());
+        assertEquals("token", buildConfig().bootstrap().discovery());
         assertEquals(
-                "token", configure("--discovery-endpoints=http://b:1").bootstrap().discovery());
+                "token", buildConfig("--discovery-endpoints=http://b:1").bootstrap().discovery());
         assertEquals(
                 "static",
-                configure("--initial-cluster=default=http://b:1").bootstrap().discovery());
-        assertEquals("own", configure("--discovery-plugin=own").bootstrap().discovery());
+                buildConfig("--initial-cluster=default=http://b:1").bootstrap().discovery());
+        assertEquals("own", buildConfig("--discovery-plugin=own").bootstrap().discovery());
     }
 
     @Test
@@ -94,7 +94,7 @@ class DistributionDefaultsTest {
         Files.write(home.resolve(DistributionConfig.FILE), List.of(lines));
     }
 
-    private ServerConfig configure(String... arguments) throws Exception {
+    private ServerConfig buildConfig(String... arguments) throws Exception {
         return launcher()
                 .configure(List.of(arguments), CommandLine.parse(List.of(arguments)))
                 .orElseThrow(() -> new AssertionError(log));

@@ -142,8 +142,8 @@ class LauncherTest {
             })
     @Tag("D3-02")
     @Tag("SD-03")
-    void invalidConfigurationLogsReasonAndExitsWithStatus1(String line, String message) {
-        assertEquals(1, run(line));
+    void invalidConfigurationLogsReasonAndExitsWithStatus1(String commandLine, String message) {
+        assertEquals(1, run(commandLine));
         assertTrue(
                 log.containsLine(
                         "\"level\":\"warn\"",
@@ -180,7 +180,7 @@ class LauncherTest {
     @Tag("FL-95")
     void tlsFlagsConfigureClientAndPeerSeparately() {
         ServerConfig.Security security =
-                configure(
+                buildConfig(
                                 "--cert-file c --key-file k --client-cert-allowed-hostname a,b"
                                         + " --peer-cert-file pc --peer-key-file pk"
                                         + " --peer-trusted-ca-file pt --peer-cert-allowed-cn x,y"
@@ -207,7 +207,7 @@ class LauncherTest {
     @Test
     @Tag("FL-33")
     void nameWithoutInitialClusterFormsSingleMemberCluster() {
-        ServerConfig config = configure("--name a").orElseThrow();
+        ServerConfig config = buildConfig("--name a").orElseThrow();
         assertEquals("a=http://localhost:2380", config.bootstrap().initialCluster());
         assertEquals(Path.of("a.etcd"), config.dataDir());
         assertTrue(
@@ -216,19 +216,19 @@ class LauncherTest {
 
     @Test
     void discoveryPluginIsSelectedByNameWithSettings() {
-        var defaults = configure("--name a").orElseThrow().bootstrap();
-        assertEquals("static", defaults.discovery());
-        var selected =
-                configure(
+        var defaultBootstrap = buildConfig("--name a").orElseThrow().bootstrap();
+        assertEquals("static", defaultBootstrap.discovery());
+        var selectedBootstrap =
+                buildConfig(
                                 "--discovery-plugin=acme --discovery-setting acme.region=eu"
                                         + " --discovery-setting=acme.key=open=sesame"
                                         + " --initial-cluster-token t")
                         .orElseThrow()
                         .bootstrap();
-        assertEquals("acme", selected.discovery());
-        assertEquals(Map.of("region", "eu", "key", "open=sesame"), selected.settings());
-        assertEquals("t", selected.token());
-        assertFalse(selected.toString().contains("sesame"), selected::toString);
+        assertEquals("acme", selectedBootstrap.discovery());
+        assertEquals(Map.of("region", "eu", "key", "open=sesame"), selectedBootstrap.settings());
+        assertEquals("t", selectedBootstrap.token());
+        assertFalse(selectedBootstrap.toString().contains("sesame"), selectedBootstrap::toString);
         assertFalse(log.containsLine("sesame"), log.text());
         assertTrue(log.containsLine("\"--discovery-setting\",\"acme.region=***\""), log.text());
     }
@@ -238,7 +238,7 @@ class LauncherTest {
     @Tag("FL-50")
     void discoverySrvSelectsDnsPlugin() {
         ServerConfig config =
-                configure(
+                buildConfig(
                                 "--discovery-srv example.com --discovery-srv-name=blue"
                                         + " --discovery-setting dns.patience=5s")
                         .orElseThrow();
@@ -255,7 +255,7 @@ class LauncherTest {
     @Tag("FL-46")
     void discoveryTokenSelectsTokenPlugin() {
         var bootstrap =
-                configure(
+                buildConfig(
                                 "--discovery-token t --discovery-endpoints http://a:1,http://b:1"
                                         + " --discovery-dial-timeout=1m30s --discovery-user=a:sesame"
                                         + " --discovery-password sesame"
@@ -287,7 +287,7 @@ class LauncherTest {
     @Tag("DS-07")
     void discoveryUrlSelectsUrlPlugin() {
         var bootstrap =
-                configure("--discovery https://d/1 --discovery-proxy=p:3128")
+                buildConfig("--discovery https://d/1 --discovery-proxy=p:3128")
                         .orElseThrow()
                         .bootstrap();
         assertEquals("url", bootstrap.discovery());
@@ -299,7 +299,7 @@ class LauncherTest {
     @Tag("SD-07")
     void urlsAreSortedAndDeduplicated() {
         ServerConfig config =
-                configure(
+                buildConfig(
                                 "--listen-client-urls"
                                         + " http://127.0.0.1:2,http://127.0.0.1:1,http://127.0.0.1:2"
                                         + " --advertise-client-urls http://a:1")
@@ -316,9 +316,10 @@ class LauncherTest {
     @Tag("FL-94")
     @Tag("FL-97")
     void maintenanceFlagsAreApplied() {
-        assertEquals(MaintenanceConfig.DEFAULT, configure("--name a").orElseThrow().maintenance());
+        assertEquals(
+                MaintenanceConfig.DEFAULT, buildConfig("--name a").orElseThrow().maintenance());
         MaintenanceConfig maintenance =
-                configure(
+                buildConfig(
                                 "--quota-backend-bytes=-1 --corrupt-check-time=1h"
                                         + " --compact-hash-check-time=2m --compaction-batch-limit=7"
                                         + " --compaction-sleep-interval=2ms --warning-apply-duration=1s"
@@ -352,16 +353,17 @@ class LauncherTest {
         "--auto-compaction-mode=revision --auto-compaction-retention=1s,"
                 + " Revisions[retained=1000000000]",
     })
-    void retentionIsParsedAsHoursDurationOrRevisions(String line, String compaction) {
+    void retentionIsParsedAsHoursDurationOrRevisions(
+            String commandLine, String expectedCompaction) {
         assertEquals(
-                compaction,
-                configure(line).orElseThrow().maintenance().autoCompaction().toString());
+                expectedCompaction,
+                buildConfig(commandLine).orElseThrow().maintenance().autoCompaction().toString());
     }
 
     @Test
     void defaultValuesAreAcceptedInAnySpelling() {
         assertTrue(
-                configure(
+                buildConfig(
                                 "--auth-token simple --corrupt-check-time=0 --quota-backend-bytes"
                                         + " 0x0 --watch-progress-notify-interval=600s --cors=*"
                                         + " --feature-gates FastLeaseKeepAlive=true")
@@ -370,7 +372,7 @@ class LauncherTest {
 
     @Test
     void ignoredFlagsLogTheReason() {
-        assertTrue(configure("--v2-deprecation gone --force").isPresent());
+        assertTrue(buildConfig("--v2-deprecation gone --force").isPresent());
         assertTrue(
                 log.containsLine(
                         "flag has no effect in this release",
@@ -382,12 +384,12 @@ class LauncherTest {
     }
 
     /**
-     * The flag appears in etcd's sample configuration and in its many copies, so it must be
-     * accepted.
+     * The flag must be accepted, because it appears in etcd's sample configuration file, which is
+     * widely copied.
      */
     @Test
     void enablePprofIsAcceptedAndSuggestsFlightRecorder() {
-        assertTrue(configure("--enable-pprof").isPresent());
+        assertTrue(buildConfig("--enable-pprof").isPresent());
         assertTrue(
                 log.containsLine(
                         "flag has no effect in this release",
@@ -423,7 +425,7 @@ class LauncherTest {
     void missingPluginsDirectoryIsRejected() {
         assertEquals(1, run("plugins --plugins-dir=/no/such/folder"));
         assertEquals("Error: --plugins-dir=/no/such/folder is not a directory\n", text(err));
-        assertTrue(configure("--plugins-dir=/no/such/folder").isEmpty());
+        assertTrue(buildConfig("--plugins-dir=/no/such/folder").isEmpty());
     }
 
     @Test
@@ -431,7 +433,7 @@ class LauncherTest {
     void kubeadmFlagsAreAccepted() {
         String url = "https://10.0.0.1:";
         Optional<ServerConfig> config =
-                configure(
+                buildConfig(
                         String.join(
                                 " ",
                                 "--advertise-client-urls=" + url + "2379",
@@ -461,20 +463,20 @@ class LauncherTest {
         assertTrue(text(err).contains("use --feature-gates=InitialCorruptCheck=true"), text(err));
     }
 
-    private int run(String line) {
-        return run(Map.of(), line);
+    private int run(String commandLine) {
+        return run(Map.of(), commandLine);
     }
 
-    private int run(Map<String, String> environment, String line) {
-        return launcher(environment).run(Arrays.asList(line.split(" ")));
+    private int run(Map<String, String> environment, String commandLine) {
+        return launcher(environment).run(Arrays.asList(commandLine.split(" ")));
     }
 
-    private Optional<ServerConfig> configure(String line) {
-        List<String> arguments = Arrays.asList(line.split(" "));
+    private Optional<ServerConfig> buildConfig(String commandLine) {
+        List<String> arguments = Arrays.asList(commandLine.split(" "));
         try {
             return launcher(Map.of()).configure(arguments, CommandLine.parse(arguments));
         } catch (UsageException e) {
-            throw new AssertionError(line, e);
+            throw new AssertionError(commandLine, e);
         }
     }
 

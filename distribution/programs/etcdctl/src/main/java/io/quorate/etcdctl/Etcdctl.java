@@ -31,18 +31,18 @@ import java.util.Map;
 
 /** Builds the v3 command tree, grouped under the headings of etcdctl's help. */
 final class Etcdctl {
-    private static final String KEYS = "Key-value commands";
-    private static final String CLUSTER = "Cluster maintenance commands";
-    private static final String CONCURRENCY = "Concurrency commands";
-    private static final String AUTH = "Authentication commands";
-    private static final String UTILITY = "Utility commands";
+    private static final String KV_GROUP = "Key-value commands";
+    private static final String CLUSTER_GROUP = "Cluster maintenance commands";
+    private static final String CONCURRENCY_GROUP = "Concurrency commands";
+    private static final String AUTH_GROUP = "Authentication commands";
+    private static final String UTILITY_GROUP = "Utility commands";
 
     private Etcdctl() {}
 
     static Program program(Terminal terminal, Map<String, String> environment) {
         return new Program(
                 root(),
-                List.of(KEYS, CLUSTER, CONCURRENCY, AUTH, UTILITY),
+                List.of(KV_GROUP, CLUSTER_GROUP, CONCURRENCY_GROUP, AUTH_GROUP, UTILITY_GROUP),
                 "Use \"etcdctl options\" for a list of global command-line options (applies to all"
                         + " commands).",
                 terminal,
@@ -55,31 +55,31 @@ final class Etcdctl {
                                 "etcdctl",
                                 "A simple command line client for etcd3.",
                                 "",
-                                KvCommands.get().withGroup(KEYS),
-                                KvCommands.put().withGroup(KEYS),
-                                KvCommands.delete().withGroup(KEYS),
-                                TxnCommand.command().withGroup(KEYS),
-                                KvCommands.compaction().withGroup(KEYS),
-                                AlarmCommands.command().withGroup(CLUSTER),
-                                EndpointCommands.defrag().withGroup(CLUSTER),
-                                EndpointCommands.command().withGroup(CLUSTER),
-                                MoveLeaderCommand.command().withGroup(CLUSTER),
-                                WatchCommand.command().withGroup(KEYS),
-                                UtilityCommands.version().withGroup(UTILITY),
-                                LeaseCommands.command().withGroup(KEYS),
-                                MemberCommands.command().withGroup(CLUSTER),
-                                SnapshotCommand.command().withGroup(CLUSTER),
-                                MakeMirrorCommand.command().withGroup(UTILITY),
-                                LockCommand.command().withGroup(CONCURRENCY),
-                                ElectCommand.command().withGroup(CONCURRENCY),
-                                AuthCommands.command().withGroup(AUTH),
-                                UserCommands.command().withGroup(AUTH),
-                                RoleCommands.command().withGroup(AUTH),
-                                CheckCommands.command().withGroup(UTILITY),
-                                UtilityCommands.completion().withGroup(UTILITY),
-                                DowngradeCommands.command().withGroup(CLUSTER),
+                                KvCommands.get().withGroup(KV_GROUP),
+                                KvCommands.put().withGroup(KV_GROUP),
+                                KvCommands.delete().withGroup(KV_GROUP),
+                                TxnCommand.command().withGroup(KV_GROUP),
+                                KvCommands.compaction().withGroup(KV_GROUP),
+                                AlarmCommands.command().withGroup(CLUSTER_GROUP),
+                                EndpointCommands.defrag().withGroup(CLUSTER_GROUP),
+                                EndpointCommands.command().withGroup(CLUSTER_GROUP),
+                                MoveLeaderCommand.command().withGroup(CLUSTER_GROUP),
+                                WatchCommand.command().withGroup(KV_GROUP),
+                                UtilityCommands.version().withGroup(UTILITY_GROUP),
+                                LeaseCommands.command().withGroup(KV_GROUP),
+                                MemberCommands.command().withGroup(CLUSTER_GROUP),
+                                SnapshotCommand.command().withGroup(CLUSTER_GROUP),
+                                MakeMirrorCommand.command().withGroup(UTILITY_GROUP),
+                                LockCommand.command().withGroup(CONCURRENCY_GROUP),
+                                ElectCommand.command().withGroup(CONCURRENCY_GROUP),
+                                AuthCommands.command().withGroup(AUTH_GROUP),
+                                UserCommands.command().withGroup(AUTH_GROUP),
+                                RoleCommands.command().withGroup(AUTH_GROUP),
+                                CheckCommands.command().withGroup(UTILITY_GROUP),
+                                UtilityCommands.completion().withGroup(UTILITY_GROUP),
+                                DowngradeCommands.command().withGroup(CLUSTER_GROUP),
                                 DataDirCommand.migrate(),
-                                UtilityCommands.options().withGroup(UTILITY))
+                                UtilityCommands.options().withGroup(UTILITY_GROUP))
                         .withPersistentFlags(GlobalFlags.ALL));
     }
 

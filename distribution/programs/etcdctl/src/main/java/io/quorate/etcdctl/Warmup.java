@@ -73,63 +73,64 @@ public final class Warmup {
         // Exercise the code that Main runs before each command.
         Program.rawArguments(args);
         Main.environment();
-        try (ServerSocket listener = listener()) {
+        try (ServerSocket listener = openListener()) {
             Thread.ofVirtual().start(() -> serve(listener, socket -> socket));
-            Map<String, String> endpoint = Map.of("ETCDCTL_ENDPOINTS", address(listener));
+            Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", address(listener));
             for (int round = 0; round < ROUNDS; round++) {
-                run(endpoint, "put", "key", "value");
-                run(endpoint, "get", "key");
-                run(endpoint, "get", "key", "--prefix", "-w", "json");
-                run(endpoint, "get", "key", "-w", "fields");
-                run(endpoint, "del", "key");
-                run(endpoint, "txn");
-                run(endpoint, "lease", "grant", "60");
-                run(endpoint, "member", "list", "-w", "table");
-                run(endpoint, "endpoint", "status");
-                run(endpoint, "endpoint", "health");
+                run(environment, "put", "key", "value");
+                run(environment, "get", "key");
+                run(environment, "get", "key", "--prefix", "-w", "json");
+                run(environment, "get", "key", "-w", "fields");
+                run(environment, "del", "key");
+                run(environment, "txn");
+                run(environment, "lease", "grant", "60");
+                run(environment, "member", "list", "-w", "table");
+                run(environment, "endpoint", "status");
+                run(environment, "endpoint", "health");
             }
-            withTls();
-            run(endpoint, "help");
-            run(endpoint, "put", "--help");
-            run(endpoint, "version");
+            runOverTls();
+            run(environment, "help");
+            run(environment, "put", "--help");
+            run(environment, "version");
             ClientThreads.awaitTermination();
         }
     }
 
     /** Runs some commands over TLS with a temporary self-signed certificate. */
-    private static void withTls() throws IOException, GeneralSecurityException {
+    private static void runOverTls() throws IOException, GeneralSecurityException {
         Path directory = Files.createTempDirectory("etcdctl-warmup");
-        SelfSignedCertificates.CertificateFiles keys = WarmupCertificate.create(directory);
-        TlsContexts contexts = new TlsContexts(TlsConfig.of(keys), TlsPolicy.DEFAULT);
-        try (ServerSocket listener = listener()) {
+        SelfSignedCertificates.CertificateFiles certificateFiles =
+                WarmupCertificate.create(directory);
+        TlsContexts contexts = new TlsContexts(TlsConfig.of(certificateFiles), TlsPolicy.DEFAULT);
+        try (ServerSocket listener = openListener()) {
             Thread.ofVirtual().start(() -> serve(listener, socket -> withTls(socket, contexts)));
-            Map<String, String> endpoint =
+            Map<String, String> environment =
                     Map.of(
                             "ETCDCTL_ENDPOINTS",
                             "https://" + address(listener),
                             "ETCDCTL_CACERT",
-                            keys.certificate().toString());
+                            certificateFiles.certificate().toString());
             for (int round = 0; round < TLS_ROUNDS; round++) {
-                run(endpoint, "put", "key", "value");
-                run(endpoint, "get", "key");
+                run(environment, "put", "key", "value");
+                run(environment, "get", "key");
             }
         } finally {
-            Files.delete(keys.certificate());
-            Files.delete(keys.key());
+            Files.delete(certificateFiles.certificate());
+            Files.delete(certificateFiles.key());
             Files.delete(directory);
         }
     }
 
-    private static Socket withTls(Socket plain, TlsContexts contexts) throws IOException {
-        SSLSocketFactory sockets = contexts.server().getSocketFactory();
-        SSLSocket socket = (SSLSocket) sockets.createSocket(plain, null, true);
+    private static Socket withTls(Socket plainSocket, TlsContexts contexts) throws IOException {
+        SSLSocketFactory socketFactory = contexts.newServerContext().getSocketFactory();
+        SSLSocket socket = (SSLSocket) socketFactory.createSocket(plainSocket, null, true);
         SSLParameters parameters = contexts.serverParameters();
         parameters.setApplicationProtocols(new String[] {"h2"});
         socket.setSSLParameters(parameters);
         return socket;
     }
 
-    private static ServerSocket listener() throws IOException {
+    private static ServerSocket openListener() throws IOException {
         return new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
     }
 
@@ -138,8 +139,8 @@ public final class Warmup {
     }
 
     private static void run(Map<String, String> environment, String... args) {
-        InputStream transaction = new ByteArrayInputStream("\nput key value\n\n\n".getBytes());
-        Terminal terminal = new Terminal(transaction, OutputStream.nullOutputStream(), System.err);
+        InputStream txnInput = new ByteArrayInputStream("\nput key value\n\n\n".getBytes());
+        Terminal terminal = new Terminal(txnInput, OutputStream.nullOutputStream(), System.err);
         Program program = Etcdctl.program(terminal, environment);
         int code = program.run(List.of(args));
         if (code != 0) {
@@ -149,7 +150,7 @@ public final class Warmup {
 
     /** Optionally wraps an accepted socket in TLS. */
     private interface SocketWrapper {
-        Socket wrap(Socket plain) throws IOException;
+        Socket wrap(Socket plainSocket) throws IOException;
     }
 
     private static void serve(ServerSocket listener, SocketWrapper wrapper) {
@@ -177,9 +178,9 @@ public final class Warmup {
         }
     }
 
-    private static void serve(GrpcServer server, Socket plain, SocketWrapper wrapper) {
-        try (plain;
-                Socket socket = wrapper.wrap(plain)) {
+    private static void serve(GrpcServer server, Socket plainSocket, SocketWrapper wrapper) {
+        try (plainSocket;
+                Socket socket = wrapper.wrap(plainSocket)) {
             OutputStream out = socket.getOutputStream();
             ByteSink sink =
                     new ByteSink() {

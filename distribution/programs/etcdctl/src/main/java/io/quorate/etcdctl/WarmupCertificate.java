@@ -15,7 +15,7 @@ import java.util.List;
 public final class WarmupCertificate {
     private WarmupCertificate() {}
 
-    /** Writes a certificate and its key to the directory that the only argument names. */
+    /** Writes a certificate and its key to the directory given as the only argument. */
     public static void main(String[] args) throws IOException, GeneralSecurityException {
         SelfSignedCertificates.loadOrGenerate(Path.of(args[0]), List.of("127.0.0.1"), 1);
     }

@@ -137,11 +137,11 @@ final class EtcdctlTest {
     @Test
     @Tag("CT-28")
     void watchKeyInBothEnvironmentAndArgumentsIsRejected() {
-        int both = run(Map.of("ETCDCTL_WATCH_KEY", "k"), "", List.of("watch", "a"));
-        assertEquals(128, both);
+        int conflictExitCode = run(Map.of("ETCDCTL_WATCH_KEY", "k"), "", List.of("watch", "a"));
+        assertEquals(128, conflictExitCode);
         assertEquals("Error: bad number of arguments (found conflicting environment key)\n", err());
-        int endOnly = run(Map.of("ETCDCTL_WATCH_RANGE_END", "z"), "", List.of("watch"));
-        assertEquals(128, endOnly);
+        int missingKeyExitCode = run(Map.of("ETCDCTL_WATCH_RANGE_END", "z"), "", List.of("watch"));
+        assertEquals(128, missingKeyExitCode);
         assertEquals(
                 "Error: ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END=\"z\"\n", err());
     }

@@ -35,16 +35,16 @@ final class BackupCommand {
                 Flag.string(BACKUP_WAL_DIR, "Path to the backup wal dir"),
                 Flag.of(WITH_V3, FlagType.BOOL, "true", "Backup v3 backend data"),
                 StorageFlags.SETTING,
-                StorageFlags.PLUGINS);
+                StorageFlags.PLUGINS_DIR);
     }
 
     private static void backup(Invocation invocation, Installation installation) {
         FlagValues flags = invocation.flags();
         MemberBackup.Request request =
                 new MemberBackup.Request(
-                        SnapshotCommands.path(flags.getString(DATA_DIR)),
+                        SnapshotCommands.toPath(flags.getString(DATA_DIR)),
                         SnapshotCommands.optionalPath(flags, WAL_DIR),
-                        SnapshotCommands.path(flags.getString(BACKUP_DIR)),
+                        SnapshotCommands.toPath(flags.getString(BACKUP_DIR)),
                         SnapshotCommands.optionalPath(flags, BACKUP_WAL_DIR),
                         flags.getBoolean(WITH_V3),
                         StorageFlags.forExistingData(flags, installation));

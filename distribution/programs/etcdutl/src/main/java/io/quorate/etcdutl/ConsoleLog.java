@@ -27,9 +27,10 @@ record ConsoleLog(Terminal terminal, Clock clock, String caller)
     @Override
     public void accept(String message, Map<String, Object> fields) {
         Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
-        String formatted =
+        String formattedFields =
                 fields.entrySet().stream()
-                        .map(field -> "\"" + field.getKey() + "\": " + value(field.getValue()))
+                        .map(field ->
+                                "\"" + field.getKey() + "\": " + formatValue(field.getValue()))
                         .collect(Collectors.joining(", ", "{", "}"));
         terminal.printlnErr(
                 TIME.format(now.atZone(ZoneId.systemDefault()))
@@ -38,10 +39,10 @@ record ConsoleLog(Terminal terminal, Clock clock, String caller)
                         + "\t"
                         + message
                         + "\t"
-                        + formatted);
+                        + formattedFields);
     }
 
-    private static String value(Object value) {
+    private static String formatValue(Object value) {
         return value instanceof Number
                 ? value.toString()
                 : GoFormat.quote(ByteStrings.encodeUtf8(value.toString()));

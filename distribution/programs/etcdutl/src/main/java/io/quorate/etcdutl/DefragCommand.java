@@ -28,9 +28,9 @@ final class DefragCommand {
                 () -> {
                     try (OfflineState state =
                             OfflineState.open(
-                                    SnapshotCommands.path(dataDir),
+                                    SnapshotCommands.toPath(dataDir),
                                     installation.pluginsDirectory(),
-                                    StorageFlags.settings(installation),
+                                    StorageFlags.defaultSettings(installation),
                                     invocation.flags().getDuration(Etcdutl.TIMEOUT))) {
                         state.store().defragment();
                     }

@@ -74,7 +74,7 @@ final class Etcdutl {
     }
 
     /** Returns an exception that exits with code 1. */
-    static ExitException failure(String message) {
+    static ExitException errorExit(String message) {
         return new ExitException(ExitException.ERROR, message);
     }
 }

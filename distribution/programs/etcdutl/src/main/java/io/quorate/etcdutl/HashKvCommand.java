@@ -28,38 +28,37 @@ final class HashKvCommand {
     }
 
     private static void hash(Invocation invocation, Installation installation) {
-        OutputFormat printer = OutputFormat.of(invocation);
-        Path path = SnapshotCommands.path(invocation.arguments().getFirst());
+        OutputFormat format = OutputFormat.of(invocation);
+        Path path = SnapshotCommands.toPath(invocation.arguments().getFirst());
         OfflineErrors.translate(() -> {
-            if (Files.isDirectory(path)) hashDirectory(path, installation, invocation, printer);
-            else hashFile(path, invocation, printer);
+            if (Files.isDirectory(path)) hashDirectory(path, installation, invocation, format);
+            else hashFile(path, invocation, format);
         });
     }
 
-    private static void hashFile(Path path, Invocation invocation, OutputFormat printer)
+    private static void hashFile(Path path, Invocation invocation, OutputFormat format)
             throws IOException {
         try (BoltFile file = BoltFile.open(path)) {
-            hash(new BoltStateStore(file), invocation, printer);
+            hash(new BoltStateStore(file), invocation, format);
         }
     }
 
     private static void hashDirectory(
-            Path dataDir, Installation installation, Invocation invocation, OutputFormat printer)
+            Path dataDir, Installation installation, Invocation invocation, OutputFormat format)
             throws IOException {
         try (OfflineState state =
                 OfflineState.open(
                         dataDir,
                         installation.pluginsDirectory(),
-                        StorageFlags.settings(installation),
+                        StorageFlags.defaultSettings(installation),
                         invocation.flags().getDuration(Etcdutl.TIMEOUT))) {
-            hash(state.store(), invocation, printer);
+            hash(state.store(), invocation, format);
         }
     }
 
-    private static void hash(StateStore store, Invocation invocation, OutputFormat printer) {
+    private static void hash(StateStore store, Invocation invocation, OutputFormat format) {
         try (StateMachine state = StateMachine.open(store)) {
-            printer.print(
-                    state.hashKv(invocation.flags().getLong(REVISION)), invocation.terminal());
+            format.print(state.hashKv(invocation.flags().getLong(REVISION)), invocation.terminal());
         }
     }
 }

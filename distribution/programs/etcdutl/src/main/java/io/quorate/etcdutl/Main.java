@@ -22,8 +22,8 @@ public final class Main {
         Optional<Path> home = Optional.ofNullable(System.getProperty("quorate.home")).map(Path::of);
         try {
             Installation installation = new Installation(home, DistributionConfig.load(home));
-            Etcdutl tool = new Etcdutl(Terminal.ofProcess(), System.getenv(), installation);
-            System.exit(tool.run(Program.rawArguments(arguments)));
+            Etcdutl etcdutl = new Etcdutl(Terminal.ofProcess(), System.getenv(), installation);
+            System.exit(etcdutl.run(Program.rawArguments(arguments)));
         } catch (IOException e) {
             System.err.println("Error: " + e.getMessage());
             System.exit(ExitException.ERROR);

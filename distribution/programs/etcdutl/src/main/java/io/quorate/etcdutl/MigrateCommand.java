@@ -29,7 +29,7 @@ import java.util.Optional;
  */
 final class MigrateCommand {
     private static final String DATA_DIR = "data-dir";
-    private static final String TARGET = "target-version";
+    private static final String TARGET_VERSION = "target-version";
     private static final String FORCE = "force";
     private static final String INTO = "into";
     private static final String WAL_DIR = "wal-dir";
@@ -44,7 +44,7 @@ final class MigrateCommand {
                 "migrate",
                 "Migrates schema of etcd data dir files to make them compatible with different etcd"
                         + " version",
-                new Modes(
+                new ModeSelector(
                         RequiredArguments.flags(
                                 invocation -> copy(invocation, installation), DATA_DIR, INTO),
                         RequiredArguments.flags(
@@ -52,10 +52,12 @@ final class MigrateCommand {
                                 DATA_DIR,
                                 V2_KEYS),
                         RequiredArguments.flags(
-                                invocation -> migrate(invocation, installation), DATA_DIR, TARGET)),
+                                invocation -> checkStorageVersion(invocation, installation),
+                                DATA_DIR,
+                                TARGET_VERSION)),
                 Flag.string(DATA_DIR, "Path to the etcd data dir"),
                 Flag.string(
-                        TARGET,
+                        TARGET_VERSION,
                         "Target etcd version to migrate contents of data dir. Minimal value 3.5."
                                 + " Format \"X.Y\" for example 3.6."),
                 Flag.bool(
@@ -74,19 +76,19 @@ final class MigrateCommand {
                         WAL_DIR,
                         "Path to the WAL directory if it is outside the data directory (with --into"
                                 + " or --v2-keys)"),
-                StorageFlags.log(installation),
-                StorageFlags.state(installation),
+                StorageFlags.logPluginFlag(installation),
+                StorageFlags.statePluginFlag(installation),
                 StorageFlags.SETTING,
-                StorageFlags.PLUGINS);
+                StorageFlags.PLUGINS_DIR);
     }
 
     /** Selects one of the three modes from the flags. */
-    private record Modes(
-            RequiredArguments copy, RequiredArguments v2Keys, RequiredArguments version)
+    private record ModeSelector(
+            RequiredArguments copyMode, RequiredArguments v2KeysMode, RequiredArguments versionMode)
             implements ValidatingAction {
         private RequiredArguments select(FlagValues flags) {
-            if (flags.isSet(INTO)) return copy;
-            return flags.isSet(V2_KEYS) ? v2Keys : version;
+            if (flags.isSet(INTO)) return copyMode;
+            return flags.isSet(V2_KEYS) ? v2KeysMode : versionMode;
         }
 
         @Override
@@ -105,26 +107,28 @@ final class MigrateCommand {
         Optional<Path> transformer = SnapshotCommands.optionalPath(flags, TRANSFORMER);
         KeyMigration.Request request =
                 new KeyMigration.Request(
-                        SnapshotCommands.path(flags.getString(DATA_DIR)),
+                        SnapshotCommands.toPath(flags.getString(DATA_DIR)),
                         SnapshotCommands.optionalPath(flags, WAL_DIR),
                         !flags.getBoolean(NO_TTL),
                         transformer,
                         StorageFlags.forExistingData(flags, installation));
         OfflineErrors.translate(() -> {
             if (transformer.isEmpty()) invocation.terminal().println("using default transformer");
-            int keys = KeyMigration.run(request);
+            int changedKeyCount = KeyMigration.run(request);
             invocation.terminal().println("finished transforming keys");
             new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/migrate")
-                    .accept("copied v2 keys to the v3 key space", Map.of("changed", keys));
+                    .accept(
+                            "copied v2 keys to the v3 key space",
+                            Map.of("changed", changedKeyCount));
         });
     }
 
     private static void copy(Invocation invocation, Installation installation) {
         StorageMigration.Request request =
                 new StorageMigration.Request(
-                        SnapshotCommands.path(invocation.flags().getString(DATA_DIR)),
+                        SnapshotCommands.toPath(invocation.flags().getString(DATA_DIR)),
                         SnapshotCommands.optionalPath(invocation.flags(), WAL_DIR),
-                        SnapshotCommands.path(invocation.flags().getString(INTO)),
+                        SnapshotCommands.toPath(invocation.flags().getString(INTO)),
                         StorageFlags.storage(invocation.flags(), installation));
         OfflineErrors.translate(() -> {
             StorageMigration.Result result = StorageMigration.run(request);
@@ -143,58 +147,59 @@ final class MigrateCommand {
         });
     }
 
-    private static void migrate(Invocation invocation, Installation installation) {
-        String target = ByteStrings.decodeUtf8(invocation.flags().getString(TARGET));
-        validateTargetVersion(target);
+    private static void checkStorageVersion(Invocation invocation, Installation installation) {
+        String targetVersion = ByteStrings.decodeUtf8(invocation.flags().getString(TARGET_VERSION));
+        validateTargetVersion(targetVersion);
         String dataDir = invocation.flags().getString(DATA_DIR);
         OfflineErrors.translate(() -> {
             try (OfflineState state =
                             OfflineState.open(
-                                    SnapshotCommands.path(dataDir),
+                                    SnapshotCommands.toPath(dataDir),
                                     installation.pluginsDirectory(),
-                                    StorageFlags.settings(installation),
+                                    StorageFlags.defaultSettings(installation),
                                     invocation.flags().getDuration(Etcdutl.TIMEOUT));
                     ReadView view = state.store().view()) {
-                String current = new SnapshotExporter(view).storageVersion().orElse("");
-                requireSameVersion(invocation, current, target);
+                String currentVersion = new SnapshotExporter(view).storageVersion().orElse("");
+                requireSameVersion(invocation, currentVersion, targetVersion);
             }
         });
     }
 
-    private static void validateTargetVersion(String target) {
-        if (target.chars().filter(c -> c == '.').count() != 1) {
+    private static void validateTargetVersion(String targetVersion) {
+        if (targetVersion.chars().filter(c -> c == '.').count() != 1) {
             throw ExitException.badArguments(
-                    "wrong target version format, expected \"X.Y\", got \"" + target + "\"");
+                    "wrong target version format, expected \"X.Y\", got \"" + targetVersion + "\"");
         }
-        String[] parts = target.split("\\.", -1);
-        int major = parseVersionPart(parts[0], target);
-        int minor = parseVersionPart(parts[1], target);
+        String[] parts = targetVersion.split("\\.", -1);
+        int major = parseVersionPart(parts[0], targetVersion);
+        int minor = parseVersionPart(parts[1], targetVersion);
         if (major < 3 || major == 3 && minor < 5) {
             throw ExitException.badArguments(
-                    "target version \"" + target + "\" not supported. Minimal \"3.5\"");
+                    "target version \"" + targetVersion + "\" not supported. Minimal \"3.5\"");
         }
     }
 
-    private static int parseVersionPart(String part, String target) {
+    private static int parseVersionPart(String part, String targetVersion) {
         try {
             return Integer.parseUnsignedInt(part);
         } catch (NumberFormatException e) {
             throw ExitException.badArguments(
-                    "failed to parse target version: " + target + " is not a valid version");
+                    "failed to parse target version: " + targetVersion + " is not a valid version");
         }
     }
 
-    private static void requireSameVersion(Invocation invocation, String current, String target) {
-        if (current.equals(target + ".0")) {
+    private static void requireSameVersion(
+            Invocation invocation, String currentVersion, String targetVersion) {
+        if (currentVersion.equals(targetVersion + ".0")) {
             new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/migrate")
-                    .accept("storage version up-to-date", Map.of("storage-version", target));
+                    .accept("storage version up-to-date", Map.of("storage-version", targetVersion));
             return;
         }
-        throw Etcdutl.failure(
+        throw Etcdutl.errorExit(
                 "cannot migrate storage version \""
-                        + current
+                        + currentVersion
                         + "\" to \""
-                        + target
+                        + targetVersion
                         + "\" in place; save a snapshot and restore it with the etcdutl of that"
                         + " version");
     }

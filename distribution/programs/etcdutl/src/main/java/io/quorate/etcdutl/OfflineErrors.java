@@ -35,14 +35,14 @@ final class OfflineErrors {
         try {
             task.run();
         } catch (IOException | UncheckedIOException e) {
-            throw Etcdutl.failure(reason(e, syscall));
+            throw Etcdutl.errorExit(reason(e, syscall));
         } catch (EtcdException e) {
-            throw Etcdutl.failure(e.error().message().replaceFirst("^etcdserver: ", ""));
+            throw Etcdutl.errorExit(e.error().message().replaceFirst("^etcdserver: ", ""));
         } catch (StorageException | ConfigException e) {
-            throw Etcdutl.failure(String.valueOf(e.getMessage()));
+            throw Etcdutl.errorExit(String.valueOf(e.getMessage()));
         } catch (CompletionException e) {
             if (!(e.getCause() instanceof StorageException cause)) throw e;
-            throw Etcdutl.failure(String.valueOf(cause.getMessage()));
+            throw Etcdutl.errorExit(String.valueOf(cause.getMessage()));
         }
     }
 

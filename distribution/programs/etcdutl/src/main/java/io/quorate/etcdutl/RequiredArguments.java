@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
  * Wraps an action with a check for required flags or an exact argument count.
  *
  * @param flags the flags that must be set
- * @param arguments the required number of positional arguments, or -1 for any
+ * @param argumentCount the required number of positional arguments, or -1 for any
  */
-record RequiredArguments(List<String> flags, int arguments, Action action)
+record RequiredArguments(List<String> flags, int argumentCount, Action action)
         implements ValidatingAction {
     static RequiredArguments flags(Action action, String... flags) {
         return new RequiredArguments(List.of(flags), -1, action);
@@ -28,17 +28,17 @@ record RequiredArguments(List<String> flags, int arguments, Action action)
     @Override
     public void validate(FlagValues values) throws UsageException {
         int count = values.arguments().size();
-        if (arguments >= 0 && count != arguments) {
-            throw new UsageException("accepts " + arguments + " arg(s), received " + count);
+        if (argumentCount >= 0 && count != argumentCount) {
+            throw new UsageException("accepts " + argumentCount + " arg(s), received " + count);
         }
-        String missing =
+        String missingFlags =
                 flags.stream()
                         .filter(flag -> !values.isSet(flag))
                         .sorted()
                         .map(flag -> "\"" + flag + "\"")
                         .collect(Collectors.joining(", "));
-        if (!missing.isEmpty()) {
-            throw new UsageException("required flag(s) " + missing + " not set");
+        if (!missingFlags.isEmpty()) {
+            throw new UsageException("required flag(s) " + missingFlags + " not set");
         }
     }
 

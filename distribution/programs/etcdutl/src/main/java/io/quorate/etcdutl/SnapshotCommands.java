@@ -19,8 +19,8 @@ import java.util.Optional;
 final class SnapshotCommands {
     private static final String DATA_DIR = "data-dir";
     private static final String WAL_DIR = "wal-dir";
-    private static final String CLUSTER = "initial-cluster";
-    private static final String TOKEN = "initial-cluster-token";
+    private static final String INITIAL_CLUSTER = "initial-cluster";
+    private static final String INITIAL_CLUSTER_TOKEN = "initial-cluster-token";
     private static final String PEER_URLS = "initial-advertise-peer-urls";
     private static final String NAME = "name";
     private static final String SKIP_HASH_CHECK = "skip-hash-check";
@@ -50,12 +50,12 @@ final class SnapshotCommands {
                 Flag.string(DATA_DIR, "Path to the output data directory"),
                 Flag.string(WAL_DIR, "Path to the WAL directory (use --data-dir if none given)"),
                 Flag.of(
-                        CLUSTER,
+                        INITIAL_CLUSTER,
                         FlagType.STRING,
                         SnapshotRestore.DEFAULT_CLUSTER,
                         "Initial cluster configuration for restore bootstrap"),
                 Flag.of(
-                        TOKEN,
+                        INITIAL_CLUSTER_TOKEN,
                         FlagType.STRING,
                         "etcd-cluster",
                         "Initial cluster token for the etcd cluster during restore bootstrap"),
@@ -85,10 +85,10 @@ final class SnapshotCommands {
                         "Mark the latest revision after restore as the point of scheduled"
                                 + " compaction (required if --bump-revision > 0, disallowed"
                                 + " otherwise)"),
-                StorageFlags.log(installation),
-                StorageFlags.state(installation),
+                StorageFlags.logPluginFlag(installation),
+                StorageFlags.statePluginFlag(installation),
                 StorageFlags.SETTING,
-                StorageFlags.PLUGINS);
+                StorageFlags.PLUGINS_DIR);
     }
 
     private static void status(Invocation invocation) {
@@ -96,9 +96,9 @@ final class SnapshotCommands {
             throw ExitException.badArguments("snapshot status requires exactly one argument");
         }
         OfflineErrors.translate(() -> {
-            try (BoltFile file = BoltFile.open(path(invocation.arguments().getFirst()))) {
-                OutputFormat printer = OutputFormat.of(invocation);
-                printer.print(SnapshotStatus.of(file), invocation.terminal());
+            try (BoltFile file = BoltFile.open(toPath(invocation.arguments().getFirst()))) {
+                OutputFormat format = OutputFormat.of(invocation);
+                format.print(SnapshotStatus.of(file), invocation.terminal());
             }
         });
     }
@@ -108,25 +108,25 @@ final class SnapshotCommands {
         if (invocation.arguments().size() != 1) {
             throw ExitException.badArguments("snapshot restore requires exactly one argument");
         }
-        long bump = flags.getLong(BUMP_REVISION);
-        if ((bump != 0) != flags.getBoolean(MARK_COMPACTED)) {
+        long revisionBump = flags.getLong(BUMP_REVISION);
+        if ((revisionBump != 0) != flags.getBoolean(MARK_COMPACTED)) {
             throw ExitException.badArguments("--mark-compacted required if --revision-bump > 0");
         }
-        if (bump < 0) {
+        if (revisionBump < 0) {
             throw ExitException.badArguments(
                     "--bump-revision must be at most " + Long.MAX_VALUE + ", the maximum revision");
         }
-        String name = text(flags, NAME);
-        String dataDir = text(flags, DATA_DIR);
+        String name = stringFlag(flags, NAME);
+        String dataDir = stringFlag(flags, DATA_DIR);
         SnapshotRestore.Request request =
                 new SnapshotRestore.Request(
-                        path(invocation.arguments().getFirst()),
+                        toPath(invocation.arguments().getFirst()),
                         flags.getBoolean(SKIP_HASH_CHECK),
-                        bump,
+                        revisionBump,
                         name,
-                        text(flags, PEER_URLS),
-                        text(flags, CLUSTER),
-                        text(flags, TOKEN),
+                        stringFlag(flags, PEER_URLS),
+                        stringFlag(flags, INITIAL_CLUSTER),
+                        stringFlag(flags, INITIAL_CLUSTER_TOKEN),
                         Path.of(dataDir.isEmpty() ? name + ".etcd" : dataDir),
                         optionalPath(flags, WAL_DIR),
                         StorageFlags.forNewData(flags, installation));
@@ -135,7 +135,7 @@ final class SnapshotCommands {
         OfflineErrors.translate("open", () -> SnapshotRestore.run(request, log));
     }
 
-    private static String text(FlagValues flags, String name) {
+    private static String stringFlag(FlagValues flags, String name) {
         return ByteStrings.decodeUtf8(flags.getString(name));
     }
 
@@ -143,10 +143,10 @@ final class SnapshotCommands {
     static Optional<Path> optionalPath(FlagValues flags, String name) {
         return Optional.of(flags.getString(name))
                 .filter(text -> !text.isEmpty())
-                .map(SnapshotCommands::path);
+                .map(SnapshotCommands::toPath);
     }
 
-    static Path path(String bytes) {
+    static Path toPath(String bytes) {
         return Path.of(ByteStrings.decodeUtf8(bytes));
     }
 }

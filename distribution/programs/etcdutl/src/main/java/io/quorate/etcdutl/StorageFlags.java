@@ -32,7 +32,7 @@ final class StorageFlags {
                     "",
                     "Storage plugin setting, such as file.log.segment-bytes=1048576; may be"
                             + " repeated");
-    static final Flag PLUGINS =
+    static final Flag PLUGINS_DIR =
             Flag.string(
                     "plugins-dir",
                     "Directory of additional plugins, with one subdirectory of jars per plugin"
@@ -40,15 +40,15 @@ final class StorageFlags {
 
     private StorageFlags() {}
 
-    static Flag log(Installation installation) {
-        return plugin(LOG, installation, "Storage plugin for the Raft log");
+    static Flag logPluginFlag(Installation installation) {
+        return pluginFlag(LOG, installation, "Storage plugin for the Raft log");
     }
 
-    static Flag state(Installation installation) {
-        return plugin(STATE, installation, "Storage plugin for the state store");
+    static Flag statePluginFlag(Installation installation) {
+        return pluginFlag(STATE, installation, "Storage plugin for the state store");
     }
 
-    private static Flag plugin(String name, Installation installation, String usage) {
+    private static Flag pluginFlag(String name, Installation installation, String usage) {
         return Flag.of(
                 name,
                 FlagType.STRING,
@@ -75,7 +75,7 @@ final class StorageFlags {
         Map<String, Map<String, String>> settings = new HashMap<>(storage.settings());
         settings.keySet().retainAll(usedPlugins);
         return new ServerConfig.Storage(
-                storage.log(), storage.state(), settings, plugins(flags, installation));
+                storage.log(), storage.state(), settings, pluginsDirectory(flags, installation));
     }
 
     /**
@@ -87,16 +87,19 @@ final class StorageFlags {
     }
 
     private static ServerConfig.Storage storage(
-            String log, String state, FlagValues flags, Installation installation) {
+            String logPlugin, String statePlugin, FlagValues flags, Installation installation) {
         List<String> settings = new ArrayList<>(installation.distribution().values(SETTING.name()));
         settings.addAll(settingsFromFlags(flags));
         return new ServerConfig.Storage(
-                log, state, groupByPlugin(settings), plugins(flags, installation));
+                logPlugin,
+                statePlugin,
+                groupByPlugin(settings),
+                pluginsDirectory(flags, installation));
     }
 
-    private static Optional<Path> plugins(FlagValues flags, Installation installation) {
-        return flags.isSet(PLUGINS.name())
-                ? Optional.of(Path.of(ByteStrings.decodeUtf8(flags.getString(PLUGINS.name()))))
+    private static Optional<Path> pluginsDirectory(FlagValues flags, Installation installation) {
+        return flags.isSet(PLUGINS_DIR.name())
+                ? Optional.of(Path.of(ByteStrings.decodeUtf8(flags.getString(PLUGINS_DIR.name()))))
                 : installation.pluginsDirectory();
     }
 
@@ -107,7 +110,7 @@ final class StorageFlags {
     /**
      * Returns the distribution's default settings, for commands without {@code --storage-setting}.
      */
-    static Map<String, Map<String, String>> settings(Installation installation) {
+    static Map<String, Map<String, String>> defaultSettings(Installation installation) {
         return groupByPlugin(installation.distribution().values(SETTING.name()));
     }
 

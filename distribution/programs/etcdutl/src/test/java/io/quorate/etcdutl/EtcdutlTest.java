@@ -26,7 +26,7 @@ import java.util.Map;
 
 /** Runs the commands in-process on a small snapshot. */
 class EtcdutlTest {
-    private static final String PEERS = "http://127.0.0.1:2380";
+    private static final String PEER_URL = "http://127.0.0.1:2380";
 
     @TempDir Path directory;
 
@@ -68,9 +68,9 @@ class EtcdutlTest {
     @Tag("UT-02")
     void snapshotStatusSupportsEachOutputFormat() {
         assertEquals(0, run("snapshot", "status", snapshot.toString()));
-        String[] simple = out().strip().split(", ");
-        assertEquals(List.of("6", "2", "16 kB", "3.7.0"), List.of(simple).subList(1, 5));
-        String hash = Long.toString(Long.parseLong(simple[0], 16));
+        String[] simpleFields = out().strip().split(", ");
+        assertEquals(List.of("6", "2", "16 kB", "3.7.0"), List.of(simpleFields).subList(1, 5));
+        String hash = Long.toString(Long.parseLong(simpleFields[0], 16));
         assertEquals(0, run("snapshot", "status", snapshot.toString(), "-w", "json"));
         assertEquals(
                 "{\"hash\":"
@@ -101,48 +101,60 @@ class EtcdutlTest {
     @Tag("UT-07")
     @Tag("UT-08")
     void restoredDataDirectoryHasSameHashAsSnapshot() {
-        Path data = directory.resolve("data");
+        Path dataDir = directory.resolve("data");
         assertEquals(0, run("hashkv", snapshot.toString()));
         String hash = out();
-        assertEquals(0, restore(data));
+        assertEquals(0, restore(dataDir));
         assertTrue(err().contains("\trestored snapshot\t{\"path\": \"" + snapshot), err());
-        assertEquals(0, run("hashkv", data.toString()));
+        assertEquals(0, run("hashkv", dataDir.toString()));
         assertEquals(hash, out());
-        assertEquals(0, run("defrag", "--data-dir", data.toString()));
-        assertEquals(0, run("hashkv", data.toString()));
+        assertEquals(0, run("defrag", "--data-dir", dataDir.toString()));
+        assertEquals(0, run("hashkv", dataDir.toString()));
         assertEquals(hash, out());
-        assertEquals(0, run("migrate", "--data-dir", data.toString(), "--target-version", "3.7"));
+        assertEquals(
+                0, run("migrate", "--data-dir", dataDir.toString(), "--target-version", "3.7"));
         assertTrue(err().contains("\tstorage version up-to-date\t"), err());
-        assertEquals(1, run("migrate", "--data-dir", data.toString(), "--target-version", "3.6"));
+        assertEquals(
+                1, run("migrate", "--data-dir", dataDir.toString(), "--target-version", "3.6"));
         assertTrue(err().contains("cannot migrate storage version \"3.7.0\""), err());
-        assertEquals(1, run("hashkv", data.toString(), "--rev", "7"));
+        assertEquals(1, run("hashkv", dataDir.toString(), "--rev", "7"));
         assertEquals("Error: mvcc: required revision is a future revision\n", err());
     }
 
     @Test
     @Tag("UT-04")
     void restoreRejectsNonEmptyDataDirectory() {
-        Path data = directory.resolve("data");
-        assertEquals(0, restore(data));
-        assertEquals(1, restore(data));
+        Path dataDir = directory.resolve("data");
+        assertEquals(0, restore(dataDir));
+        assertEquals(1, restore(dataDir));
         assertTrue(
-                err().contains("Error: data-dir \"" + data + "\" not empty or could not be read\n"),
+                err().contains(
+                                "Error: data-dir \""
+                                        + dataDir
+                                        + "\" not empty or could not be read\n"),
                 err());
     }
 
     @Test
     @Tag("UT-04")
     void restoreValidatesClusterFlagsBeforeOpeningFile() {
-        Path data = directory.resolve("data");
+        Path dataDir = directory.resolve("data");
         assertEquals(
                 1,
-                run("snapshot", "restore", "nofile", "--data-dir", data.toString(), "--name", "x"));
+                run(
+                        "snapshot",
+                        "restore",
+                        "nofile",
+                        "--data-dir",
+                        dataDir.toString(),
+                        "--name",
+                        "x"));
         assertEquals(
                 "Error: couldn't find local name \"x\" in the initial cluster configuration\n",
                 err());
-        assertEquals(1, run("snapshot", "restore", "nofile", "--data-dir", data.toString()));
+        assertEquals(1, run("snapshot", "restore", "nofile", "--data-dir", dataDir.toString()));
         assertTrue(err().contains("Error: open nofile: no such file or directory\n"), err());
-        assertFalse(Files.exists(data));
+        assertFalse(Files.exists(dataDir));
     }
 
     @Test
@@ -155,17 +167,17 @@ class EtcdutlTest {
         assertEquals(expected, err());
     }
 
-    private int restore(Path data) {
+    private int restore(Path dataDir) {
         return run(
                 "snapshot",
                 "restore",
                 snapshot.toString(),
                 "--data-dir",
-                data.toString(),
+                dataDir.toString(),
                 "--initial-cluster",
-                "default=" + PEERS,
+                "default=" + PEER_URL,
                 "--initial-advertise-peer-urls",
-                PEERS);
+                PEER_URL);
     }
 
     private int run(String... args) {
@@ -188,15 +200,15 @@ class EtcdutlTest {
     }
 
     /** Returns a serialized {@code mvccpb.KeyValue} with the value {@code v}. */
-    private static byte[] keyValue(String key, int created, int modified, int version) {
+    private static byte[] keyValue(String key, int createRevision, int modRevision, int version) {
         return new byte[] {
             0x0a,
             1,
             (byte) key.charAt(0),
             0x10,
-            (byte) created,
+            (byte) createRevision,
             0x18,
-            (byte) modified,
+            (byte) modRevision,
             0x20,
             (byte) version,
             0x2a,

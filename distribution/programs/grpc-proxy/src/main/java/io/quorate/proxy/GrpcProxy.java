@@ -61,8 +61,8 @@ public final class GrpcProxy implements AutoCloseable {
     private final MetricRegistry metrics = new MetricRegistry();
     private final Upstream upstream;
     private final ProxyServices services;
-    private final WatchCoalescer watches;
-    private final LeaseKeepAliveProxy leases;
+    private final WatchCoalescer watchCoalescer;
+    private final LeaseKeepAliveProxy leaseProxy;
     private final Registration registration;
     private final List<HttpListener> listeners = new ArrayList<>();
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -74,8 +74,8 @@ public final class GrpcProxy implements AutoCloseable {
         Namespace namespace = new Namespace(ByteString.copyFromUtf8(upstreamConfig.namespace()));
         this.upstream = new Upstream(upstreamConfig.client(), upstreamConfig.syncInterval());
         this.services = new ProxyServices(upstream, namespace);
-        this.watches = new WatchCoalescer(upstream, namespace, metrics);
-        this.leases = new LeaseKeepAliveProxy(upstream);
+        this.watchCoalescer = new WatchCoalescer(upstream, namespace, metrics);
+        this.leaseProxy = new LeaseKeepAliveProxy(upstream);
         this.registration =
                 new Registration(
                         upstream.client(),
@@ -84,7 +84,8 @@ public final class GrpcProxy implements AutoCloseable {
                         config.advertisedAddress(),
                         hostName(),
                         config.registry());
-        services.override(watches.method()).override(leases.method());
+        services.override(watchCoalescer.methodDefinition())
+                .override(leaseProxy.methodDefinition());
         if (!config.advertisedAddress().isEmpty()) {
             services.override(ClusterGrpc.getMemberListMethod(), registration::memberList);
         }
@@ -105,16 +106,16 @@ public final class GrpcProxy implements AutoCloseable {
      */
     private void registerKvHandlers(ProxyConfig.UpstreamConfig upstreamConfig) {
         RangeCache cache = new RangeCache(metrics, System::nanoTime);
-        MonotonicReads ordering = new MonotonicReads();
+        MonotonicReads monotonicReads = new MonotonicReads();
         int memberCount = upstreamConfig.client().endpoints().size();
         UnaryCall range = services.upstreamCall(KVGrpc.getRangeMethod());
         UnaryOperator<UnaryCall> trackRevision =
-                upstreamConfig.monotonicReads() ? ordering::trackRevision : call -> call;
+                upstreamConfig.monotonicReads() ? monotonicReads::trackRevision : call -> call;
         services.override(
                         KVGrpc.getRangeMethod(),
                         cache.cacheReads(
                                 upstreamConfig.monotonicReads()
-                                        ? ordering.enforce(range, memberCount)
+                                        ? monotonicReads.enforce(range, memberCount)
                                         : range))
                 .override(
                         KVGrpc.getPutMethod(),
@@ -153,7 +154,7 @@ public final class GrpcProxy implements AutoCloseable {
     public static GrpcProxy start(ProxyConfig config) {
         GrpcProxy proxy = new GrpcProxy(config);
         try {
-            proxy.open(config.listener());
+            proxy.startListeners(config.listener());
             return proxy;
         } catch (RuntimeException | Error e) {
             proxy.close();
@@ -161,14 +162,14 @@ public final class GrpcProxy implements AutoCloseable {
         }
     }
 
-    private void open(ProxyConfig.ListenerConfig listenerConfig) {
+    private void startListeners(ProxyConfig.ListenerConfig listenerConfig) {
         ProxyHttpEndpoints httpEndpoints = new ProxyHttpEndpoints(upstream, metrics);
-        List<ServerInterceptor> chain = new ArrayList<>();
-        chain.add(new OriginPolicy(Set.of(), Set.of()));
-        if (listenerConfig.logRequests()) chain.add(new LoggingInterceptor());
+        List<ServerInterceptor> interceptors = new ArrayList<>();
+        interceptors.add(new OriginPolicy(Set.of(), Set.of()));
+        if (listenerConfig.logRequests()) interceptors.add(new LoggingInterceptor());
         List<ServerServiceDefinition> definitions =
                 services.definitions().stream()
-                        .map(service -> ServerInterceptors.intercept(service, chain))
+                        .map(service -> ServerInterceptors.intercept(service, interceptors))
                         .toList();
         HttpRouting.Builder routing = HttpRouting.builder();
         httpEndpoints.addTo(routing);
@@ -180,11 +181,11 @@ public final class GrpcProxy implements AutoCloseable {
                         routing,
                         listenerConfig.tls(),
                         false,
-                        web -> {
-                            web.maxTcpConnections(maxConnections);
+                        serverBuilder -> {
+                            serverBuilder.maxTcpConnections(maxConnections);
                             grpcEndpoint =
                                     GrpcEndpoint.install(
-                                            web,
+                                            serverBuilder,
                                             definitions,
                                             listenerConfig.connections(),
                                             TrafficListener.NONE);
@@ -198,7 +199,7 @@ public final class GrpcProxy implements AutoCloseable {
                             metricsRouting,
                             listenerConfig.tls(),
                             false,
-                            web -> web.maxTcpConnections(maxConnections)));
+                            serverBuilder -> serverBuilder.maxTcpConnections(maxConnections)));
         }
         LOG.log(INFO, "started gRPC proxy", LogFields.of("address", address().hostPort()));
     }
@@ -226,8 +227,8 @@ public final class GrpcProxy implements AutoCloseable {
         }
         registration.close();
         // Close the long-lived streams first, so that they do not use up the grace period.
-        watches.close();
-        leases.close();
+        watchCoalescer.close();
+        leaseProxy.close();
         if (grpcEndpoint != null) {
             drain(grpcEndpoint);
         }

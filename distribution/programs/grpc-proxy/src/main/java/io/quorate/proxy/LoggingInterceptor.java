@@ -16,8 +16,8 @@ final class LoggingInterceptor implements ServerInterceptor {
     private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         long start = System.nanoTime();
         return next.startCall(
                 new SimpleForwardingServerCall<>(call) {

@@ -34,24 +34,26 @@ public final class ProxyCommand {
      * @return the exit code
      */
     public int run(List<String> arguments) {
-        Command start = Command.leaf("start", "start the grpc proxy", this::start, ProxyFlags.ALL);
-        Command proxy =
-                Command.parent("grpc-proxy <subcommand>", "grpc-proxy related command", "", start);
-        Program etcd =
+        Command startCommand =
+                Command.leaf("start", "start the grpc proxy", this::start, ProxyFlags.ALL);
+        Command proxyCommand =
+                Command.parent(
+                        "grpc-proxy <subcommand>", "grpc-proxy related command", "", startCommand);
+        Program program =
                 new Program(
-                        Command.parent("etcd", "The etcd server", "", proxy),
+                        Command.parent("etcd", "The etcd server", "", proxyCommand),
                         List.of(),
                         "",
                         new CliDialect(true, true, true),
                         terminal,
                         Map.of());
-        return etcd.run(arguments.stream().map(ByteStrings::encodeUtf8).toList());
+        return program.run(arguments.stream().map(ByteStrings::encodeUtf8).toList());
     }
 
     private void start(Invocation invocation) {
         try (GrpcProxy proxy = GrpcProxy.start(ProxyFlags.toConfig(invocation.flags()))) {
-            Thread stop = new Thread(proxy::close, "shutdown");
-            Runtime.getRuntime().addShutdownHook(stop);
+            Thread shutdownHook = new Thread(proxy::close, "shutdown");
+            Runtime.getRuntime().addShutdownHook(shutdownHook);
             onReady.run();
             proxy.terminated().join();
         } catch (ConfigException e) {

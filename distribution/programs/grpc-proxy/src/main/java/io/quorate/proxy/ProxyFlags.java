@@ -45,8 +45,8 @@ final class ProxyFlags {
 
     private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final String LEASING = "experimental-leasing-prefix";
-    private static final String PPROF = "enable-pprof";
+    private static final String LEASING_FLAG = "experimental-leasing-prefix";
+    private static final String PPROF_FLAG = "enable-pprof";
 
     static final Flag[] ALL = {
         // Client-facing flags.
@@ -148,7 +148,7 @@ final class ProxyFlags {
         Flag.bool(
                 "experimental-serializable-ordering",
                 "keep serializable reads monotonic across members"),
-        text(LEASING, "", "not supported"),
+        text(LEASING_FLAG, "", "not supported"),
         // Registration and diagnostics.
         text(
                 "advertise-client-url",
@@ -160,7 +160,7 @@ final class ProxyFlags {
                 "key prefix under which the proxies of a cluster register themselves"),
         Flag.of("resolver-ttl", FlagType.INT, "0", "TTL of the proxy's registration, in seconds"),
         Flag.bool("experimental-enable-grpc-logging", "log every RPC"),
-        Flag.bool(PPROF, "ignored; profile the proxy with JDK Flight Recorder instead"),
+        Flag.bool(PPROF_FLAG, "ignored; profile the proxy with JDK Flight Recorder instead"),
         Flag.bool("debug", "log at debug level"),
     };
 
@@ -227,14 +227,14 @@ final class ProxyFlags {
     }
 
     private void checkUnsupportedFlags() {
-        if (!text(LEASING).isEmpty()) {
-            throw new ConfigException("--" + LEASING + " is not supported; remove the flag");
+        if (!text(LEASING_FLAG).isEmpty()) {
+            throw new ConfigException("--" + LEASING_FLAG + " is not supported; remove the flag");
         }
-        if (values.getBoolean(PPROF)) {
+        if (values.getBoolean(PPROF_FLAG)) {
             LOG.log(
                     Level.WARNING,
                     "flag has no effect in this release",
-                    LogFields.of("flag", "--" + PPROF));
+                    LogFields.of("flag", "--" + PPROF_FLAG));
         }
     }
 
@@ -247,12 +247,12 @@ final class ProxyFlags {
             throw new ConfigException(
                     "selfSignedCertValidity is invalid,it should be greater than 0");
         }
-        checkVersion("tls-min-version", minVersion);
-        checkVersion("tls-max-version", maxVersion);
+        checkTlsVersion("tls-min-version", minVersion);
+        checkTlsVersion("tls-max-version", maxVersion);
         return new TlsPolicy(minVersion, maxVersion, values.getList("listen-cipher-suites"));
     }
 
-    private static void checkVersion(String flag, String version) {
+    private static void checkTlsVersion(String flag, String version) {
         try {
             new TlsPolicy(version, "", List.of());
         } catch (IllegalArgumentException e) {
@@ -266,11 +266,13 @@ final class ProxyFlags {
         if (address.startsWith(":")) {
             address = "0.0.0.0" + address;
         }
-        TlsConfig files = listenFiles(address);
+        TlsConfig tlsConfig = listenerTlsConfig(address);
         Optional<TlsContexts> tls =
-                files.isEmpty() ? Optional.empty() : Optional.of(new TlsContexts(files, policy));
-        List<MemberUrl> metrics = MemberUrl.parseList(text("metrics-addr"));
-        if (tls.isEmpty() && metrics.stream().anyMatch(MemberUrl::isSecure)) {
+                tlsConfig.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(new TlsContexts(tlsConfig, policy));
+        List<MemberUrl> metricsUrls = MemberUrl.parseList(text("metrics-addr"));
+        if (tls.isEmpty() && metricsUrls.stream().anyMatch(MemberUrl::isSecure)) {
             throw new ConfigException(
                     "--metrics-addr "
                             + text("metrics-addr")
@@ -279,7 +281,7 @@ final class ProxyFlags {
         }
         return new ProxyConfig.ListenerConfig(
                 MemberUrl.parse((tls.isPresent() ? "https://" : "http://") + address),
-                metrics,
+                metricsUrls,
                 tls,
                 GrpcServerSettings.DEFAULTS
                         .withMaxMessageBytes(MAX_REQUEST_BYTES)
@@ -298,10 +300,11 @@ final class ProxyFlags {
                 : value;
     }
 
-    private TlsConfig listenFiles(String address) throws IOException, GeneralSecurityException {
-        Optional<Path> certificate = file("cert-file");
-        Optional<Path> key = file("key-file");
-        Optional<Path> trustedCa = file("trusted-ca-file");
+    private TlsConfig listenerTlsConfig(String address)
+            throws IOException, GeneralSecurityException {
+        Optional<Path> certificate = optionalPath("cert-file");
+        Optional<Path> key = optionalPath("key-file");
+        Optional<Path> trustedCa = optionalPath("trusted-ca-file");
         boolean hasFiles = certificate.isPresent() || key.isPresent() || trustedCa.isPresent();
         if (!hasFiles && values.getBoolean("auto-tls")) {
             Path directory = Path.of(text("data-dir"), "fixtures", "proxy");
@@ -311,7 +314,7 @@ final class ProxyFlags {
                             directory, List.of(host), values.getLong("self-signed-cert-validity")));
         }
         if (hasFiles && (certificate.isEmpty() || key.isEmpty())) {
-            throw incompleteKeyPair(text("key-file"), text("cert-file"));
+            throw incompleteKeyPairError(text("key-file"), text("cert-file"));
         }
         return new TlsConfig(
                 certificate,
@@ -320,7 +323,7 @@ final class ProxyFlags {
                 Optional.empty(),
                 trustedCa,
                 false,
-                file("client-crl-file"),
+                optionalPath("client-crl-file"),
                 List.of(),
                 List.of(),
                 false,
@@ -337,9 +340,9 @@ final class ProxyFlags {
                                 values.getDuration("dial-keepalive-time"),
                                 values.getDuration("dial-keepalive-timeout"))
                         .withKeepAliveWithoutCalls(values.getBoolean("permit-without-stream"))
-                        .withLimits(
-                                limit("max-send-bytes", 2 << 20),
-                                limit("max-recv-bytes", Integer.MAX_VALUE));
+                        .withMaxMessageBytes(
+                                limitOrDefault("max-send-bytes", 2 << 20),
+                                limitOrDefault("max-recv-bytes", Integer.MAX_VALUE));
         Optional<ClientTlsConfig> tls = memberTls();
         if (tls.isPresent()) {
             // Load the files now, so that an error fails the start rather than the first RPC.
@@ -392,21 +395,21 @@ final class ProxyFlags {
         return endpoints;
     }
 
-    private int limit(String flag, int defaultLimit) {
+    private int limitOrDefault(String flag, int defaultLimit) {
         long value = values.getLong(flag);
         return value <= 0 ? defaultLimit : (int) Math.min(value, Integer.MAX_VALUE);
     }
 
     private Optional<ClientTlsConfig> memberTls() throws IOException, GeneralSecurityException {
-        Optional<Path> certificate = file("cert");
-        Optional<Path> key = file("key");
-        Optional<Path> trustedCa = file("cacert");
+        Optional<Path> certificate = optionalPath("cert");
+        Optional<Path> key = optionalPath("key");
+        Optional<Path> trustedCa = optionalPath("cacert");
         boolean skipVerify = values.getBoolean("insecure-skip-tls-verify");
         if (certificate.isEmpty() && key.isEmpty() && trustedCa.isEmpty() && !skipVerify) {
             return Optional.empty();
         }
         if (certificate.isPresent() != key.isPresent()) {
-            throw incompleteKeyPair(text("key"), text("cert"));
+            throw incompleteKeyPairError(text("key"), text("cert"));
         }
         if (certificate.isPresent()) {
             rejectCommonName(certificate.get());
@@ -422,14 +425,14 @@ final class ProxyFlags {
     private static void rejectCommonName(Path certificate)
             throws IOException, GeneralSecurityException {
         try (InputStream in = Files.newInputStream(certificate)) {
-            X509Certificate parsed =
+            X509Certificate x509Certificate =
                     (X509Certificate)
                             CertificateFactory.getInstance("X.509").generateCertificate(in);
-            Optional<String> name = CommonName.of(parsed);
-            if (name.isPresent()) {
+            Optional<String> commonName = CommonName.of(x509Certificate);
+            if (commonName.isPresent()) {
                 throw new ConfigException(
                         "cert has non empty Common Name ("
-                                + name.get()
+                                + commonName.get()
                                 + "): "
                                 + certificate
                                 + "; members would authenticate every client of the proxy as that"
@@ -438,7 +441,7 @@ final class ProxyFlags {
         }
     }
 
-    private static ConfigException incompleteKeyPair(String key, String certificate) {
+    private static ConfigException incompleteKeyPairError(String key, String certificate) {
         return new ConfigException(
                 "KeyFile and CertFile must both be present[key: %s, cert: %s]"
                         .formatted(key, certificate));
@@ -448,7 +451,7 @@ final class ProxyFlags {
         return ByteStrings.decodeUtf8(values.getString(name));
     }
 
-    private Optional<Path> file(String name) {
+    private Optional<Path> optionalPath(String name) {
         String path = text(name);
         return path.isEmpty() ? Optional.empty() : Optional.of(Path.of(path));
     }

@@ -21,12 +21,12 @@ public final class ProxyWarmup {
     /**
      * Starts a proxy, forwards some RPCs, and fans events out to many watches on one key.
      *
-     * @param member the address of a running member
+     * @param endpoint the address of a running member
      */
-    public static void run(String member) throws Exception {
+    public static void run(String endpoint) throws Exception {
         List<String> flags =
                 List.of(
-                        "--endpoints=" + member,
+                        "--endpoints=" + endpoint,
                         "--listen-addr=127.0.0.1:0",
                         "--advertise-client-url=127.0.0.1:0");
         FlagValues values = FlagValues.parse(List.of(ProxyFlags.ALL), flags);

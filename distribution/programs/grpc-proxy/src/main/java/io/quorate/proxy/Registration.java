@@ -37,8 +37,8 @@ final class Registration implements AutoCloseable {
     private static final long RETRY_MILLIS = 1000;
 
     private final Client client;
-    private final UnaryCall range;
-    private final UnaryCall put;
+    private final UnaryCall rangeCall;
+    private final UnaryCall putCall;
     private final Member self;
     private final Optional<Registry> registry;
     private final Optional<Thread> registrationThread;
@@ -47,21 +47,21 @@ final class Registration implements AutoCloseable {
      * Starts registering in the background if a registry is configured.
      *
      * @param client grants and renews the lease
-     * @param range reads keys within the proxy's namespace
-     * @param put writes keys within the proxy's namespace
+     * @param rangeCall reads keys within the proxy's namespace
+     * @param putCall writes keys within the proxy's namespace
      * @param address the advertised address
      * @param host this machine's host name
      */
     Registration(
             Client client,
-            UnaryCall range,
-            UnaryCall put,
+            UnaryCall rangeCall,
+            UnaryCall putCall,
             String address,
             String host,
             Optional<Registry> registry) {
         this.client = client;
-        this.range = range;
-        this.put = put;
+        this.rangeCall = rangeCall;
+        this.putCall = putCall;
         this.self = Member.newBuilder().setName(host).addClientURLs(address).build();
         this.registry = registry;
         this.registrationThread =
@@ -88,7 +88,7 @@ final class Registration implements AutoCloseable {
                         .build()
                         .toByteArray();
         List<Member> members = new ArrayList<>();
-        MessageTranslation.parse(RangeResponse.parser(), range.invoke(request, caller))
+        MessageTranslation.parse(RangeResponse.parser(), rangeCall.invoke(request, caller))
                 .getKvsList()
                 .forEach(kv -> parseEndpoint(kv.getValue().toStringUtf8()).ifPresent(members::add));
         return members;
@@ -130,20 +130,20 @@ final class Registration implements AutoCloseable {
     private void registerOnce(Registry settings) throws InterruptedException {
         String address = self.getClientURLs(0);
         try {
-            long lease = client.leases().grant(settings.ttlSeconds()).getID();
-            try (LeaseKeepAlive keepAlive = client.leases().keepAlive(lease)) {
-                PutRequest entry =
+            long leaseId = client.leases().grant(settings.ttlSeconds()).getID();
+            try (LeaseKeepAlive keepAlive = client.leases().keepAlive(leaseId)) {
+                PutRequest putRequest =
                         PutRequest.newBuilder()
                                 .setKey(Keys.of(settings.prefix() + "/" + address))
                                 .setValue(Keys.of(endpointJson(address)))
-                                .setLease(lease)
+                                .setLease(leaseId)
                                 .build();
-                put.invoke(entry.toByteArray(), CallerMetadata.PROXY);
+                putCall.invoke(putRequest.toByteArray(), CallerMetadata.PROXY);
                 LOG.log(
                         Level.INFO,
                         "registered session with lease",
                         LogFields.of("addr", address, "lease-ttl", settings.ttlSeconds()));
-                awaitLeaseEnd(keepAlive, lease);
+                awaitLeaseEnd(keepAlive, leaseId);
             }
         } catch (StatusRuntimeException | CompletionException e) {
             LOG.log(
@@ -153,14 +153,14 @@ final class Registration implements AutoCloseable {
         }
     }
 
-    private void awaitLeaseEnd(LeaseKeepAlive keepAlive, long lease) throws InterruptedException {
+    private void awaitLeaseEnd(LeaseKeepAlive keepAlive, long leaseId) throws InterruptedException {
         try {
             keepAlive.completion().get();
         } catch (ExecutionException e) {
             throw new CompletionException(e.getCause());
         } catch (InterruptedException e) {
             // Deregister now, so that clients are not directed to a stopped proxy.
-            client.leases().revoke(lease);
+            client.leases().revoke(leaseId);
             throw e;
         }
     }

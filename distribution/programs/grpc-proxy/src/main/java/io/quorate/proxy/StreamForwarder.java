@@ -31,77 +31,77 @@ final class StreamForwarder implements ServerCallHandler<byte[], byte[]> {
 
     @Override
     public ServerCall.Listener<byte[]> startCall(
-            ServerCall<byte[], byte[]> client, Metadata headers) {
-        ClientCall<byte[], byte[]> member = upstream.open(method);
-        member.start(
-                new ResponseListener(client, member, translation.response()),
+            ServerCall<byte[], byte[]> downstreamCall, Metadata headers) {
+        ClientCall<byte[], byte[]> upstreamCall = upstream.newStreamingCall(method);
+        upstreamCall.start(
+                new ResponseListener(downstreamCall, upstreamCall, translation.response()),
                 CallerMetadata.of(headers).toMetadata());
-        member.request(1);
-        client.request(1);
-        return new RequestListener(client, member, translation.request());
+        upstreamCall.request(1);
+        downstreamCall.request(1);
+        return new RequestListener(downstreamCall, upstreamCall, translation.request());
     }
 
     /** Forwards requests to the member. Sending blocks while the member does not read. */
     private static final class RequestListener extends ServerCall.Listener<byte[]> {
-        private final ServerCall<byte[], byte[]> client;
-        private final ClientCall<byte[], byte[]> member;
+        private final ServerCall<byte[], byte[]> downstreamCall;
+        private final ClientCall<byte[], byte[]> upstreamCall;
         private final UnaryOperator<byte[]> translation;
 
         RequestListener(
-                ServerCall<byte[], byte[]> client,
-                ClientCall<byte[], byte[]> member,
+                ServerCall<byte[], byte[]> downstreamCall,
+                ClientCall<byte[], byte[]> upstreamCall,
                 UnaryOperator<byte[]> translation) {
-            this.client = client;
-            this.member = member;
+            this.downstreamCall = downstreamCall;
+            this.upstreamCall = upstreamCall;
             this.translation = translation;
         }
 
         @Override
         public void onMessage(byte[] message) {
-            member.sendMessage(translation.apply(message));
-            client.request(1);
+            upstreamCall.sendMessage(translation.apply(message));
+            downstreamCall.request(1);
         }
 
         @Override
         public void onHalfClose() {
-            member.halfClose();
+            upstreamCall.halfClose();
         }
 
         @Override
         public void onCancel() {
-            member.cancel("the client canceled the call", null);
+            upstreamCall.cancel("the client canceled the call", null);
         }
     }
 
     /** Forwards responses to the client. Sending blocks while the client does not read. */
     private static final class ResponseListener extends ClientCall.Listener<byte[]> {
-        private final ServerCall<byte[], byte[]> client;
-        private final ClientCall<byte[], byte[]> member;
+        private final ServerCall<byte[], byte[]> downstreamCall;
+        private final ClientCall<byte[], byte[]> upstreamCall;
         private final UnaryOperator<byte[]> translation;
 
         ResponseListener(
-                ServerCall<byte[], byte[]> client,
-                ClientCall<byte[], byte[]> member,
+                ServerCall<byte[], byte[]> downstreamCall,
+                ClientCall<byte[], byte[]> upstreamCall,
                 UnaryOperator<byte[]> translation) {
-            this.client = client;
-            this.member = member;
+            this.downstreamCall = downstreamCall;
+            this.upstreamCall = upstreamCall;
             this.translation = translation;
         }
 
         @Override
         public void onHeaders(Metadata headers) {
-            client.sendHeaders(new Metadata());
+            downstreamCall.sendHeaders(new Metadata());
         }
 
         @Override
         public void onMessage(byte[] message) {
-            client.sendMessage(translation.apply(message));
-            member.request(1);
+            downstreamCall.sendMessage(translation.apply(message));
+            upstreamCall.request(1);
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            client.close(status, trailers);
+            downstreamCall.close(status, trailers);
         }
     }
 }

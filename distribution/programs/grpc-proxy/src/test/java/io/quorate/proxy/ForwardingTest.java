@@ -67,15 +67,16 @@ final class ForwardingTest {
         client.kv().put("a", "1");
         assertEquals("1", client.kv().get("a").orElseThrow().getValue().toStringUtf8());
         assertTrue(client.kv().delete("a"));
-        long lease = client.leases().grant(60).getID();
-        var renewed = new LinkedBlockingQueue<Long>();
+        long leaseId = client.leases().grant(60).getID();
+        var renewedTtls = new LinkedBlockingQueue<Long>();
         try (LeaseKeepAlive keepAlive =
-                client.leases().keepAlive(lease, response -> renewed.add(response.getTTL()))) {
-            assertEquals(lease, keepAlive.id());
-            assertEquals(60, renewed.take());
+                client.leases()
+                        .keepAlive(leaseId, response -> renewedTtls.add(response.getTTL()))) {
+            assertEquals(leaseId, keepAlive.id());
+            assertEquals(60, renewedTtls.take());
         }
-        String lock = client.locks().lock(Keys.of("l"), lease).getKey().toStringUtf8();
-        assertTrue(lock.startsWith("l/"), lock);
+        String lockKey = client.locks().lock(Keys.of("l"), leaseId).getKey().toStringUtf8();
+        assertTrue(lockKey.startsWith("l/"), lockKey);
         assertEquals(member.revision(), client.maintenance().status().getHeader().getRevision());
     }
 
@@ -84,71 +85,88 @@ final class ForwardingTest {
     @Tag("GP-16")
     @Tag("KV-31")
     void forwardsServerStreamsCompletely() throws Exception {
-        String large = "x".repeat(100_000);
+        String largeValue = "x".repeat(100_000);
         for (int i = 0; i < 30; i++) {
-            client.kv().put("large/" + i, large);
+            client.kv().put("large/" + i, largeValue);
         }
         var request =
                 RangeRequest.newBuilder()
                         .setKey(Keys.of("large/"))
                         .setRangeEnd(Keys.prefixEnd(Keys.of("large/")));
-        int keys = 0;
+        int keyCount = 0;
         try (var chunks = client.kv().rangeStream(request.build(), Duration.ZERO)) {
             for (var chunk = chunks.next(); chunk.isPresent(); chunk = chunks.next()) {
-                keys += chunk.get().getRangeResponse().getKvsCount();
+                keyCount += chunk.get().getRangeResponse().getKvsCount();
             }
         }
-        assertEquals(30, keys);
+        assertEquals(30, keyCount);
         Path file = Files.createTempFile("proxied-", ".snapshot");
         assertTrue(client.maintenance().saveSnapshot(file) > 3_000_000);
         Files.delete(file);
     }
 
-    /** Only a member can return this error. etcd's proxy does not forward MemberPromote. */
+    /**
+     * Only a member can return "member not found", which proves that the RPC was forwarded. etcd's
+     * proxy does not forward MemberPromote.
+     */
     @Test
     @Tag("GP-11")
     void forwardsMemberUpdateAndPromote() {
-        String unknown = "etcdserver: member not found";
-        List<String> peer = List.of("http://127.0.0.1:9");
-        assertFails(Status.Code.NOT_FOUND, unknown, () -> client.cluster().update(4711, peer));
-        assertFails(Status.Code.NOT_FOUND, unknown, () -> client.cluster().promote(4711));
+        String notFoundMessage = "etcdserver: member not found";
+        List<String> peerUrls = List.of("http://127.0.0.1:9");
+        assertFails(
+                Status.Code.NOT_FOUND,
+                notFoundMessage,
+                () -> client.cluster().update(4711, peerUrls));
+        assertFails(Status.Code.NOT_FOUND, notFoundMessage, () -> client.cluster().promote(4711));
     }
 
     /** etcd's proxy converts these codes to UNKNOWN. */
     @Test
     void preservesErrorCodes() {
-        var future = RangeRequest.newBuilder().setKey(Keys.of("a")).setRevision(1_000_000);
+        var futureRevisionRequest =
+                RangeRequest.newBuilder().setKey(Keys.of("a")).setRevision(1_000_000);
         assertFails(
                 Status.Code.OUT_OF_RANGE,
                 "etcdserver: mvcc: required revision is a future revision",
-                () -> client.call(KVGrpc.getRangeMethod(), future.build(), RetryPolicy.IDEMPOTENT));
-        var revoke = LeaseRevokeRequest.newBuilder().setID(4711).build();
+                () ->
+                        client.call(
+                                KVGrpc.getRangeMethod(),
+                                futureRevisionRequest.build(),
+                                RetryPolicy.IDEMPOTENT));
+        var revokeRequest = LeaseRevokeRequest.newBuilder().setID(4711).build();
         assertFails(
                 Status.Code.NOT_FOUND,
                 "etcdserver: requested lease not found",
                 () ->
                         client.call(
                                 LeaseGrpc.getLeaseRevokeMethod(),
-                                revoke,
+                                revokeRequest,
                                 RetryPolicy.NON_IDEMPOTENT));
     }
 
     @Test
     void propagatesClientDeadline() {
-        long holder = client.leases().grant(60).getID();
-        client.locks().lock(Keys.of("held"), holder);
-        ClientConfig shortTimeout =
+        long holderLeaseId = client.leases().grant(60).getID();
+        client.locks().lock(Keys.of("held"), holderLeaseId);
+        ClientConfig shortTimeoutConfig =
                 ClientConfig.of(proxy.address().text())
                         .withTimeouts(Duration.ofSeconds(5), Duration.ofMillis(200));
-        long waiter = client.leases().grant(60).getID();
-        try (Client timedClient = Client.connect(shortTimeout)) {
-            var lock = LockRequest.newBuilder().setName(Keys.of("held")).setLease(waiter).build();
+        long waiterLeaseId = client.leases().grant(60).getID();
+        try (Client timedClient = Client.connect(shortTimeoutConfig)) {
+            var lockRequest =
+                    LockRequest.newBuilder()
+                            .setName(Keys.of("held"))
+                            .setLease(waiterLeaseId)
+                            .build();
             assertFails(
                     Status.Code.DEADLINE_EXCEEDED,
                     "context deadline exceeded",
                     () ->
                             timedClient.call(
-                                    LockGrpc.getLockMethod(), lock, RetryPolicy.NON_IDEMPOTENT));
+                                    LockGrpc.getLockMethod(),
+                                    lockRequest,
+                                    RetryPolicy.NON_IDEMPOTENT));
         }
         // The member has also canceled the request and deleted the waiter's key.
         TestMember.await(
@@ -164,8 +182,8 @@ final class ForwardingTest {
                 httpGet("/proxy/metrics").contains("etcd_grpc_proxy_events_coalescing_total 0\n"));
         assertEquals("{\"health\":\"true\",\"reason\":\"\"}", httpGet("/health"));
         assertEquals("{\"health\":\"true\",\"reason\":\"\"}", httpGet("/proxy/health"));
-        var missing = (HttpURLConnection) url("/version").openConnection();
-        assertEquals(404, missing.getResponseCode());
+        var notFoundConnection = (HttpURLConnection) url("/version").openConnection();
+        assertEquals(404, notFoundConnection.getResponseCode());
     }
 
     @Test
@@ -174,16 +192,16 @@ final class ForwardingTest {
         ClientListener closedListener = member.openListener();
         String endpoint = closedListener.endpoint();
         closedListener.close();
-        try (GrpcProxy isolated = TestProxies.start(ClientConfig.of(endpoint))) {
-            var health =
+        try (GrpcProxy isolatedProxy = TestProxies.start(ClientConfig.of(endpoint))) {
+            var connection =
                     (HttpURLConnection)
-                            URI.create(isolated.address().text() + "/health")
+                            URI.create(isolatedProxy.address().text() + "/health")
                                     .toURL()
                                     .openConnection();
-            assertEquals(503, health.getResponseCode());
+            assertEquals(503, connection.getResponseCode());
             assertEquals(
                     "{\"health\":\"false\",\"reason\":\"GET ERROR:context deadline exceeded\"}\n",
-                    new String(health.getErrorStream().readAllBytes(), StandardCharsets.UTF_8));
+                    new String(connection.getErrorStream().readAllBytes(), StandardCharsets.UTF_8));
         }
     }
 

@@ -33,28 +33,31 @@ final class ProxyAuthTest {
     private static TestMember member;
     private static ClientListener listener;
     private static GrpcProxy proxy;
-    private static Client root;
+    private static Client rootClient;
 
     @BeforeAll
     static void start() {
         member = new TestMember();
         listener = member.openListener();
         proxy = TestProxies.start(ClientConfig.of(listener.endpoint()));
-        try (Client anonymous = client("", "")) {
-            addUser(anonymous, "root", "root");
-            addRole(anonymous, "reader", "secret/", Permission.Type.READ);
+        try (Client anonymousClient = connect("", "")) {
+            addUser(anonymousClient, "root", "root");
+            addRole(anonymousClient, "reader", "secret/", Permission.Type.READ);
             for (String name : List.of("alice", "ann")) {
-                addUser(anonymous, name, "reader");
+                addUser(anonymousClient, name, "reader");
             }
-            addUser(anonymous, "bob", "");
-            call(anonymous, AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+            addUser(anonymousClient, "bob", "");
+            call(
+                    anonymousClient,
+                    AuthGrpc.getAuthEnableMethod(),
+                    AuthEnableRequest.getDefaultInstance());
         }
-        root = client("root", "pw");
+        rootClient = connect("root", "pw");
     }
 
     @AfterAll
     static void stop() {
-        root.close();
+        rootClient.close();
         proxy.close();
         member.close();
     }
@@ -96,11 +99,12 @@ final class ProxyAuthTest {
                         .build());
     }
 
-    private static <Q, S> S call(Client client, MethodDescriptor<Q, S> method, Q request) {
+    private static <ReqT, RespT> RespT call(
+            Client client, MethodDescriptor<ReqT, RespT> method, ReqT request) {
         return client.call(method, request, RetryPolicy.NON_IDEMPOTENT);
     }
 
-    private static Client client(String name, String password) {
+    private static Client connect(String name, String password) {
         ClientConfig config = ClientConfig.of(proxy.address().text());
         return Client.connect(name.isEmpty() ? config : config.withCredentials(name, password));
     }
@@ -108,9 +112,9 @@ final class ProxyAuthTest {
     @Test
     @Tag("GP-12")
     void requestsAreAuthorizedWithClientToken() {
-        root.kv().put("secret/a", "1");
-        try (Client alice = client("alice", "pw");
-                Client bob = client("bob", "pw")) {
+        rootClient.kv().put("secret/a", "1");
+        try (Client alice = connect("alice", "pw");
+                Client bob = connect("bob", "pw")) {
             assertEquals("1", alice.kv().get("secret/a").orElseThrow().getValue().toStringUtf8());
             assertDenied(() -> alice.kv().put("secret/a", "2"));
             assertDenied(() -> bob.kv().get("secret/a"));
@@ -128,13 +132,13 @@ final class ProxyAuthTest {
     @Tag("GP-04")
     @Tag("GP-12")
     void onlyAuthorizedUsersShareUpstreamWatch() {
-        long base = member.revision();
-        try (Client alice = client("alice", "pw");
-                Client ann = client("ann", "pw");
-                Client bob = client("bob", "pw");
-                TestWatchStream aliceWatch = watch(alice, base);
-                TestWatchStream annWatch = watch(ann, base);
-                TestWatchStream bobWatch = watch(bob, base)) {
+        long baseRevision = member.revision();
+        try (Client alice = connect("alice", "pw");
+                Client ann = connect("ann", "pw");
+                Client bob = connect("bob", "pw");
+                TestWatchStream aliceWatch = watch(alice, baseRevision);
+                TestWatchStream annWatch = watch(ann, baseRevision);
+                TestWatchStream bobWatch = watch(bob, baseRevision)) {
             aliceWatch.expect("0 created @0");
             annWatch.expect("0 created @0");
             bobWatch.expect(
@@ -143,18 +147,18 @@ final class ProxyAuthTest {
             TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
             TestMember.await(
                     "the member has one watch stream", () -> member.watchStreamCount() == 1);
-            root.kv().put("secret/b", "2");
+            rootClient.kv().put("secret/b", "2");
             aliceWatch.expect("0 @1: secret/b=2 (1)");
             annWatch.expect("0 @1: secret/b=2 (1)");
             // The shared watch survives when the user whose token created it cancels.
             aliceWatch.cancel(0);
             aliceWatch.expect("0 canceled @1");
-            root.kv().put("secret/b", "3");
+            rootClient.kv().put("secret/b", "3");
             annWatch.expect("0 @2: secret/b=3 (2)");
         }
     }
 
-    private static TestWatchStream watch(Client client, long base) {
-        return new TestWatchStream(client, base).create(TestWatchStream.prefix("secret/"));
+    private static TestWatchStream watch(Client client, long baseRevision) {
+        return new TestWatchStream(client, baseRevision).create(TestWatchStream.prefix("secret/"));
     }
 }

@@ -102,9 +102,9 @@ final class ProxyCommandTest {
     @Test
     @Tag("GP-02")
     void discoversMembersFromSrvRecords() throws Exception {
-        String plain = "_etcd-client._tcp.example.test";
+        String srvName = "_etcd-client._tcp.example.test";
         var records =
-                Map.of(plain, List.of(new FakeNameServer.Service(0, 0, 2379, "m1.example.test")));
+                Map.of(srvName, List.of(new FakeNameServer.Service(0, 0, 2379, "m1.example.test")));
         try (FakeNameServer server = new FakeNameServer(records)) {
             System.setProperty(DNS_SERVER_PROPERTY, "dns://127.0.0.1:" + server.port());
             assertEquals(
@@ -148,39 +148,39 @@ final class ProxyCommandTest {
     void proxyTerminatesAndOriginatesTls() throws Exception {
         try (TestMember member = new TestMember();
                 ClientListener listener = member.openListener();
-                GrpcProxy secure =
+                GrpcProxy tlsProxy =
                         start(
                                 "--listen-addr=127.0.0.1:0",
                                 "--endpoints=" + listener.endpoint(),
                                 "--auto-tls",
                                 "--data-dir=" + directory)) {
             Path certificate = directory.resolve("fixtures/proxy/cert.pem");
-            try (GrpcProxy plain =
+            try (GrpcProxy plaintextProxy =
                             start(
                                     "--listen-addr=127.0.0.1:0",
-                                    "--endpoints=" + secure.address().text(),
+                                    "--endpoints=" + tlsProxy.address().text(),
                                     "--cacert=" + certificate);
-                    Client plaintext = TestMember.client(plain.address().text());
-                    Client encrypted =
+                    Client plaintextClient = TestMember.client(plaintextProxy.address().text());
+                    Client tlsClient =
                             Client.connect(
-                                    ClientConfig.of(secure.address().text())
+                                    ClientConfig.of(tlsProxy.address().text())
                                             .withTls(ClientTlsConfig.trusting(certificate)))) {
-                assertEquals("https", secure.address().scheme());
-                String body = httpsGet(secure.address().text() + "/proxy/metrics", certificate);
+                assertEquals("https", tlsProxy.address().scheme());
+                String body = httpsGet(tlsProxy.address().text() + "/proxy/metrics", certificate);
                 assertTrue(body.contains("\netcd_grpc_proxy_"), body);
-                plaintext.kv().put("a", "b");
+                plaintextClient.kv().put("a", "b");
                 assertEquals(
                         Optional.of("b"),
-                        encrypted.kv().get("a").map(kv -> kv.getValue().toStringUtf8()));
+                        tlsClient.kv().get("a").map(kv -> kv.getValue().toStringUtf8()));
             }
         }
     }
 
     /** Fetches a URL over HTTP/1.1, like {@code curl --http1.1}. */
-    private static String httpsGet(String url, Path trusted) throws Exception {
+    private static String httpsGet(String url, Path trustedCertificate) throws Exception {
         var connection = (HttpsURLConnection) URI.create(url).toURL().openConnection();
         connection.setSSLSocketFactory(
-                ClientTlsConfig.trusting(trusted).context().getSocketFactory());
+                ClientTlsConfig.trusting(trustedCertificate).context().getSocketFactory());
         try (InputStream body = connection.getInputStream()) {
             return new String(body.readAllBytes(), StandardCharsets.UTF_8);
         }

@@ -18,7 +18,7 @@ import java.util.List;
 /** Tests proxy discovery through MemberList. */
 @Timeout(120)
 final class RegistrationTest {
-    private static List<String> urls(Client client) {
+    private static List<String> memberClientUrls(Client client) {
         return client.cluster().list(true).getMembersList().stream()
                 .flatMap(member -> member.getClientURLsList().stream())
                 .toList();
@@ -31,27 +31,28 @@ final class RegistrationTest {
     void memberListReturnsRegisteredProxiesOnly() throws Exception {
         try (TestMember member = new TestMember();
                 ClientListener listener = member.openListener();
-                Client direct = TestMember.client(listener.endpoint());
-                GrpcProxy first =
+                Client directClient = TestMember.client(listener.endpoint());
+                GrpcProxy firstProxy =
                         TestProxies.startRegistered("one:1", ClientConfig.of(listener.endpoint()));
-                Client client = TestMember.client(first.address().text())) {
-            try (GrpcProxy second =
+                Client client = TestMember.client(firstProxy.address().text())) {
+            try (GrpcProxy secondProxy =
                     TestProxies.startRegistered("two:2", ClientConfig.of(listener.endpoint()))) {
-                TestMember.await("both proxies are registered", () -> urls(client).size() == 2);
-                assertEquals(List.of("one:1", "two:2"), urls(client));
-                assertNotEquals(first.address().port(), second.address().port());
+                TestMember.await(
+                        "both proxies are registered", () -> memberClientUrls(client).size() == 2);
+                assertEquals(List.of("one:1", "two:2"), memberClientUrls(client));
+                assertNotEquals(firstProxy.address().port(), secondProxy.address().port());
             }
             // The closed proxy has deregistered; etcd's proxy stays listed until its lease expires.
-            assertEquals(List.of("one:1"), urls(client));
+            assertEquals(List.of("one:1"), memberClientUrls(client));
             String host = InetAddress.getLocalHost().getHostName();
-            Member remaining = client.cluster().list(true).getMembers(0);
-            assertEquals(host, remaining.getName());
-            assertEquals(0, remaining.getID());
+            Member remainingProxy = client.cluster().list(true).getMembers(0);
+            assertEquals(host, remainingProxy.getName());
+            assertEquals(0, remainingProxy.getID());
             assertEquals(
                     "{\"Op\":0,\"Addr\":\"one:1\",\"Metadata\":\"{\\\"name\\\":\\\""
                             + host
                             + "\\\"}\"}",
-                    direct.kv().get("proxies/one:1").orElseThrow().getValue().toStringUtf8());
+                    directClient.kv().get("proxies/one:1").orElseThrow().getValue().toStringUtf8());
         }
     }
 }

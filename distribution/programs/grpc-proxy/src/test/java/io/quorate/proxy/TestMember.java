@@ -73,7 +73,7 @@ public final class TestMember implements AutoCloseable {
     }
 
     /** Returns the number of RPCs of this method that the member has received. */
-    public double startedRpcs(String method) {
+    public double startedRpcCount(String method) {
         StringBuilder text = new StringBuilder();
         try {
             rpcMetrics.writeText(text);
@@ -95,7 +95,7 @@ public final class TestMember implements AutoCloseable {
 
     /** Returns the current number of watch streams on the member. */
     int watchStreamCount() {
-        return node.state().watches().streamCount();
+        return node.state().watches().openStreamCount();
     }
 
     public long revision() {
@@ -130,7 +130,7 @@ public final class TestMember implements AutoCloseable {
 
     /** A client endpoint of the member. */
     public static final class ClientListener implements AutoCloseable {
-        private final AtomicReference<GrpcEndpoint> mount = new AtomicReference<>();
+        private final AtomicReference<GrpcEndpoint> grpcEndpoint = new AtomicReference<>();
         private final HttpListener listener;
 
         private ClientListener(List<ServerServiceDefinition> services) {
@@ -144,10 +144,10 @@ public final class TestMember implements AutoCloseable {
                                                     response.send("member_metric 1\n")),
                             Optional.empty(),
                             false,
-                            web ->
-                                    mount.set(
+                            serverBuilder ->
+                                    grpcEndpoint.set(
                                             GrpcEndpoint.install(
-                                                    web,
+                                                    serverBuilder,
                                                     services,
                                                     GrpcServerSettings.DEFAULTS,
                                                     TrafficListener.NONE)));
@@ -157,14 +157,14 @@ public final class TestMember implements AutoCloseable {
             return listener.boundUrl().text();
         }
 
-        int connections() {
-            return mount.get().connectionCount();
+        int connectionCount() {
+            return grpcEndpoint.get().connectionCount();
         }
 
         /** Simulates a crash: closes all connections immediately and refuses new ones. */
         @Override
         public void close() {
-            mount.get().close();
+            grpcEndpoint.get().close();
             listener.close();
         }
     }

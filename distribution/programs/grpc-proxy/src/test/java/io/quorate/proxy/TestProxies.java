@@ -12,34 +12,35 @@ import java.util.Optional;
 public final class TestProxies {
     private TestProxies() {}
 
-    public static GrpcProxy start(ClientConfig cluster) {
-        return GrpcProxy.start(config(cluster));
+    public static GrpcProxy start(ClientConfig upstreamConfig) {
+        return GrpcProxy.start(config(upstreamConfig));
     }
 
-    static ProxyConfig config(ClientConfig cluster) {
+    static ProxyConfig config(ClientConfig upstreamConfig) {
         return new ProxyConfig(
                 LISTENER,
-                new ProxyConfig.UpstreamConfig(cluster, Duration.ZERO, "", false),
+                new ProxyConfig.UpstreamConfig(upstreamConfig, Duration.ZERO, "", false),
                 "127.0.0.1:23790",
                 Optional.empty());
     }
 
     /** Starts a proxy whose clients are confined to a key prefix. */
-    public static GrpcProxy startWithNamespace(String prefix, ClientConfig cluster) {
+    public static GrpcProxy startWithNamespace(String prefix, ClientConfig upstreamConfig) {
         return GrpcProxy.start(
                 new ProxyConfig(
                         LISTENER,
-                        new ProxyConfig.UpstreamConfig(cluster, Duration.ZERO, prefix, false),
+                        new ProxyConfig.UpstreamConfig(
+                                upstreamConfig, Duration.ZERO, prefix, false),
                         "127.0.0.1:23790",
                         Optional.empty()));
     }
 
     /** Starts a proxy that registers its address under {@code proxies/}. */
-    static GrpcProxy startRegistered(String address, ClientConfig cluster) {
+    static GrpcProxy startRegistered(String address, ClientConfig upstreamConfig) {
         return GrpcProxy.start(
                 new ProxyConfig(
                         LISTENER,
-                        new ProxyConfig.UpstreamConfig(cluster, Duration.ZERO, "", false),
+                        new ProxyConfig.UpstreamConfig(upstreamConfig, Duration.ZERO, "", false),
                         address,
                         Optional.of(new ProxyConfig.Registry("proxies", 60))));
     }

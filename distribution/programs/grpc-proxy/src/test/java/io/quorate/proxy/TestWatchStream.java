@@ -36,7 +36,7 @@ public final class TestWatchStream implements AutoCloseable {
     }
 
     /** Converts a relative revision to a store revision. */
-    long absolute(long revision) {
+    long toAbsoluteRevision(long revision) {
         return baseRevision + revision;
     }
 
@@ -81,9 +81,9 @@ public final class TestWatchStream implements AutoCloseable {
     }
 
     /** Returns the revisions of the next events, however they are batched into responses. */
-    public List<Long> revisions(int events) {
+    public List<Long> nextRevisions(int eventCount) {
         List<Long> revisions = new ArrayList<>();
-        while (revisions.size() < events) {
+        while (revisions.size() < eventCount) {
             next().getEventsList()
                     .forEach(event -> revisions.add(event.getKv().getModRevision() - baseRevision));
         }
@@ -123,9 +123,13 @@ public final class TestWatchStream implements AutoCloseable {
                 event.getType() == Event.EventType.DELETE
                         ? "del " + key
                         : key + "=" + event.getKv().getValue().toStringUtf8();
-        String previous =
+        String previousValue =
                 event.hasPrevKv() ? " was " + event.getPrevKv().getValue().toStringUtf8() : "";
-        return change + previous + " (" + (event.getKv().getModRevision() - baseRevision) + ")";
+        return change
+                + previousValue
+                + " ("
+                + (event.getKv().getModRevision() - baseRevision)
+                + ")";
     }
 
     @Override

@@ -41,57 +41,59 @@ public final class MavenArtifacts {
      * @param coordinates {@code group:artifact:version}
      * @param repositories URLs searched before the repositories of the user's settings; may be
      *     empty
-     * @param quarantine a directory to use instead of the user's local repository, which must not
-     *     receive unverified files; only for callers that verify every jar against their own
-     *     checksums. If null, plain HTTP and redirects are disabled (the resolver would follow a
-     *     redirect to plain HTTP)
+     * @param quarantineDirectory a directory to use instead of the user's local repository, so that
+     *     unverified files never reach that repository. Pass one only if the caller verifies every
+     *     jar against its own checksums. If null, plain HTTP is rejected, and so are redirects,
+     *     because the resolver would follow a redirect to plain HTTP.
      * @return the jars, starting with the artifact itself
      * @throws IOException if an artifact is missing or fails verification
      */
     public static List<Path> resolve(
-            String coordinates, List<String> repositories, @Nullable Path quarantine)
+            String coordinates, List<String> repositories, @Nullable Path quarantineDirectory)
             throws IOException {
-        boolean verified = quarantine != null;
+        boolean callerVerifiesChecksums = quarantineDirectory != null;
         ContextOverrides overrides =
                 ContextOverrides.create()
                         .withUserSettings(true)
-                        .withLocalRepositoryOverride(quarantine)
+                        .withLocalRepositoryOverride(quarantineDirectory)
                         .checksumPolicy(ContextOverrides.ChecksumPolicy.FAIL)
                         .configProperties(
                                 Map.<String, Object>of(
-                                        ConfigurationProperties.HTTP_FOLLOW_REDIRECTS, verified))
-                        .transferListener(verified ? null : new RejectPlainHttp())
+                                        ConfigurationProperties.HTTP_FOLLOW_REDIRECTS,
+                                        callerVerifiesChecksums))
+                        .transferListener(
+                                callerVerifiesChecksums ? null : new PlainHttpRejectingListener())
                         .repositories(toRepositories(repositories))
                         .addRepositoriesOp(ContextOverrides.AddRepositoriesOp.PREPEND)
                         .build();
-        try (Context maven = Runtimes.INSTANCE.getRuntime().create(overrides)) {
+        try (Context mavenContext = Runtimes.INSTANCE.getRuntime().create(overrides)) {
             Dependency dependency = new Dependency(new DefaultArtifact(coordinates), "runtime");
             CollectRequest collectRequest =
-                    new CollectRequest(dependency, maven.remoteRepositories());
+                    new CollectRequest(dependency, mavenContext.remoteRepositories());
             DependencyRequest request =
                     new DependencyRequest(
                             collectRequest, DependencyFilterUtils.classpathFilter("runtime"));
-            return maven
+            return mavenContext
                     .repositorySystem()
-                    .resolveDependencies(maven.repositorySystemSession(), request)
+                    .resolveDependencies(mavenContext.repositorySystemSession(), request)
                     .getArtifactResults()
                     .stream()
                     .map(ArtifactResult::getArtifact)
                     .map(artifact -> artifact.getFile().toPath())
                     .toList();
         } catch (RepositoryException | IllegalArgumentException e) {
-            throw new IOException(describe(e, verified), e);
+            throw new IOException(describe(e, callerVerifiesChecksums), e);
         }
     }
 
     /** Appends the root cause, because the resolver's own message only names the artifact. */
-    private static String describe(Exception failure, boolean verified) {
-        Throwable root = failure;
-        while (root.getCause() != null) root = root.getCause();
+    private static String describe(Exception failure, boolean callerVerifiesChecksums) {
+        Throwable rootCause = failure;
+        while (rootCause.getCause() != null) rootCause = rootCause.getCause();
         String message = String.valueOf(failure.getMessage());
-        String reason = String.valueOf(root.getMessage());
+        String reason = String.valueOf(rootCause.getMessage());
         if (!message.contains(reason)) message += ": " + reason;
-        return !verified && reason.contains("status code: 30")
+        return !callerVerifiesChecksums && reason.contains("status code: 30")
                 ? message + "; a repository that redirects requires --sha256"
                 : message;
     }
@@ -100,7 +102,7 @@ public final class MavenArtifacts {
      * Rejects plain HTTP for every repository in use, including mirrors and those declared in a
      * POM.
      */
-    private static final class RejectPlainHttp extends AbstractTransferListener {
+    private static final class PlainHttpRejectingListener extends AbstractTransferListener {
         @Override
         public void transferInitiated(TransferEvent event) throws TransferCancelledException {
             String url = event.getResource().getRepositoryUrl();

@@ -55,8 +55,9 @@ final class Checksums {
 
     static void write(Path directory) throws IOException {
         StringBuilder lines = new StringBuilder();
-        sums(directory)
-                .forEach((name, sum) -> lines.append(sum).append("  ").append(name).append('\n'));
+        computeChecksums(directory)
+                .forEach((name, checksum) ->
+                        lines.append(checksum).append("  ").append(name).append('\n'));
         Files.writeString(directory.resolve(FILE), lines);
     }
 
@@ -78,11 +79,11 @@ final class Checksums {
             int space = line.indexOf("  ");
             if (space > 0) expected.put(line.substring(space + 2), line.substring(0, space));
         }
-        Map<String, String> actual = sums(directory);
+        Map<String, String> actual = computeChecksums(directory);
         List<String> problems = new ArrayList<>();
-        expected.forEach((name, sum) -> {
+        expected.forEach((name, checksum) -> {
             if (!actual.containsKey(name)) problems.add(name + " is missing");
-            else if (!actual.get(name).equals(sum)) problems.add(name + " has changed");
+            else if (!actual.get(name).equals(checksum)) problems.add(name + " has changed");
         });
         for (String name : actual.keySet()) {
             if (!expected.containsKey(name)) problems.add(name + " is unexpected");
@@ -95,14 +96,14 @@ final class Checksums {
                         + "; remove the plugin and install it again");
     }
 
-    private static Map<String, String> sums(Path directory) throws IOException {
-        Map<String, String> sums = new TreeMap<>();
+    private static Map<String, String> computeChecksums(Path directory) throws IOException {
+        Map<String, String> checksums = new TreeMap<>();
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 String name = file.getFileName().toString();
-                if (!name.equals(FILE)) sums.put(name, sha256(file));
+                if (!name.equals(FILE)) checksums.put(name, sha256(file));
             }
         }
-        return sums;
+        return checksums;
     }
 }

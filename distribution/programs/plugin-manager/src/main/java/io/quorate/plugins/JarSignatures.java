@@ -49,7 +49,7 @@ final class JarSignatures {
                 }
                 CodeSigner[] entrySigners = entry.getCodeSigners();
                 if (entrySigners == null) unsignedEntry = entry.getName();
-                else for (CodeSigner signer : entrySigners) signers.add(name(signer));
+                else for (CodeSigner signer : entrySigners) signers.add(subjectName(signer));
             }
         } catch (ZipException e) {
             throw new IOException(path.getFileName() + " is not a valid jar: " + e.getMessage(), e);
@@ -62,7 +62,7 @@ final class JarSignatures {
                 path.getFileName() + " is signed but contains the unsigned entry " + unsignedEntry);
     }
 
-    private static String name(CodeSigner signer) {
+    private static String subjectName(CodeSigner signer) {
         X509Certificate certificate =
                 (X509Certificate) signer.getSignerCertPath().getCertificates().getFirst();
         return certificate.getSubjectX500Principal().getName();

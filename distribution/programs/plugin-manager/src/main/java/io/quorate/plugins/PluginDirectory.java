@@ -38,7 +38,7 @@ final class PluginDirectory {
      *
      * @param signers the signers of the jars; empty if none is signed
      */
-    record Installed(Path path, List<PluginInfo> plugins, Set<String> signers) {}
+    record InstallResult(Path path, List<PluginInfo> plugins, Set<String> signers) {}
 
     /** Returns the names of the plugin subdirectories, sorted. */
     List<String> names() throws IOException {
@@ -61,13 +61,15 @@ final class PluginDirectory {
      * @throws io.quorate.api.http.server.ConfigException if the jars are not a valid plugin for
      *     this server
      */
-    Installed install(PluginSource source, String nameOrEmpty) throws IOException {
+    InstallResult install(PluginSource source, String nameOrEmpty) throws IOException {
         DurableFiles.createDirectories(directory);
         try (Transaction transaction = new Transaction()) {
-            Path stage = Files.createDirectories(transaction.installStaging().resolve("plugin"));
-            source.fetch(stage);
-            Set<String> signers = JarSignatures.verify(stage);
-            List<PluginInfo> plugins = stagedPlugins(transaction.installStaging(), stage);
+            Path stagingDirectory =
+                    Files.createDirectories(transaction.installStaging().resolve("plugin"));
+            source.fetch(stagingDirectory);
+            Set<String> signers = JarSignatures.verify(stagingDirectory);
+            List<PluginInfo> plugins =
+                    stagedPlugins(transaction.installStaging(), stagingDirectory);
             String name = nameOrEmpty.isEmpty() ? plugins.getFirst().name() : nameOrEmpty;
             Path target = resolve(name);
             if (Files.exists(target)) {
@@ -75,9 +77,9 @@ final class PluginDirectory {
                         target + " already exists; run etcd plugins remove " + name + " first");
             }
             rejectDuplicates(plugins);
-            Checksums.write(stage);
-            DurableFiles.publish(stage, target);
-            return new Installed(target, plugins, signers);
+            Checksums.write(stagingDirectory);
+            DurableFiles.publish(stagingDirectory, target);
+            return new InstallResult(target, plugins, signers);
         }
     }
 
@@ -85,27 +87,29 @@ final class PluginDirectory {
      * Loads the staged jars and returns the plugins that they provide. The registry rejects
      * incompatible ones.
      */
-    private static List<PluginInfo> stagedPlugins(Path root, Path stage) {
+    private static List<PluginInfo> stagedPlugins(Path root, Path stagingDirectory) {
         return PluginRegistry.load(Optional.of(root)).list().stream()
-                .filter(plugin -> Path.of(plugin.location()).startsWith(stage))
+                .filter(plugin -> Path.of(plugin.location()).startsWith(stagingDirectory))
                 .toList();
     }
 
     private void rejectDuplicates(List<PluginInfo> plugins) throws IOException {
-        for (PluginInfo installed : PluginRegistry.load(Optional.of(directory)).list()) {
+        for (PluginInfo installedPlugin : PluginRegistry.load(Optional.of(directory)).list()) {
             for (PluginInfo plugin : plugins) {
-                boolean sameKind = kind(plugin).equals(kind(installed));
-                if (!sameKind || !plugin.name().equals(installed.name())) continue;
+                boolean sameKind = baseKind(plugin).equals(baseKind(installedPlugin));
+                if (!sameKind || !plugin.name().equals(installedPlugin.name())) continue;
                 throw new IOException(
                         "a %s plugin \"%s\" is already installed in %s; remove it first"
                                 .formatted(
-                                        kind(installed), installed.name(), installed.location()));
+                                        baseKind(installedPlugin),
+                                        installedPlugin.name(),
+                                        installedPlugin.location()));
             }
         }
     }
 
     /** Returns the kind without the {@code (log, state)} suffix of storage plugins. */
-    private static String kind(PluginInfo plugin) {
+    private static String baseKind(PluginInfo plugin) {
         return plugin.kind().replaceAll(" .*", "");
     }
 
@@ -157,17 +161,17 @@ final class PluginDirectory {
      * directories.
      */
     private final class Transaction implements AutoCloseable {
-        private final FileChannel file;
+        private final FileChannel lockChannel;
         private final FileLock lock;
 
         Transaction() throws IOException {
-            file =
+            lockChannel =
                     FileChannel.open(
                             directory.resolve(".lock"),
                             StandardOpenOption.CREATE,
                             StandardOpenOption.WRITE);
-            lock = file.lock();
-            clear();
+            lock = lockChannel.lock();
+            deleteStagingDirectories();
             Files.createDirectory(installStaging());
             Files.createDirectory(removalStaging());
         }
@@ -180,7 +184,7 @@ final class PluginDirectory {
             return directory.resolve(REMOVAL_STAGING);
         }
 
-        private void clear() throws IOException {
+        private void deleteStagingDirectories() throws IOException {
             DurableFiles.deleteTree(installStaging());
             DurableFiles.deleteTree(removalStaging());
         }
@@ -188,10 +192,10 @@ final class PluginDirectory {
         @Override
         public void close() throws IOException {
             try {
-                clear();
+                deleteStagingDirectories();
             } finally {
                 lock.release();
-                file.close();
+                lockChannel.close();
             }
         }
     }

@@ -12,7 +12,7 @@ final class PluginListFormat {
     private PluginListFormat() {}
 
     /** Returns a JSON array of objects, on one line. */
-    static String json(List<PluginInfo> plugins) {
+    static String formatJson(List<PluginInfo> plugins) {
         JsonWriter json = JsonWriter.plain().beginArray();
         for (PluginInfo plugin : plugins) {
             json.beginObject();
@@ -27,13 +27,13 @@ final class PluginListFormat {
     }
 
     /** Returns one line per plugin, in aligned columns. */
-    static String columns(List<PluginInfo> plugins) {
+    static String formatColumns(List<PluginInfo> plugins) {
         List<List<String>> rows = plugins.stream().map(PluginListFormat::row).toList();
         StringBuilder text = new StringBuilder();
         for (List<String> row : rows) {
             for (int column = 0; column < row.size() - 1; column++) {
                 String cell = row.get(column);
-                text.append(cell).append(" ".repeat(width(rows, column) - cell.length()));
+                text.append(cell).append(" ".repeat(columnWidth(rows, column) - cell.length()));
                 text.append(COLUMN_GAP);
             }
             text.append(row.getLast()).append('\n');
@@ -50,7 +50,7 @@ final class PluginListFormat {
                 plugin.location());
     }
 
-    private static int width(List<List<String>> rows, int column) {
+    private static int columnWidth(List<List<String>> rows, int column) {
         return rows.stream().mapToInt(row -> row.get(column).length()).max().orElse(0);
     }
 }

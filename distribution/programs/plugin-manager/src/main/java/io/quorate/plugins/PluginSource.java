@@ -28,8 +28,8 @@ import java.util.zip.ZipInputStream;
  * The source of a plugin to install.
  *
  * @param location a path, a URL or Maven coordinates
- * @param checksum the SHA-256 of the file or, for an artifact, of each jar, comma-separated; may be
- *     empty, which rules out plain HTTP
+ * @param checksum the SHA-256 of the file or, for an artifact, of each jar, comma-separated; if
+ *     empty, downloads over plain HTTP are rejected
  * @param repositories URLs of Maven repositories to search first
  * @param home the installation directory, which contains the Maven Resolver libraries
  */
@@ -56,9 +56,9 @@ record PluginSource(
     private void fetchInto(Path directory) throws IOException {
         Path file = Path.of(location.replaceFirst("^file:(//)?", ""));
         if (Files.isDirectory(file)) {
-            copyAll(file, directory);
+            copyJars(file, directory);
         } else if (Files.exists(file)) {
-            checkFile(file);
+            verifyFileChecksum(file);
             unpack(file, file.getFileName().toString(), directory);
         } else if (location.matches("https?://.*")) {
             download(URI.create(location), directory);
@@ -67,7 +67,7 @@ record PluginSource(
                 Files.copy(jar, directory.resolve(jar.getFileName()));
             }
             removeServerModules(directory);
-            if (!checksum.isEmpty()) checkJars(directory);
+            if (!checksum.isEmpty()) verifyJarChecksums(directory);
         } else {
             throw new IOException(
                     location
@@ -76,7 +76,7 @@ record PluginSource(
         }
     }
 
-    private void copyAll(Path from, Path to) throws IOException {
+    private void copyJars(Path from, Path to) throws IOException {
         if (!checksum.isEmpty()) throw new IOException("--sha256 cannot be used with a directory");
         try (Stream<Path> files = Files.list(from)) {
             for (Path jar : files.filter(file -> file.toString().endsWith(".jar")).toList()) {
@@ -89,7 +89,7 @@ record PluginSource(
      * Verifies a local file against the given checksum or an adjacent {@code .sha256} file. Both
      * are optional.
      */
-    private void checkFile(Path file) throws IOException {
+    private void verifyFileChecksum(Path file) throws IOException {
         Path checksumLocation = file.resolveSibling(file.getFileName() + CHECKSUM_SUFFIX);
         if (!checksum.isEmpty()) Checksums.requireMatch(file, checksum, location);
         else if (Files.exists(checksumLocation)) {
@@ -101,7 +101,7 @@ record PluginSource(
      * Requires a listed checksum for every jar, because over plain HTTP the POM may also have been
      * tampered with.
      */
-    private void checkJars(Path directory) throws IOException {
+    private void verifyJarChecksums(Path directory) throws IOException {
         List<String> expected = List.of(checksum.toLowerCase(Locale.ROOT).split("\\s*,\\s*"));
         try (Stream<Path> jars = Files.list(directory)) {
             for (Path jar : jars.sorted().toList()) {
@@ -214,15 +214,16 @@ record PluginSource(
      * the module path and is loaded in an isolated class loader.
      */
     @SuppressWarnings("unchecked")
-    private List<Path> resolveArtifact(Path quarantine) throws IOException {
-        Path libraries = home.orElse(Path.of("")).resolve("maven");
-        if (!Files.isDirectory(libraries)) {
-            throw new IOException("cannot resolve Maven artifacts: " + libraries + " is missing");
+    private List<Path> resolveArtifact(Path quarantineDirectory) throws IOException {
+        Path librariesDirectory = home.orElse(Path.of("")).resolve("maven");
+        if (!Files.isDirectory(librariesDirectory)) {
+            throw new IOException(
+                    "cannot resolve Maven artifacts: " + librariesDirectory + " is missing");
         }
-        try (Stream<Path> jars = Files.list(libraries);
+        try (Stream<Path> jars = Files.list(librariesDirectory);
                 URLClassLoader loader =
                         new URLClassLoader(
-                                jars.map(PluginSource::url).toArray(URL[]::new),
+                                jars.map(PluginSource::toUrl).toArray(URL[]::new),
                                 ClassLoader.getPlatformClassLoader())) {
             Thread.currentThread().setContextClassLoader(loader);
             return (List<Path>)
@@ -232,16 +233,16 @@ record PluginSource(
                                     null,
                                     location,
                                     repositories,
-                                    checksum.isEmpty() ? null : quarantine);
+                                    checksum.isEmpty() ? null : quarantineDirectory);
         } catch (InvocationTargetException e) {
             throw new IOException(String.valueOf(e.getTargetException().getMessage()), e);
         } catch (ReflectiveOperationException e) {
             throw new IOException(
-                    "incompatible Maven Resolver libraries in " + libraries + ": " + e, e);
+                    "incompatible Maven Resolver libraries in " + librariesDirectory + ": " + e, e);
         }
     }
 
-    private static URL url(Path jar) {
+    private static URL toUrl(Path jar) {
         try {
             return jar.toUri().toURL();
         } catch (IOException e) {

@@ -74,7 +74,7 @@ public final class PluginsCommand {
                 Command.leaf(
                                 "install <file | URL | group:artifact:version>",
                                 "Installs a plugin and its dependencies atomically",
-                                reportingErrors(this::install),
+                                withErrorReporting(this::install),
                                 NAME,
                                 CHECKSUM,
                                 REPOSITORIES)
@@ -99,14 +99,14 @@ public final class PluginsCommand {
                                 Command.leaf(
                                         "remove <name>",
                                         "Removes an installed plugin",
-                                        reportingErrors(this::remove)),
+                                        withErrorReporting(this::remove)),
                                 Command.leaf(
                                         "verify [name]",
                                         "Verifies installed plugins against their checksums",
-                                        reportingErrors(this::verify))),
+                                        withErrorReporting(this::verify))),
                         List.of(),
-                        Optional.of(reportingErrors(this::list)));
-        Program etcd =
+                        Optional.of(withErrorReporting(this::list)));
+        Program program =
                 new Program(
                         Command.parent("etcd", "The etcd server", "", plugins),
                         List.of(),
@@ -114,7 +114,7 @@ public final class PluginsCommand {
                         new CliDialect(true, false, true),
                         terminal,
                         Map.of());
-        return etcd.run(arguments.stream().map(ByteStrings::encodeUtf8).toList());
+        return program.run(arguments.stream().map(ByteStrings::encodeUtf8).toList());
     }
 
     /** An action whose failure message is shown to the user. */
@@ -122,7 +122,7 @@ public final class PluginsCommand {
         void run(Invocation invocation) throws IOException;
     }
 
-    private static Action reportingErrors(Task task) {
+    private static Action withErrorReporting(Task task) {
         return invocation -> {
             try {
                 task.run(invocation);
@@ -153,8 +153,8 @@ public final class PluginsCommand {
     }
 
     private Path directory(Invocation invocation) {
-        String explicit = invocation.flags().getString("plugins-dir");
-        if (!explicit.isEmpty()) return Path.of(ByteStrings.decodeUtf8(explicit));
+        String explicitDirectory = invocation.flags().getString("plugins-dir");
+        if (!explicitDirectory.isEmpty()) return Path.of(ByteStrings.decodeUtf8(explicitDirectory));
         return home.orElseThrow(() -> new ConfigException("--plugins-dir is required"))
                 .resolve("plugins");
     }
@@ -169,8 +169,8 @@ public final class PluginsCommand {
         List<PluginInfo> plugins = PluginRegistry.load(directoryToList(invocation)).list();
         String text =
                 switch (invocation.flags().getString("write-out")) {
-                    case "simple" -> PluginListFormat.columns(plugins);
-                    case "json" -> PluginListFormat.json(plugins);
+                    case "simple" -> PluginListFormat.formatColumns(plugins);
+                    case "json" -> PluginListFormat.formatJson(plugins);
                     default -> throw new ConfigException("--write-out must be simple or json");
                 };
         terminal.print(ByteStrings.encodeUtf8(text));
@@ -200,21 +200,18 @@ public final class PluginsCommand {
                                 .toList(),
                         home);
         PluginDirectory pluginDirectory = new PluginDirectory(directory(invocation));
-        PluginDirectory.Installed installed =
+        PluginDirectory.InstallResult result =
                 pluginDirectory.install(
                         pluginSource, ByteStrings.decodeUtf8(invocation.flags().getString("name")));
         StringBuilder text = new StringBuilder();
-        for (PluginInfo plugin : installed.plugins()) {
+        for (PluginInfo plugin : result.plugins()) {
             text.append(
                     "installed %s %s (%s) in %s%n"
                             .formatted(
-                                    plugin.name(),
-                                    plugin.version(),
-                                    plugin.kind(),
-                                    installed.path()));
+                                    plugin.name(), plugin.version(), plugin.kind(), result.path()));
         }
-        text.append(installed.signers().isEmpty() ? "not signed\n" : "");
-        for (String signer : installed.signers()) {
+        text.append(result.signers().isEmpty() ? "not signed\n" : "");
+        for (String signer : result.signers()) {
             text.append("signed by ").append(signer).append('\n');
         }
         terminal.print(ByteStrings.encodeUtf8(text.toString()));

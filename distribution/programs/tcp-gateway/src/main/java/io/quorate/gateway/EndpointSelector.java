@@ -19,7 +19,7 @@ final class EndpointSelector {
 
     private final List<MemberEndpoint> endpoints;
     private final RandomGenerator random;
-    private final Set<MemberEndpoint> inactive = new HashSet<>();
+    private final Set<MemberEndpoint> inactiveEndpoints = new HashSet<>();
     private int roundRobinCounter;
 
     EndpointSelector(List<MemberEndpoint> endpoints, RandomGenerator random) {
@@ -32,19 +32,19 @@ final class EndpointSelector {
      * last, in case they have recovered.
      */
     synchronized List<MemberEndpoint> candidates() {
-        List<MemberEndpoint> remaining = new ArrayList<>(endpoints);
-        remaining.removeAll(inactive);
-        List<MemberEndpoint> order = new ArrayList<>(endpoints.size());
-        while (!remaining.isEmpty()) {
-            MemberEndpoint next = pick(withLowestPriority(remaining));
-            remaining.remove(next);
-            order.add(next);
+        List<MemberEndpoint> remainingEndpoints = new ArrayList<>(endpoints);
+        remainingEndpoints.removeAll(inactiveEndpoints);
+        List<MemberEndpoint> orderedEndpoints = new ArrayList<>(endpoints.size());
+        while (!remainingEndpoints.isEmpty()) {
+            MemberEndpoint next = pick(withLowestPriority(remainingEndpoints));
+            remainingEndpoints.remove(next);
+            orderedEndpoints.add(next);
         }
         for (MemberEndpoint endpoint : endpoints) {
-            if (inactive.contains(endpoint)) order.add(endpoint);
+            if (inactiveEndpoints.contains(endpoint)) orderedEndpoints.add(endpoint);
         }
         roundRobinCounter++;
-        return order;
+        return orderedEndpoints;
     }
 
     private static List<MemberEndpoint> withLowestPriority(List<MemberEndpoint> endpoints) {
@@ -53,18 +53,21 @@ final class EndpointSelector {
     }
 
     private MemberEndpoint pick(List<MemberEndpoint> candidates) {
-        List<MemberEndpoint> weighted =
+        List<MemberEndpoint> weightedEndpoints =
                 candidates.stream().filter(endpoint -> endpoint.weight() > 0).toList();
-        List<MemberEndpoint> unweighted =
+        List<MemberEndpoint> unweightedEndpoints =
                 candidates.stream().filter(endpoint -> endpoint.weight() == 0).toList();
         boolean roundRobin =
-                weighted.isEmpty()
-                        || !unweighted.isEmpty() && random.nextInt(UNWEIGHTED_ONE_IN) == 0;
-        if (roundRobin) return unweighted.get(roundRobinCounter % unweighted.size());
-        int ticket = random.nextInt(weighted.stream().mapToInt(MemberEndpoint::weight).sum());
-        for (MemberEndpoint endpoint : weighted) {
-            ticket -= endpoint.weight();
-            if (ticket < 0) return endpoint;
+                weightedEndpoints.isEmpty()
+                        || !unweightedEndpoints.isEmpty() && random.nextInt(UNWEIGHTED_ONE_IN) == 0;
+        if (roundRobin) {
+            return unweightedEndpoints.get(roundRobinCounter % unweightedEndpoints.size());
+        }
+        int remainingWeight =
+                random.nextInt(weightedEndpoints.stream().mapToInt(MemberEndpoint::weight).sum());
+        for (MemberEndpoint endpoint : weightedEndpoints) {
+            remainingWeight -= endpoint.weight();
+            if (remainingWeight < 0) return endpoint;
         }
         throw new AssertionError("the random value exceeds the total weight");
     }
@@ -75,7 +78,7 @@ final class EndpointSelector {
      * @return true if it was active
      */
     synchronized boolean deactivate(MemberEndpoint endpoint) {
-        return inactive.add(endpoint);
+        return inactiveEndpoints.add(endpoint);
     }
 
     /**
@@ -84,10 +87,10 @@ final class EndpointSelector {
      * @return true if it was inactive
      */
     synchronized boolean reactivate(MemberEndpoint endpoint) {
-        return inactive.remove(endpoint);
+        return inactiveEndpoints.remove(endpoint);
     }
 
     synchronized List<MemberEndpoint> inactiveEndpoints() {
-        return List.copyOf(inactive);
+        return List.copyOf(inactiveEndpoints);
     }
 }

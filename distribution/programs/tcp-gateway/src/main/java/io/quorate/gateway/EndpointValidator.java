@@ -54,12 +54,15 @@ interface EndpointValidator {
     private static void handshake(MemberEndpoint endpoint, SSLContext context, String domain)
             throws IOException {
         try (SocketChannel channel = Dialer.dial(endpoint);
-                Socket plain = channel.socket();
+                Socket plainSocket = channel.socket();
                 SSLSocket tlsSocket =
                         (SSLSocket)
                                 context.getSocketFactory()
                                         .createSocket(
-                                                plain, endpoint.host(), endpoint.port(), true)) {
+                                                plainSocket,
+                                                endpoint.host(),
+                                                endpoint.port(),
+                                                true)) {
             SSLParameters parameters = tlsSocket.getSSLParameters();
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
             parameters.setServerNames(ServerNames.of(domain));

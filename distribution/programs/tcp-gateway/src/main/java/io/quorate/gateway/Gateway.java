@@ -40,8 +40,8 @@ final class Gateway implements AutoCloseable {
                 new RelayThread
                         [Math.min(MAX_RELAY_THREADS, Runtime.getRuntime().availableProcessors())];
         for (int i = 0; i < relays.length; i++) relays[i] = new RelayThread("relay-" + i);
-        acceptThread = Thread.ofPlatform().name("accept").start(this::accept);
-        probeThread = Thread.ofVirtual().name("probe").start(this::probe);
+        acceptThread = Thread.ofPlatform().name("accept").start(this::acceptLoop);
+        probeThread = Thread.ofVirtual().name("probe").start(this::probeInactiveEndpoints);
     }
 
     /**
@@ -52,14 +52,14 @@ final class Gateway implements AutoCloseable {
      * @throws IOException if the address cannot be bound
      */
     static Gateway start(
-            InetSocketAddress listen,
+            InetSocketAddress listenAddress,
             List<MemberEndpoint> endpoints,
             Duration retryDelay,
             GatewayLog log)
             throws IOException {
         ServerSocketChannel listener = ServerSocketChannel.open();
         try {
-            listener.bind(listen);
+            listener.bind(listenAddress);
             EndpointSelector selector =
                     new EndpointSelector(endpoints, () -> ThreadLocalRandom.current().nextLong());
             Gateway gateway = new Gateway(listener, selector, retryDelay, log);
@@ -87,7 +87,7 @@ final class Gateway implements AutoCloseable {
         acceptThread.join();
     }
 
-    private void accept() {
+    private void acceptLoop() {
         for (int count = 0; true; count++) {
             try {
                 SocketChannel client = listener.accept();
@@ -143,7 +143,7 @@ final class Gateway implements AutoCloseable {
         log.log("info", "activated", line -> line.with("address", endpoint.toString()));
     }
 
-    private void probe() {
+    private void probeInactiveEndpoints() {
         while (sleep(retryDelay)) {
             for (MemberEndpoint endpoint : selector.inactiveEndpoints()) {
                 try {

@@ -47,7 +47,7 @@ final class RelayThread implements AutoCloseable {
             while (!closed) {
                 selector.select(RelayThread::onReady);
                 for (var pair = pendingPairs.poll(); pair != null; pair = pendingPairs.poll()) {
-                    acquire(pair);
+                    registerPair(pair);
                 }
             }
             for (SelectionKey key : selector.keys()) ((Side) key.attachment()).closeBoth();
@@ -57,7 +57,7 @@ final class RelayThread implements AutoCloseable {
         }
     }
 
-    private void acquire(List<SocketChannel> pair) {
+    private void registerPair(List<SocketChannel> pair) {
         Side client = new Side(pair.getFirst());
         Side server = new Side(pair.getLast());
         client.peer = server;
@@ -70,7 +70,7 @@ final class RelayThread implements AutoCloseable {
         }
     }
 
-    private ByteBuffer acquire() {
+    private ByteBuffer acquireBuffer() {
         if (bufferPool.isEmpty()) {
             allocatedBuffers++;
             return ByteBuffer.allocateDirect(BUFFER_BYTES);
@@ -131,7 +131,7 @@ final class RelayThread implements AutoCloseable {
 
         /** Reads the available bytes and writes them to the peer. */
         void forward() throws IOException {
-            ByteBuffer buffer = acquire();
+            ByteBuffer buffer = acquireBuffer();
             if (channel.read(buffer) < 0) {
                 bufferPool.push(buffer);
                 inputClosed = true;
@@ -175,8 +175,8 @@ final class RelayThread implements AutoCloseable {
         }
 
         private void setInterest(int operation, boolean enabled) {
-            int current = key.interestOps();
-            key.interestOps(enabled ? current | operation : current & ~operation);
+            int currentOps = key.interestOps();
+            key.interestOps(enabled ? currentOps | operation : currentOps & ~operation);
         }
 
         void closeBoth() {

@@ -69,12 +69,15 @@ final class StartCommand {
         args.addAll(invocation.commandLine());
         log.log("info", "Running: ", line -> line.with("args", args));
         List<MemberEndpoint> endpoints = endpoints();
-        InetSocketAddress listen = listenAddress(endpoints);
-        Duration delay = flags.getDuration("retry-delay");
-        if (delay.isNegative()) throw failure("--retry-delay must not be negative");
+        InetSocketAddress socketAddress = listenAddress(endpoints);
+        Duration retryDelay = flags.getDuration("retry-delay");
+        if (retryDelay.isNegative()) throw failure("--retry-delay must not be negative");
         try (Gateway gateway =
                 Gateway.start(
-                        listen, endpoints, delay.isZero() ? DEFAULT_RETRY_DELAY : delay, log)) {
+                        socketAddress,
+                        endpoints,
+                        retryDelay.isZero() ? DEFAULT_RETRY_DELAY : retryDelay,
+                        log)) {
             notifySystemd();
             gateway.join();
         } catch (IOException e) {
@@ -88,8 +91,8 @@ final class StartCommand {
     private List<MemberEndpoint> endpoints() {
         String domain = flags.getString("discovery-srv");
         if (!domain.isEmpty()) {
-            List<MemberEndpoint> discovered = discover(domain);
-            if (!discovered.isEmpty()) return discovered;
+            List<MemberEndpoint> discoveredEndpoints = discover(domain);
+            if (!discoveredEndpoints.isEmpty()) return discoveredEndpoints;
             if (!flags.isSet("endpoints")) {
                 throw failure(
                         "no endpoints found: %s has no secure SRV records; use --insecure-discovery to accept insecure ones, or set --endpoints"
@@ -130,12 +133,12 @@ final class StartCommand {
         }
         EndpointValidator validator =
                 EndpointValidator.of(flags.getString("trusted-ca-file"), domain);
-        List<MemberEndpoint> secure = new ArrayList<>();
+        List<MemberEndpoint> validEndpoints = new ArrayList<>();
         for (SrvRecord service : services) {
             try {
                 if (!service.secure()) throw new IOException("is insecure");
                 validator.validate(toEndpoint(service));
-                secure.add(toEndpoint(service));
+                validEndpoints.add(toEndpoint(service));
             } catch (IOException e) {
                 log.log(
                         "warn",
@@ -146,7 +149,7 @@ final class StartCommand {
                                         .with("error", String.valueOf(e.getMessage())));
             }
         }
-        return secure;
+        return validEndpoints;
     }
 
     private MemberEndpoint toEndpoint(SrvRecord service) {
@@ -165,34 +168,36 @@ final class StartCommand {
      */
     private InetSocketAddress listenAddress(List<MemberEndpoint> endpoints) {
         String address = flags.getString("listen-addr");
-        MemberEndpoint listen;
+        MemberEndpoint listenEndpoint;
         try {
-            listen = MemberEndpoint.parse(address);
+            listenEndpoint = MemberEndpoint.parse(address);
         } catch (IllegalArgumentException e) {
             throw failure("failed to validate listen address: " + address);
         }
         Set<InetAddress> listenAddresses = new HashSet<>();
-        if (!listen.host().isEmpty()) {
-            listenAddresses.addAll(resolve("failed to resolve listen host: ", listen.host()));
+        if (!listenEndpoint.host().isEmpty()) {
+            listenAddresses.addAll(
+                    resolve("failed to resolve listen host: ", listenEndpoint.host()));
         }
         for (MemberEndpoint endpoint : endpoints) {
-            for (InetAddress resolved :
+            for (InetAddress resolvedAddress :
                     resolve("failed to resolve endpoint host: ", endpoint.host())) {
-                boolean loop =
-                        endpoint.port() == listen.port() && listenAddresses.contains(resolved);
-                if (!loop) continue;
+                boolean isSelfLoop =
+                        endpoint.port() == listenEndpoint.port()
+                                && listenAddresses.contains(resolvedAddress);
+                if (!isSelfLoop) continue;
                 throw failure(
                         "SRV or endpoint (%s->%s:%d) should not resolve to the gateway listen addr (%s)"
                                 .formatted(
                                         endpoint,
-                                        resolved.getHostAddress(),
+                                        resolvedAddress.getHostAddress(),
                                         endpoint.port(),
                                         address));
             }
         }
-        return listen.host().isEmpty()
-                ? new InetSocketAddress(listen.port())
-                : listen.socketAddress(listenAddresses.iterator().next());
+        return listenEndpoint.host().isEmpty()
+                ? new InetSocketAddress(listenEndpoint.port())
+                : listenEndpoint.socketAddress(listenAddresses.iterator().next());
     }
 
     private static List<InetAddress> resolve(String errorPrefix, String host) {
@@ -208,7 +213,7 @@ final class StartCommand {
         log.log("info", "notifying init daemon", line -> line);
         String socket = invocation.environment().getOrDefault("NOTIFY_SOCKET", "");
         try {
-            if (!socket.isEmpty()) SystemdNotify.ready(socket);
+            if (!socket.isEmpty()) SystemdNotify.notifyReady(socket);
             log.log("info", "successfully notified init daemon", line -> line);
         } catch (IOException e) {
             log.log(

@@ -24,8 +24,8 @@ public final class Warmup {
     /** Starts a gateway in this process and relays bytes to an echo server and back. */
     public static void main(String[] arguments) throws Exception {
         int port;
-        try (ServerSocket free = new ServerSocket(0, 1, LOOPBACK)) {
-            port = free.getLocalPort();
+        try (ServerSocket portProbe = new ServerSocket(0, 1, LOOPBACK)) {
+            port = portProbe.getLocalPort();
         }
         try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
             List<String> args =
@@ -39,34 +39,34 @@ public final class Warmup {
                             InputStream.nullInputStream(),
                             OutputStream.nullOutputStream(),
                             OutputStream.nullOutputStream());
-            Thread gateway =
+            Thread gatewayThread =
                     Thread.ofPlatform()
                             .start(() -> Main.program(silentTerminal, System.getenv()).run(args));
             Thread.ofPlatform().daemon().start(() -> echo(server));
-            try (Socket client = connect(port, gateway)) {
+            try (Socket client = connect(port, gatewayThread)) {
                 for (int round = 0; round < ROUNDS; round++) {
                     client.getOutputStream().write(round);
                     client.getInputStream().read();
                 }
             }
-            gateway.interrupt();
-            gateway.join();
+            gatewayThread.interrupt();
+            gatewayThread.join();
         }
     }
 
-    private static Socket connect(int port, Thread gateway) throws IOException {
+    private static Socket connect(int port, Thread gatewayThread) throws IOException {
         while (true) {
             try {
                 return new Socket(LOOPBACK, port);
             } catch (ConnectException e) {
-                if (!gateway.isAlive()) throw e;
+                if (!gatewayThread.isAlive()) throw e;
             }
         }
     }
 
     private static void echo(ServerSocket server) {
-        try (Socket accepted = server.accept()) {
-            accepted.getInputStream().transferTo(accepted.getOutputStream());
+        try (Socket socket = server.accept()) {
+            socket.getInputStream().transferTo(socket.getOutputStream());
         } catch (IOException e) {
             // The client has disconnected.
         }

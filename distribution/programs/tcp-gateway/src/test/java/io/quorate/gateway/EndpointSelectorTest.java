@@ -62,15 +62,16 @@ class EndpointSelectorTest {
     @Test
     @Tag("GT-04")
     void selectionIsProportionalToWeight() {
-        MemberEndpoint heavy = new MemberEndpoint(0, 30, "heavy", 1);
-        MemberEndpoint light = new MemberEndpoint(0, 10, "light", 1);
-        EndpointSelector selector = new EndpointSelector(List.of(A, light, heavy), new Random(1));
+        MemberEndpoint heavyEndpoint = new MemberEndpoint(0, 30, "heavy", 1);
+        MemberEndpoint lightEndpoint = new MemberEndpoint(0, 10, "light", 1);
+        EndpointSelector selector =
+                new EndpointSelector(List.of(A, lightEndpoint, heavyEndpoint), new Random(1));
         Map<MemberEndpoint, Integer> selections = new HashMap<>();
         for (int i = 0; i < 10_000; i++) {
             selections.merge(selector.candidates().getFirst(), 1, Integer::sum);
         }
-        assertEquals(7_425, selections.get(heavy), 200);
-        assertEquals(2_475, selections.get(light), 200);
+        assertEquals(7_425, selections.get(heavyEndpoint), 200);
+        assertEquals(2_475, selections.get(lightEndpoint), 200);
         assertTrue(selections.get(A) > 0 && selections.get(A) < 200, selections::toString);
     }
 }

@@ -34,7 +34,7 @@ class GatewayTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
     private final List<AutoCloseable> resources = new ArrayList<>();
-    private final BlockingQueue<String> log = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> logLines = new LinkedBlockingQueue<>();
 
     @AfterEach
     void close() throws Exception {
@@ -48,16 +48,16 @@ class GatewayTest {
     @Test
     @Tag("GT-09")
     void relaysLargeStreamsInBothDirectionsConcurrently() throws Exception {
-        ServerSocket server = server(0);
-        Socket client = connect(gateway(Duration.ofMinutes(1), server.getLocalPort()));
-        Socket accepted = accept(server);
+        ServerSocket server = startServer(0);
+        Socket client = connect(startGateway(Duration.ofMinutes(1), server.getLocalPort()));
+        Socket serverSide = accept(server);
         byte[] upstreamBytes = new byte[20 << 20];
         byte[] downstreamBytes = new byte[20 << 20];
         new Random(1).nextBytes(upstreamBytes);
         new Random(2).nextBytes(downstreamBytes);
         CompletableFuture<Void> clientSend = send(client, upstreamBytes);
-        CompletableFuture<Void> serverSend = send(accepted, downstreamBytes);
-        assertArrayEquals(upstreamBytes, accepted.getInputStream().readAllBytes());
+        CompletableFuture<Void> serverSend = send(serverSide, downstreamBytes);
+        assertArrayEquals(upstreamBytes, serverSide.getInputStream().readAllBytes());
         assertArrayEquals(downstreamBytes, client.getInputStream().readAllBytes());
         clientSend.get();
         serverSend.get();
@@ -78,14 +78,14 @@ class GatewayTest {
 
     @Test
     void halfClosedClientStillReceivesResponse() throws Exception {
-        ServerSocket server = server(0);
-        Socket client = connect(gateway(Duration.ofMinutes(1), server.getLocalPort()));
+        ServerSocket server = startServer(0);
+        Socket client = connect(startGateway(Duration.ofMinutes(1), server.getLocalPort()));
         client.getOutputStream().write("request".getBytes(StandardCharsets.US_ASCII));
         client.shutdownOutput();
-        Socket accepted = accept(server);
-        byte[] request = accepted.getInputStream().readAllBytes();
-        accepted.getOutputStream().write(request);
-        accepted.close();
+        Socket serverSide = accept(server);
+        byte[] request = serverSide.getInputStream().readAllBytes();
+        serverSide.getOutputStream().write(request);
+        serverSide.close();
         assertArrayEquals(request, client.getInputStream().readAllBytes());
     }
 
@@ -95,41 +95,41 @@ class GatewayTest {
     @Tag("GT-06")
     @Tag("SD-46")
     void failedEndpointIsDeactivatedAndReactivated() throws Exception {
-        ServerSocket healthy = server(0);
-        ServerSocket dead = server(0);
-        int port = dead.getLocalPort();
-        dead.close();
-        Gateway gateway = gateway(Duration.ofMillis(1), port, healthy.getLocalPort());
+        ServerSocket healthyServer = startServer(0);
+        ServerSocket stoppedServer = startServer(0);
+        int port = stoppedServer.getLocalPort();
+        stoppedServer.close();
+        Gateway gateway = startGateway(Duration.ofMillis(1), port, healthyServer.getLocalPort());
         assertEquals(
                 "\"msg\":\"ready to proxy client requests\",\"endpoints\":"
                         + "[\"127.0.0.1:%d\",\"127.0.0.1:%d\"]}"
-                                .formatted(port, healthy.getLocalPort()),
+                                .formatted(port, healthyServer.getLocalPort()),
                 awaitLogLine("ready to proxy"));
         connect(gateway);
-        accept(healthy);
+        accept(healthyServer);
         assertTrue(
                 awaitLogLine("deactivated").contains("127.0.0.1:" + port),
                 "the failed endpoint is deactivated");
-        ServerSocket restarted = server(port);
+        ServerSocket restartedServer = startServer(port);
         assertTrue(
                 awaitLogLine("\"activated\"").contains("127.0.0.1:" + port),
                 "the restarted endpoint is reactivated");
-        restarted.close();
-        healthy.close();
+        restartedServer.close();
+        healthyServer.close();
         assertEquals(-1, connect(gateway).getInputStream().read());
     }
 
     @Test
     void clientConnectionClosesWhenServerResets() throws Exception {
-        ServerSocket server = server(0);
-        Socket client = connect(gateway(Duration.ofMinutes(1), server.getLocalPort()));
-        Socket accepted = accept(server);
-        accepted.setSoLinger(true, 0);
-        accepted.close();
+        ServerSocket server = startServer(0);
+        Socket client = connect(startGateway(Duration.ofMinutes(1), server.getLocalPort()));
+        Socket serverSide = accept(server);
+        serverSide.setSoLinger(true, 0);
+        serverSide.close();
         assertEquals(-1, client.getInputStream().read());
     }
 
-    private ServerSocket server(int port) throws IOException {
+    private ServerSocket startServer(int port) throws IOException {
         ServerSocket server = new ServerSocket();
         server.setReuseAddress(true);
         server.bind(new InetSocketAddress(LOOPBACK, port));
@@ -138,9 +138,9 @@ class GatewayTest {
     }
 
     private Socket accept(ServerSocket server) throws IOException {
-        Socket accepted = server.accept();
-        resources.add(accepted);
-        return accepted;
+        Socket serverSide = server.accept();
+        resources.add(serverSide);
+        return serverSide;
     }
 
     private Socket connect(Gateway gateway) throws IOException {
@@ -149,7 +149,7 @@ class GatewayTest {
         return socket;
     }
 
-    private Gateway gateway(Duration retryDelay, int... ports) throws IOException {
+    private Gateway startGateway(Duration retryDelay, int... ports) throws IOException {
         List<MemberEndpoint> endpoints =
                 Arrays.stream(ports)
                         .mapToObj(port -> new MemberEndpoint(0, 0, "127.0.0.1", port))
@@ -173,7 +173,7 @@ class GatewayTest {
      */
     private String awaitLogLine(String expected) throws InterruptedException {
         while (true) {
-            String line = log.take();
+            String line = logLines.take();
             if (line.contains(expected)) return line.substring(line.indexOf("\"msg\"")).strip();
         }
     }
@@ -181,7 +181,7 @@ class GatewayTest {
     private final class LogCapture extends ByteArrayOutputStream {
         @Override
         public void write(byte[] line) {
-            log.add(new String(line, StandardCharsets.UTF_8));
+            logLines.add(new String(line, StandardCharsets.UTF_8));
         }
     }
 }

@@ -57,8 +57,10 @@ class StartCommandTest {
 
     @Test
     void addressInUseIsReported() throws IOException {
-        try (ServerSocket taken = new ServerSocket(0)) {
-            assertEquals(1, run("gateway start --listen-addr=127.0.0.1:" + taken.getLocalPort()));
+        try (ServerSocket occupiedSocket = new ServerSocket(0)) {
+            assertEquals(
+                    1,
+                    run("gateway start --listen-addr=127.0.0.1:" + occupiedSocket.getLocalPort()));
             assertTrue(text(err).contains("Error: listen tcp 127.0.0.1:"), text(err));
         }
     }

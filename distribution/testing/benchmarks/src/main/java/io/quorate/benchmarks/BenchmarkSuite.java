@@ -93,22 +93,23 @@ final class BenchmarkSuite {
     /**
      * Options of the {@code all} command.
      *
-     * @param results the directory for the JSON files
-     * @param page a Markdown page with table placeholders
+     * @param resultsDirectory the directory for the JSON files
+     * @param reportPage a Markdown page with table placeholders
      */
     record Config(
-            Path ours,
+            Path quorateExecutable,
             Path etcd,
-            Path results,
-            Path page,
+            Path resultsDirectory,
+            Path reportPage,
             Duration timeBudget,
             Optional<Path> dataDirectory) {
         /** Parses the options; {@code home} is the directory of the {@code run} script. */
         static Config parse(List<String> args, Path home) {
-            Path ours = home.resolve("../../packaging/tarball/target/quorate/bin/etcd").normalize();
+            Path quorateExecutable =
+                    home.resolve("../../packaging/tarball/target/quorate/bin/etcd").normalize();
             Optional<Path> etcd = Optional.empty();
-            Path results = home.resolve("../../../docs/reference/performance").normalize();
-            Optional<Path> page = Optional.empty();
+            Path resultsDirectory = home.resolve("../../../docs/reference/performance").normalize();
+            Optional<Path> reportPage = Optional.empty();
             Duration timeBudget = DEFAULT_TIME_BUDGET;
             Optional<Path> dataDirectory = Optional.empty();
             Iterator<String> iterator = args.iterator();
@@ -119,10 +120,10 @@ final class BenchmarkSuite {
                 }
                 String value = iterator.next();
                 switch (option) {
-                    case "--ours" -> ours = Path.of(value);
+                    case "--ours" -> quorateExecutable = Path.of(value);
                     case "--etcd" -> etcd = Optional.of(Path.of(value));
-                    case "--out" -> results = Path.of(value);
-                    case "--page" -> page = Optional.of(Path.of(value));
+                    case "--out" -> resultsDirectory = Path.of(value);
+                    case "--page" -> reportPage = Optional.of(Path.of(value));
                     case "--seconds" ->
                             timeBudget =
                                     Duration.ofSeconds(
@@ -135,10 +136,10 @@ final class BenchmarkSuite {
                     requireExecutable(
                             "--etcd", etcd.orElseThrow(BenchmarkSuite::missingEtcdOption));
             return new Config(
-                    requireExecutable("--ours", ours),
+                    requireExecutable("--ours", quorateExecutable),
                     etcdExecutable,
-                    results,
-                    page.orElse(results.resolveSibling("performance.md")),
+                    resultsDirectory,
+                    reportPage.orElse(resultsDirectory.resolveSibling("performance.md")),
                     timeBudget,
                     dataDirectory);
         }
@@ -177,13 +178,13 @@ final class BenchmarkSuite {
     /** Runs all steps and returns one message for each step that failed or was skipped. */
     static List<String> run(Config config) throws IOException {
         long start = System.nanoTime();
-        Files.createDirectories(config.results);
+        Files.createDirectories(config.resultsDirectory);
         double estimatedSeconds = 0;
         for (BenchmarkOptions options : plan(config, 1)) {
             estimatedSeconds += estimateSeconds(options);
         }
-        double factor = Math.min(1, config.timeBudget.toSeconds() / estimatedSeconds);
-        List<BenchmarkOptions> plan = plan(config, factor);
+        double scaleFactor = Math.min(1, config.timeBudget.toSeconds() / estimatedSeconds);
+        List<BenchmarkOptions> plan = plan(config, scaleFactor);
         double remainingSeconds = 0;
         for (BenchmarkOptions options : plan) remainingSeconds += estimateSeconds(options);
         List<String> failures = new ArrayList<>();
@@ -191,9 +192,10 @@ final class BenchmarkSuite {
                 ProgressDisplay.of(remainingSeconds, config.timeBudget.toSeconds())) {
             for (int i = 0; i < plan.size(); i++) {
                 String name = STEPS.get(i).name();
-                double elapsed = (System.nanoTime() - start) / 1e9;
+                double elapsedSeconds = (System.nanoTime() - start) / 1e9;
                 double fraction = estimateSeconds(plan.get(i)) / remainingSeconds;
-                double stepBudgetSeconds = (config.timeBudget.toSeconds() - elapsed) * fraction;
+                double stepBudgetSeconds =
+                        (config.timeBudget.toSeconds() - elapsedSeconds) * fraction;
                 remainingSeconds -= estimateSeconds(plan.get(i));
                 if (stepBudgetSeconds <= 0) {
                     failures.add(
@@ -218,7 +220,8 @@ final class BenchmarkSuite {
         Report report =
                 BenchmarkRunner.run(options, BenchmarkRunner.scenarioFor(options.mode()), progress);
         Files.writeString(
-                config.results.resolve(name + ".json"), report.json(RunMetadata.of(options)));
+                config.resultsDirectory.resolve(name + ".json"),
+                report.json(RunMetadata.of(options)));
     }
 
     private static double estimateSeconds(BenchmarkOptions options) {
@@ -226,9 +229,10 @@ final class BenchmarkSuite {
     }
 
     /**
-     * Returns the options of each step, with durations and key counts multiplied by {@code factor}.
+     * Returns the options of each step, with durations and key counts multiplied by {@code
+     * scaleFactor}.
      */
-    static List<BenchmarkOptions> plan(Config config, double factor) {
+    static List<BenchmarkOptions> plan(Config config, double scaleFactor) {
         List<BenchmarkOptions> plan = new ArrayList<>();
         for (Step step : STEPS) {
             List<String> args = new ArrayList<>(step.args());
@@ -236,10 +240,10 @@ final class BenchmarkSuite {
                 String option = args.get(i);
                 int minimum = SCALED_OPTIONS.contains(option) ? 1 : MIN_KEYS;
                 if (minimum == MIN_KEYS && !option.equals("--keys")) continue;
-                long scaled = Math.round(Integer.parseInt(args.get(i + 1)) * factor);
-                args.set(i + 1, Long.toString(Math.max(minimum, scaled)));
+                long scaledValue = Math.round(Integer.parseInt(args.get(i + 1)) * scaleFactor);
+                args.set(i + 1, Long.toString(Math.max(minimum, scaledValue)));
             }
-            args.addAll(List.of("--server", "ours=" + config.ours));
+            args.addAll(List.of("--server", "ours=" + config.quorateExecutable));
             args.addAll(List.of("--server", "etcd=" + config.etcd));
             config.dataDirectory.ifPresent(
                     directory -> args.addAll(List.of("--dir", directory.toString())));

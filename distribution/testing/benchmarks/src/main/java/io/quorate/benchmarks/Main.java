@@ -152,10 +152,10 @@ jmh              runs the microbenchmarks; see the README
     }
 
     private static void runScenario(BenchmarkOptions options) throws IOException {
-        double seconds =
+        double estimatedSeconds =
                 options.rounds() * options.servers().size() * options.estimatedRoundSeconds();
         Report report;
-        try (ProgressDisplay progress = ProgressDisplay.of(seconds, Double.MAX_VALUE)) {
+        try (ProgressDisplay progress = ProgressDisplay.of(estimatedSeconds, Double.MAX_VALUE)) {
             report =
                     BenchmarkRunner.run(
                             options, BenchmarkRunner.scenarioFor(options.mode()), progress);
@@ -169,17 +169,17 @@ jmh              runs the microbenchmarks; see the README
     private static void runSuite(List<String> args) throws IOException {
         BenchmarkSuite.Config config = BenchmarkSuite.Config.parse(args, home());
         List<String> failures = BenchmarkSuite.run(config);
-        if (Files.exists(config.page())) {
-            report(new ReportOptions(config.results(), Optional.of(config.page())));
+        if (Files.exists(config.reportPage())) {
+            report(new ReportOptions(config.resultsDirectory(), Optional.of(config.reportPage())));
         }
         if (failures.isEmpty()) return;
         throw new IOException("some benchmarks did not complete:\n" + String.join("\n", failures));
     }
 
     private static void report(ReportOptions options) throws IOException {
-        List<ResultFile> resultFiles = ResultFile.readAll(options.from());
-        if (options.into().isPresent()) {
-            Path page = options.into().get();
+        List<ResultFile> resultFiles = ResultFile.readAll(options.resultsDirectory());
+        if (options.pageFile().isPresent()) {
+            Path page = options.pageFile().get();
             Files.writeString(
                     page,
                     MarkdownTables.updatePage(

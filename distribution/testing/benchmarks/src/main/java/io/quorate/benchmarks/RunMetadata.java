@@ -21,7 +21,7 @@ final class RunMetadata {
         Map<String, String> metadata = new LinkedHashMap<>();
         metadata.put("command", options.commandLine());
         metadata.put("date", LocalDate.now(ZoneOffset.UTC).toString());
-        metadata.put("machine", machine());
+        metadata.put("machine", describeMachine());
         metadata.put(
                 "java", System.getProperty("java.vendor.version", Runtime.version().toString()));
         for (BenchmarkOptions.Server server : options.servers()) {
@@ -30,18 +30,18 @@ final class RunMetadata {
         return metadata;
     }
 
-    private static String machine() throws IOException {
+    private static String describeMachine() throws IOException {
         return String.format(
                 Locale.ROOT,
                 "%d x %s, %.0f GiB, Linux %s",
                 Runtime.getRuntime().availableProcessors(),
-                field("/proc/cpuinfo", "model name"),
-                Double.parseDouble(field("/proc/meminfo", "MemTotal").replaceAll("\\D", ""))
+                readProcField("/proc/cpuinfo", "model name"),
+                Double.parseDouble(readProcField("/proc/meminfo", "MemTotal").replaceAll("\\D", ""))
                         / (1 << 20),
                 System.getProperty("os.version"));
     }
 
-    private static String field(String file, String name) throws IOException {
+    private static String readProcField(String file, String name) throws IOException {
         try (Stream<String> lines = Files.lines(Path.of(file))) {
             return lines.filter(line -> line.startsWith(name))
                     .map(line -> line.substring(line.indexOf(':') + 1).trim())

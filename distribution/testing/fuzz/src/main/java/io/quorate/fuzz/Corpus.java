@@ -29,13 +29,13 @@ final class Corpus {
     /** One input; the comment is empty unless it is a regression input. */
     record Entry(byte[] input, String comment) {
         String line() {
-            var packed = new ByteArrayOutputStream();
-            try (OutputStream out = new DeflaterOutputStream(packed)) {
+            var compressed = new ByteArrayOutputStream();
+            try (OutputStream out = new DeflaterOutputStream(compressed)) {
                 out.write(input);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            String encoded = Base64.getEncoder().encodeToString(packed.toByteArray());
+            String encoded = Base64.getEncoder().encodeToString(compressed.toByteArray());
             return comment.isEmpty() ? encoded : encoded + " " + comment;
         }
     }
@@ -47,8 +47,8 @@ final class Corpus {
         try {
             for (String line : Files.readAllLines(file)) {
                 String[] parts = line.split(" ", 2);
-                var packed = new ByteArrayInputStream(Base64.getDecoder().decode(parts[0]));
-                try (var in = new InflaterInputStream(packed)) {
+                var compressed = new ByteArrayInputStream(Base64.getDecoder().decode(parts[0]));
+                try (var in = new InflaterInputStream(compressed)) {
                     entries.add(new Entry(in.readAllBytes(), parts.length == 2 ? parts[1] : ""));
                 }
             }

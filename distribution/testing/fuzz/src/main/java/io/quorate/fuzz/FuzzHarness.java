@@ -21,13 +21,13 @@ final class FuzzHarness {
     private final Object instance;
     private final Method method;
     private final FuzzTarget settings;
-    private final List<Class<? extends Exception>> rejects;
+    private final List<Class<? extends Exception>> expectedExceptions;
 
     FuzzHarness(Object instance, Method method) {
         this.instance = instance;
         this.method = method;
         this.settings = method.getAnnotation(FuzzTarget.class);
-        this.rejects = List.of(settings.rejects());
+        this.expectedExceptions = List.of(settings.rejects());
     }
 
     /** Creates a harness with a new instance of the method's class. */
@@ -48,12 +48,12 @@ final class FuzzHarness {
     /** Returns the seeds; fails if there are none. */
     List<byte[]> seeds() {
         String name = method.getName() + "Seeds";
-        Method source =
+        Method seedsMethod =
                 ReflectionSupport.findMethod(method.getDeclaringClass(), name)
                         .orElseThrow(() -> new AssertionError("missing method " + name + "()"));
         List<byte[]> seeds = new ArrayList<>();
         for (Object seed :
-                (List<?>) requireNonNull(ReflectionSupport.invokeMethod(source, instance))) {
+                (List<?>) requireNonNull(ReflectionSupport.invokeMethod(seedsMethod, instance))) {
             seeds.add(
                     seed instanceof String text
                             ? text.getBytes(StandardCharsets.UTF_8)
@@ -88,26 +88,30 @@ final class FuzzHarness {
         }
     }
 
-    /** Runs one input; throws whatever counts as a finding. */
+    /**
+     * Runs one input. Throws if the target throws an unexpected exception or exceeds its allocation
+     * limit.
+     */
     void run(byte[] input) {
         long limit = ((long) settings.allocationMiB() << 20);
         limit += ALLOCATION_PER_INPUT_BYTE * input.length;
-        if (allocationOf(input) <= limit) return;
-        // Class loading and instrumentation allocate too, but only in the first run.
-        long allocated = allocationOf(input);
+        if (runAndMeasureAllocation(input) <= limit) return;
+        // Class loading and instrumentation also allocate, but only in the first run, so measure
+        // again.
+        long allocated = runAndMeasureAllocation(input);
         if (allocated > limit) {
             throw new AssertionError(
                     "an input of " + input.length + " bytes allocated " + allocated + " bytes");
         }
     }
 
-    private long allocationOf(byte[] input) {
+    private long runAndMeasureAllocation(byte[] input) {
         long before = THREADS.getCurrentThreadAllocatedBytes();
         try {
             // Rethrows checked exceptions without wrapping them.
             ReflectionSupport.invokeMethod(method, instance, (Object) input.clone());
         } catch (Exception e) {
-            if (rejects.stream().noneMatch(type -> type.isInstance(e))) throw e;
+            if (expectedExceptions.stream().noneMatch(type -> type.isInstance(e))) throw e;
         }
         return THREADS.getCurrentThreadAllocatedBytes() - before;
     }

@@ -14,7 +14,10 @@ import java.util.stream.Stream;
 
 /** Turns the bytes of a fuzz input into several values, a corrupted file or a directory. */
 public final class FuzzInputs {
-    /** A separator, unlike a length prefix, survives insertions and deletions. */
+    /**
+     * Separates the parts of an input. Unlike a length prefix, a separator stays valid when the
+     * fuzzer inserts or deletes bytes.
+     */
     private static final String SEPARATOR = "\u00fe\u00fd";
 
     /** How far from a non-zero byte {@link #corrupt} may write. */
@@ -43,15 +46,15 @@ public final class FuzzInputs {
      * @param file not all zeros
      */
     public static UnaryOperator<byte[]> corrupt(byte[] file) {
-        var near = new BitSet();
+        var nearNonZero = new BitSet();
         for (int position = 0; position < file.length; position++) {
             if (file[position] != 0) {
-                near.set(
+                nearNonZero.set(
                         Math.max(0, position - MAX_DISTANCE_BYTES),
                         Math.min(file.length, position + MAX_DISTANCE_BYTES));
             }
         }
-        int[] positions = near.stream().toArray();
+        int[] positions = nearNonZero.stream().toArray();
         return input -> {
             byte[] copy = file.clone();
             for (ByteBuffer edits = ByteBuffer.wrap(input); edits.remaining() >= 3; ) {

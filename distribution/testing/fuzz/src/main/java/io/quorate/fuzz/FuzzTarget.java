@@ -30,7 +30,10 @@ public @interface FuzzTarget {
     /** The exceptions, with their subclasses, that the parser documents for malformed input. */
     Class<? extends Exception>[] rejects() default {};
 
-    /** The maximum length in bytes of generated inputs. Raised to that of the longest seed. */
+    /**
+     * The maximum length in bytes of generated inputs. If a seed is longer, its length is used
+     * instead.
+     */
     int maxLength() default 4096;
 
     /**

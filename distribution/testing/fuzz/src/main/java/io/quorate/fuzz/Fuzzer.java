@@ -21,8 +21,11 @@ import java.util.stream.Stream;
 public final class Fuzzer {
     private static final String SANITIZERS = "com.code_intelligence.jazzer.sanitizers.";
 
-    /** Tracing the comparisons of "did you mean" hints would take most of a target's time. */
-    private static final String EDIT_DISTANCE =
+    /**
+     * Classes that are not instrumented, because tracing the comparisons behind "did you mean"
+     * hints would take most of a target's time.
+     */
+    private static final String EDIT_DISTANCE_CLASSES =
             "io.quorate.api.common.ClosestMatch:io.quorate.cli.CommandSuggestions";
 
     private static final Pattern EXECUTIONS = Pattern.compile("executed_units: (\\d+)");
@@ -31,8 +34,8 @@ public final class Fuzzer {
     private final Method target;
     private final Path corpusFile;
     private final Path directory;
-    private final Path inputs;
-    private final Path findings;
+    private final Path inputsDirectory;
+    private final Path findingsDirectory;
 
     /**
      * @param directory receives the logs, the findings and the full corpus, which later runs reuse
@@ -41,8 +44,8 @@ public final class Fuzzer {
         this.target = target;
         this.corpusFile = corpusFile;
         this.directory = directory;
-        this.inputs = directory.resolve("inputs");
-        this.findings = directory.resolve("findings");
+        this.inputsDirectory = directory.resolve("inputs");
+        this.findingsDirectory = directory.resolve("findings");
     }
 
     /**
@@ -82,38 +85,41 @@ public final class Fuzzer {
 
     /** Fuzzes until the given libFuzzer limit, prints a summary, and returns whether all passed. */
     boolean fuzz(String limit) throws IOException, InterruptedException {
-        Files.createDirectories(inputs);
-        for (Path old : list(Files.createDirectories(findings))) Files.delete(old);
-        List<byte[]> initial = FuzzHarness.of(target).seeds();
-        Corpus.read(corpusFile).forEach(entry -> initial.add(entry.input()));
+        Files.createDirectories(inputsDirectory);
+        for (Path staleFile : list(Files.createDirectories(findingsDirectory))) {
+            Files.delete(staleFile);
+        }
+        List<byte[]> initialInputs = FuzzHarness.of(target).seeds();
+        Corpus.read(corpusFile).forEach(entry -> initialInputs.add(entry.input()));
         int maxLength = target.getAnnotation(FuzzTarget.class).maxLength();
-        for (int i = 0; i < initial.size(); i++) {
-            Files.write(inputs.resolve("initial-" + i), initial.get(i));
-            maxLength = Math.max(maxLength, initial.get(i).length);
+        for (int i = 0; i < initialInputs.size(); i++) {
+            Files.write(inputsDirectory.resolve("initial-" + i), initialInputs.get(i));
+            maxLength = Math.max(maxLength, initialInputs.get(i).length);
         }
         Path log = directory.resolve("fuzz.log");
         int status =
-                jazzer(
+                runJazzer(
                         log,
                         limit,
                         "--keep_going=10",
                         "-max_len=" + maxLength,
                         "-len_control=20",
                         "-print_final_stats=1",
-                        inputs.toString());
+                        inputsDirectory.toString());
         String output = Files.readString(log, StandardCharsets.ISO_8859_1);
-        List<Path> found = list(findings);
+        List<Path> findingFiles = list(findingsDirectory);
         System.out.printf(
                 "%s: %s executions, %s edges, %d findings%n",
                 FuzzHarness.name(target),
-                last(EXECUTIONS, output),
-                last(COVERAGE, output),
-                found.size());
-        for (Path file : found) {
-            Path line = file.resolveSibling(file.getFileName() + ".txt");
-            Files.writeString(line, new Corpus.Entry(Files.readAllBytes(file), "").line() + "\n");
+                lastMatch(EXECUTIONS, output),
+                lastMatch(COVERAGE, output),
+                findingFiles.size());
+        for (Path file : findingFiles) {
+            Path corpusLineFile = file.resolveSibling(file.getFileName() + ".txt");
+            Files.writeString(
+                    corpusLineFile, new Corpus.Entry(Files.readAllBytes(file), "").line() + "\n");
         }
-        if (status == 0 && found.isEmpty()) return true;
+        if (status == 0 && findingFiles.isEmpty()) return true;
         System.out.println("  failed; see " + log.toAbsolutePath());
         return false;
     }
@@ -124,25 +130,35 @@ public final class Fuzzer {
             Corpus.save(corpusFile, FuzzHarness.of(target).seeds());
             return;
         }
-        List<byte[]> kept = new ArrayList<>();
-        for (Path file : list(minimize ? minimize() : inputs)) kept.add(Files.readAllBytes(file));
-        Corpus.save(corpusFile, kept);
+        List<byte[]> retainedInputs = new ArrayList<>();
+        for (Path file : list(minimize ? minimize() : inputsDirectory)) {
+            retainedInputs.add(Files.readAllBytes(file));
+        }
+        Corpus.save(corpusFile, retainedInputs);
     }
 
-    /** Returns a directory with a minimal set of inputs that covers the same edges as all. */
+    /**
+     * Returns a directory with a minimal set of inputs that covers the same edges as the full
+     * corpus.
+     */
     private Path minimize() throws IOException, InterruptedException {
-        Path minimal = Files.createDirectories(directory.resolve("minimal"));
-        for (Path old : list(minimal)) Files.delete(old);
+        Path minimalDirectory = Files.createDirectories(directory.resolve("minimal"));
+        for (Path staleFile : list(minimalDirectory)) Files.delete(staleFile);
         Path log = directory.resolve("merge.log");
         int status =
-                jazzer(log, "-merge=1", "-use_counters=0", minimal.toString(), inputs.toString());
-        if (status != 0 || list(minimal).isEmpty()) {
+                runJazzer(
+                        log,
+                        "-merge=1",
+                        "-use_counters=0",
+                        minimalDirectory.toString(),
+                        inputsDirectory.toString());
+        if (status != 0 || list(minimalDirectory).isEmpty()) {
             throw new IOException("minimization failed; see " + log.toAbsolutePath());
         }
-        return minimal;
+        return minimalDirectory;
     }
 
-    private int jazzer(Path log, String... arguments) throws IOException, InterruptedException {
+    private int runJazzer(Path log, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(
@@ -163,7 +179,8 @@ public final class Fuzzer {
                         System.getProperty("java.class.path"),
                         "com.code_intelligence.jazzer.Jazzer",
                         "--target_class=" + JazzerEntryPoint.class.getName(),
-                        // No space: for a merge, libFuzzer passes the arguments through a shell.
+                        // Separated by a slash, not a space, because libFuzzer passes the arguments
+                        // through a shell when it merges.
                         "--target_args="
                                 + target.getDeclaringClass().getName()
                                 + "/"
@@ -172,10 +189,10 @@ public final class Fuzzer {
                         "--disabled_hooks=" + SANITIZERS + "ServerSideRequestForgery",
                         "--instrumentation_includes=io.quorate.**",
                         "--custom_hook_includes=io.quorate.**",
-                        "--instrumentation_excludes=" + EDIT_DISTANCE,
-                        "--custom_hook_excludes=" + EDIT_DISTANCE,
+                        "--instrumentation_excludes=" + EDIT_DISTANCE_CLASSES,
+                        "--custom_hook_excludes=" + EDIT_DISTANCE_CLASSES,
                         "--reproducer_path=" + directory,
-                        "-artifact_prefix=" + findings + "/",
+                        "-artifact_prefix=" + findingsDirectory + "/",
                         "-timeout=20",
                         "-report_slow_units=20"));
         command.addAll(List.of(arguments));
@@ -183,7 +200,7 @@ public final class Fuzzer {
         return builder.redirectErrorStream(true).redirectOutput(log.toFile()).start().waitFor();
     }
 
-    private static String last(Pattern pattern, String log) {
+    private static String lastMatch(Pattern pattern, String log) {
         List<MatchResult> matches = pattern.matcher(log).results().toList();
         return matches.isEmpty() ? "?" : matches.getLast().group(1);
     }

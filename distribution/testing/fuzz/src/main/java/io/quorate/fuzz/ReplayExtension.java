@@ -23,10 +23,10 @@ final class ReplayExtension implements InvocationInterceptor, ParameterResolver 
     @Override
     public void interceptTestMethod(
             Invocation<Void> invocation,
-            ReflectiveInvocationContext<Method> call,
+            ReflectiveInvocationContext<Method> invocationContext,
             ExtensionContext context) {
         invocation.skip();
-        Method method = call.getExecutable();
+        Method method = invocationContext.getExecutable();
         new FuzzHarness(context.getRequiredTestInstance(), method)
                 .replay(FuzzHarness.corpusFile(method));
     }

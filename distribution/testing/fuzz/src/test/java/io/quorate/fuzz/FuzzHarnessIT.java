@@ -20,7 +20,7 @@ class FuzzHarnessIT {
     @TempDir Path directory;
 
     /** Targets with injected defects. JUnit does not run a private class. */
-    private static final class Defective {
+    private static final class DefectiveTargets {
         static byte[] sink;
 
         @FuzzTarget(rejects = IOException.class)
@@ -46,10 +46,10 @@ class FuzzHarnessIT {
     }
 
     private static Method target(String name) throws NoSuchMethodException {
-        return Defective.class.getDeclaredMethod(name, byte[].class);
+        return DefectiveTargets.class.getDeclaredMethod(name, byte[].class);
     }
 
-    private Path corpus(String input) throws IOException {
+    private Path writeCorpus(String input) throws IOException {
         var entry = new Corpus.Entry(input.getBytes(StandardCharsets.UTF_8), "regression");
         return Files.writeString(directory.resolve("corpus.txt"), entry.line() + "\n");
     }
@@ -64,22 +64,22 @@ class FuzzHarnessIT {
 
     @Test
     void replayAcceptsDocumentedException() throws Exception {
-        FuzzHarness.of(target("parse")).replay(corpus("malformed"));
+        FuzzHarness.of(target("parse")).replay(writeCorpus("malformed"));
     }
 
     @Test
     void replayFailsOnOtherException() throws Exception {
-        assertReplayFails("parse", corpus("throw"), "corpus.txt:1 failed");
+        assertReplayFails("parse", writeCorpus("throw"), "corpus.txt:1 failed");
     }
 
     @Test
     void replayFailsOnExcessiveAllocation() throws Exception {
-        assertReplayFails("parse", corpus("allocate"), "8 bytes allocated");
+        assertReplayFails("parse", writeCorpus("allocate"), "8 bytes allocated");
     }
 
     @Test
     void replayFailsOnRejectedSeed() throws Exception {
-        assertReplayFails("rejectAll", corpus("valid"), "seed 0");
+        assertReplayFails("rejectAll", writeCorpus("valid"), "seed 0");
     }
 
     @Test
@@ -91,7 +91,7 @@ class FuzzHarnessIT {
 
     @Test
     void saveKeepsRegressionInputsAndBoundsSize() throws Exception {
-        Path file = corpus("throw");
+        Path file = writeCorpus("throw");
         long before = Files.size(file);
         Corpus.save(
                 file,
@@ -106,7 +106,7 @@ class FuzzHarnessIT {
 
     @Test
     void jazzerReportsFindingInInitialCorpus() throws Exception {
-        assertFalse(new Fuzzer(target("parse"), corpus("throw"), directory).fuzz("-runs=10"));
+        assertFalse(new Fuzzer(target("parse"), writeCorpus("throw"), directory).fuzz("-runs=10"));
         String log = Files.readString(directory.resolve("fuzz.log"), StandardCharsets.ISO_8859_1);
         assertTrue(log.contains("IllegalStateException: planted"), log);
     }

@@ -47,6 +47,6 @@ public class CommandCodecBenchmark {
 
     @Benchmark
     public Command decode() throws InvalidProtocolBufferException {
-        return CommandCodec.decode(encoded).command();
+        return CommandCodec.decode(encoded).decodeCommand();
     }
 }

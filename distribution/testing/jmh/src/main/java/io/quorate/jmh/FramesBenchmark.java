@@ -40,11 +40,11 @@ public class FramesBenchmark {
     private final byte[] bytes = encodeRequests(headerBlock);
     private final HpackDecoder decoder = new HpackDecoder(HPACK_TABLE_BYTES, MAX_HEADER_LIST_BYTES);
     private final Http2FrameReader reader = new Http2FrameReader(new byte[0], this::onFrame);
-    private long payload;
+    private long payloadBytes;
 
     private boolean onFrame(
             int type, int flags, int stream, byte[] buffer, int offset, int length) {
-        payload += length;
+        payloadBytes += length;
         return true;
     }
 
@@ -73,18 +73,18 @@ public class FramesBenchmark {
     }
 
     private static void append(
-            ByteArrayOutputStream out, byte[] payload, int type, int flags, int stream) {
+            ByteArrayOutputStream out, byte[] payloadBytes, int type, int flags, int stream) {
         byte[] header = new byte[Http2Frames.HEADER_BYTES];
-        Http2Frames.putHeader(header, 0, payload.length, type, flags, stream);
+        Http2Frames.putHeader(header, 0, payloadBytes.length, type, flags, stream);
         out.writeBytes(header);
-        out.writeBytes(payload);
+        out.writeBytes(payloadBytes);
     }
 
     @Benchmark
     @OperationsPerInvocation(REQUESTS)
     public long parseFrames() throws Http2ConnectionException {
         reader.receive(bytes, 0, bytes.length);
-        return payload;
+        return payloadBytes;
     }
 
     @Benchmark

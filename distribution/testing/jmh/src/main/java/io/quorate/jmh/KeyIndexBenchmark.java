@@ -38,7 +38,7 @@ public class KeyIndexBenchmark {
     private final KeyIndex index = new KeyIndex();
     private final SplittableRandom random = new SplittableRandom(7);
     private byte[][] allKeys;
-    private KeyIndex.Node frozen;
+    private KeyIndex.Node frozenRoot;
     private long revision = 1;
 
     @Setup
@@ -48,7 +48,7 @@ public class KeyIndexBenchmark {
             allKeys[i] = String.format("%016d", i).getBytes(StandardCharsets.US_ASCII);
             put(allKeys[i]);
         }
-        frozen = index.freeze();
+        frozenRoot = index.freeze();
     }
 
     private void put(byte[] key) {
@@ -59,7 +59,7 @@ public class KeyIndexBenchmark {
 
     @Benchmark
     public Object get() {
-        return KeyIndex.get(frozen, allKeys[random.nextInt(keys)]);
+        return KeyIndex.get(frozenRoot, allKeys[random.nextInt(keys)]);
     }
 
     @Benchmark
@@ -71,14 +71,18 @@ public class KeyIndexBenchmark {
     @Benchmark
     public int countRange() {
         int from = random.nextInt(keys - RANGE_SIZE);
-        return KeyIndex.count(frozen, allKeys[from], allKeys[from + RANGE_SIZE]);
+        return KeyIndex.count(frozenRoot, allKeys[from], allKeys[from + RANGE_SIZE]);
     }
 
     @Benchmark
     public int scanRange() {
         int from = random.nextInt(keys - RANGE_SIZE);
-        int[] seen = new int[1];
-        KeyIndex.ascend(frozen, allKeys[from], allKeys[from + RANGE_SIZE], newest -> ++seen[0] > 0);
-        return seen[0];
+        int[] visitedCount = new int[1];
+        KeyIndex.ascend(
+                frozenRoot,
+                allKeys[from],
+                allKeys[from + RANGE_SIZE],
+                newest -> ++visitedCount[0] > 0);
+        return visitedCount[0];
     }
 }

@@ -23,10 +23,10 @@ import java.util.function.Supplier;
 
 /**
  * Resolves authentication tokens to users. Thread-safe, except that {@link #onApplied} and {@link
- * #appliedIndex} must be called on the apply thread.
+ * #onAppliedIndex} must be called on the apply thread.
  *
  * <p>A token may reach a member before that member has applied the login that issued it. The caller
- * then waits until it has.
+ * then waits until the login is applied.
  *
  * <p>A login entry has no timestamp, and a member may apply it long after it was committed: when it
  * replays its log, or catches up after a partition. The TTL of a simple token therefore starts at
@@ -48,7 +48,8 @@ public final class Authentication {
     private final Map<String, Long> credentialRevisions = new ConcurrentHashMap<>();
 
     /**
-     * Substitutes for the {@link #credentialRevisions} of changes that this process did not apply.
+     * The auth revision from which {@link #credentialRevisions} is complete. Earlier changes are
+     * unknown, so tokens with an older revision are rejected.
      */
     private volatile long oldestKnownRevision;
 
@@ -73,7 +74,7 @@ public final class Authentication {
      * Creates the authenticator.
      *
      * @param state the state machine, at its current applied position
-     * @param kind the type of token that this member issues
+     * @param tokenConfig the type of token that this member issues
      * @param nanoTime a monotonic clock
      * @param wallClock the clock for JWT expiry
      * @param maxWait how long a caller waits for this member to apply the login of its token
@@ -81,14 +82,14 @@ public final class Authentication {
      */
     public Authentication(
             StateMachine state,
-            TokenConfig kind,
+            TokenConfig tokenConfig,
             LongSupplier nanoTime,
             InstantSource wallClock,
             Duration maxWait,
             Supplier<CompletableFuture<Void>> readIndex) {
         this(
                 state,
-                TokenProvider.of(kind, nanoTime, wallClock),
+                TokenProvider.of(tokenConfig, nanoTime, wallClock),
                 nanoTime,
                 maxWait.toNanos(),
                 readIndex);
@@ -141,7 +142,7 @@ public final class Authentication {
      *     token; with {@code AUTH_OLD_REVISION} if it was issued before its user's password
      *     changed, its user was deleted or auth was disabled; or with {@code STOPPED}
      */
-    public CompletableFuture<Caller> caller(String token) {
+    public CompletableFuture<Caller> resolveCaller(String token) {
         if (!state.auth().enabled()) {
             return CompletableFuture.completedFuture(Caller.ANONYMOUS);
         }
@@ -152,11 +153,11 @@ public final class Authentication {
         if (index.getAsLong() <= appliedIndex) {
             try {
                 return CompletableFuture.completedFuture(resolve(token));
-            } catch (EtcdException unknown) {
-                return CompletableFuture.failedFuture(unknown);
+            } catch (EtcdException e) {
+                return CompletableFuture.failedFuture(e);
             }
         }
-        return await(index.getAsLong()).thenApply(ignored -> resolve(token));
+        return awaitApplied(index.getAsLong()).thenApply(ignored -> resolve(token));
     }
 
     /**
@@ -164,22 +165,23 @@ public final class Authentication {
      * with a stale revision.
      */
     private Caller resolve(String token) {
-        long current = revision;
+        long currentRevision = revision;
         Caller caller =
-                tokens.caller(token, current).orElseThrow(EtcdError.INVALID_AUTH_TOKEN::exception);
-        if (caller.authRevision() < current && !hasSameCredentials(caller)) {
+                tokens.resolveCaller(token, currentRevision)
+                        .orElseThrow(EtcdError.INVALID_AUTH_TOKEN::exception);
+        if (caller.authRevision() < currentRevision && !hasSameCredentials(caller)) {
             throw EtcdError.AUTH_OLD_REVISION.exception();
         }
         return caller;
     }
 
     private boolean hasSameCredentials(Caller caller) {
-        long changed = credentialRevisions.getOrDefault(caller.user(), 0L);
-        return caller.authRevision() >= Math.max(changed, oldestKnownRevision)
+        long credentialRevision = credentialRevisions.getOrDefault(caller.user(), 0L);
+        return caller.authRevision() >= Math.max(credentialRevision, oldestKnownRevision)
                 && state.auth().hasUser(caller.user());
     }
 
-    private CompletableFuture<Void> await(long index) {
+    private CompletableFuture<Void> awaitApplied(long index) {
         var waiter =
                 new Waiter(index, nanoTime.getAsLong() + maxWaitNanos, new CompletableFuture<>());
         synchronized (waiters) {
@@ -197,8 +199,8 @@ public final class Authentication {
     }
 
     /** Returns the login command for a user whose password has been verified. */
-    public AuthCommand.Authenticate authenticate(String user) {
-        return new AuthCommand.Authenticate(user, tokens.prefix());
+    public AuthCommand.Authenticate newLoginCommand(String user) {
+        return new AuthCommand.Authenticate(user, tokens.newPrefix());
     }
 
     /**
@@ -206,12 +208,13 @@ public final class Authentication {
      *
      * @throws EtcdException {@code VERIFY_ONLY} if this member cannot sign tokens
      */
-    public String token(AuthCommand.Authenticate command, Result.Authenticated result) {
+    public String issueToken(AuthCommand.Authenticate command, Result.Authenticated result) {
         return tokens.issue(command.user(), command.tokenPrefix(), result);
     }
 
     /**
-     * Updates the tokens after a command has been applied. A call to {@link #appliedIndex} follows.
+     * Updates the tokens after a command has been applied. A call to {@link #onAppliedIndex}
+     * follows.
      */
     public void onApplied(Command command, Result result) {
         switch (command) {
@@ -292,11 +295,11 @@ public final class Authentication {
         failWaiters(EtcdError.STOPPED, 0, true);
     }
 
-    private void failWaiters(EtcdError error, long now, boolean all) {
+    private void failWaiters(EtcdError error, long now, boolean failAll) {
         List<Waiter> failed = new ArrayList<>();
         synchronized (waiters) {
             waiters.removeIf(waiter -> {
-                boolean expired = all || now - waiter.deadlineNanos >= 0;
+                boolean expired = failAll || now - waiter.deadlineNanos >= 0;
                 if (expired) {
                     failed.add(waiter);
                 }

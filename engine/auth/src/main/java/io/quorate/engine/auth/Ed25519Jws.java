@@ -48,13 +48,13 @@ abstract class Ed25519Jws extends BaseJWSProvider {
         }
 
         @Override
-        public boolean verify(JWSHeader header, byte[] input, Base64URL claimed)
+        public boolean verify(JWSHeader header, byte[] input, Base64URL claimedSignature)
                 throws JOSEException {
             try {
                 Signature signature = Signature.getInstance("Ed25519");
                 signature.initVerify(key);
                 signature.update(input);
-                return signature.verify(claimed.decode());
+                return signature.verify(claimedSignature.decode());
             } catch (GeneralSecurityException e) {
                 throw new JOSEException(e.getMessage(), e);
             }

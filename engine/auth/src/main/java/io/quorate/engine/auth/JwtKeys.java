@@ -40,8 +40,8 @@ import java.util.Set;
  * from it if not given. Thread-safe.
  */
 final class JwtKeys {
-    private static final String PRIVATE = "the priv-key of --auth-token";
-    private static final String PUBLIC = "the pub-key of --auth-token";
+    private static final String PRIVATE_KEY_LABEL = "the priv-key of --auth-token";
+    private static final String PUBLIC_KEY_LABEL = "the pub-key of --auth-token";
 
     /** The shortest secret that Nimbus accepts for HS512, and the block size of SHA-256. */
     private static final int PADDED_SECRET_BYTES = 64;
@@ -98,13 +98,19 @@ final class JwtKeys {
         }
         PublicKey verificationKey =
                 publicKey.length > 0
-                        ? requireKeyType(algorithm, PUBLIC, Pem.publicKey(PUBLIC, publicKey))
-                        : requireKeyType(algorithm, PRIVATE, derivePublicKey(privateKey));
+                        ? requireKeyType(
+                                algorithm,
+                                PUBLIC_KEY_LABEL,
+                                Pem.publicKey(PUBLIC_KEY_LABEL, publicKey))
+                        : requireKeyType(algorithm, PRIVATE_KEY_LABEL, derivePublicKey(privateKey));
         if (privateKey.length == 0) {
             return new JwtKeys(algorithm, Optional.empty(), verifier(verificationKey));
         }
         PrivateKey signingKey =
-                requireKeyType(algorithm, PRIVATE, Pem.privateKey(PRIVATE, privateKey));
+                requireKeyType(
+                        algorithm,
+                        PRIVATE_KEY_LABEL,
+                        Pem.privateKey(PRIVATE_KEY_LABEL, privateKey));
         JwtKeys keys =
                 new JwtKeys(algorithm, Optional.of(signer(signingKey)), verifier(verificationKey));
         if (!keys.verify(keys.sign(new Payload("{}")))) {
@@ -115,10 +121,10 @@ final class JwtKeys {
 
     private static PublicKey derivePublicKey(byte[] privateKey)
             throws IOException, GeneralSecurityException {
-        return Pem.derivePublicKey(PRIVATE, privateKey)
+        return Pem.derivePublicKey(PRIVATE_KEY_LABEL, privateKey)
                 .orElseThrow(() ->
                         new IOException(
-                                PRIVATE
+                                PRIVATE_KEY_LABEL
                                         + " does not include its public key; extract it with"
                                         + " openssl pkey -in KEY -pubout -out PUB, and add"
                                         + " pub-key=PUB"));

@@ -34,7 +34,7 @@ final class JwtTokenProvider implements TokenProvider {
      * Claims of tokens whose signature was valid. A token is checked for every request and every
      * lease renewal, and verifying an ECDSA signature takes milliseconds.
      */
-    private final Map<String, Map<?, ?>> verified = new ConcurrentHashMap<>();
+    private final Map<String, Map<?, ?>> claimsCache = new ConcurrentHashMap<>();
 
     private final JwtKeys keys;
     private final Duration ttl;
@@ -47,7 +47,7 @@ final class JwtTokenProvider implements TokenProvider {
     }
 
     @Override
-    public String prefix() {
+    public String newPrefix() {
         return "";
     }
 
@@ -73,7 +73,7 @@ final class JwtTokenProvider implements TokenProvider {
     }
 
     @Override
-    public Optional<Caller> caller(String token, long authRevision) {
+    public Optional<Caller> resolveCaller(String token, long authRevision) {
         try {
             return Optional.of(caller(token));
         } catch (IllegalArgumentException e) {
@@ -86,7 +86,7 @@ final class JwtTokenProvider implements TokenProvider {
     }
 
     private Map<?, ?> verifiedClaims(String token) {
-        Map<?, ?> cached = verified.get(token);
+        Map<?, ?> cached = claimsCache.get(token);
         if (cached != null) return cached;
         JWSObject jws = parse(token);
         if (!jws.getHeader().getAlgorithm().equals(keys.algorithm())) {
@@ -97,8 +97,8 @@ final class JwtTokenProvider implements TokenProvider {
         if (claims == null) {
             throw new IllegalArgumentException("token is malformed: not a JSON object");
         }
-        if (verified.size() >= MAX_CACHED_TOKENS) verified.clear();
-        verified.put(token, claims);
+        if (claimsCache.size() >= MAX_CACHED_TOKENS) claimsCache.clear();
+        claimsCache.put(token, claims);
         return claims;
     }
 

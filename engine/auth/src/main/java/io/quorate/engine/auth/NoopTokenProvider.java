@@ -9,7 +9,7 @@ import java.util.OptionalLong;
 /** A provider that accepts no token. */
 final class NoopTokenProvider implements TokenProvider {
     @Override
-    public String prefix() {
+    public String newPrefix() {
         return "";
     }
 
@@ -27,7 +27,7 @@ final class NoopTokenProvider implements TokenProvider {
     }
 
     @Override
-    public Optional<Caller> caller(String token, long authRevision) {
+    public Optional<Caller> resolveCaller(String token, long authRevision) {
         return Optional.empty();
     }
 

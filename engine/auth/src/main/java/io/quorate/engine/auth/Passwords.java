@@ -65,11 +65,11 @@ public final class Passwords {
     }
 
     /** Creates a pool whose threads exit when idle, so that it needs no shutdown. */
-    private static ExecutorService newExecutor(int count) {
+    private static ExecutorService newExecutor(int threadCount) {
         var executor =
                 new ThreadPoolExecutor(
-                        count,
-                        count,
+                        threadCount,
+                        threadCount,
                         1,
                         TimeUnit.SECONDS,
                         new LinkedBlockingQueue<>(),
@@ -89,7 +89,8 @@ public final class Passwords {
         if (bytes.length > MAX_PASSWORD_BYTES) {
             throw EtcdError.PASSWORD_TOO_LONG.exception();
         }
-        String hash = compute(() -> BCrypt.hashpw(bytes, BCrypt.gensalt("$2a", cost, random)));
+        String hash =
+                computeOnPool(() -> BCrypt.hashpw(bytes, BCrypt.gensalt("$2a", cost, random)));
         return Base64.getEncoder().encodeToString(hash.getBytes(StandardCharsets.US_ASCII));
     }
 
@@ -97,7 +98,7 @@ public final class Passwords {
     public boolean matches(String password, byte[] hash) {
         byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
         String text = new String(hash, StandardCharsets.ISO_8859_1);
-        return compute(() -> {
+        return computeOnPool(() -> {
             try {
                 return BCrypt.checkpw(bytes, text);
             } catch (IllegalArgumentException invalidHash) {
@@ -107,7 +108,7 @@ public final class Passwords {
         });
     }
 
-    private <T> T compute(Supplier<T> work) {
+    private <T> T computeOnPool(Supplier<T> work) {
         return CompletableFuture.supplyAsync(work, executor).join();
     }
 }

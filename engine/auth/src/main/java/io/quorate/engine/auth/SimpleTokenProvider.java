@@ -45,7 +45,7 @@ final class SimpleTokenProvider implements TokenProvider {
     }
 
     @Override
-    public String prefix() {
+    public String newPrefix() {
         StringBuilder prefix = new StringBuilder(PREFIX_LENGTH);
         for (int i = 0; i < PREFIX_LENGTH; i++) {
             prefix.append(LETTERS.charAt(random.nextInt(LETTERS.length())));
@@ -67,8 +67,8 @@ final class SimpleTokenProvider implements TokenProvider {
     public String issue(String user, String prefix, Result.Authenticated result) {
         String token = format(prefix, result);
         // The issuing member knows exactly when the TTL starts.
-        Entry issued = tokens.get(token);
-        if (issued != null) issued.expiryNanos = nanoTime.getAsLong() + ttlNanos;
+        Entry entry = tokens.get(token);
+        if (entry != null) entry.expiryNanos = nanoTime.getAsLong() + ttlNanos;
         return token;
     }
 
@@ -89,7 +89,7 @@ final class SimpleTokenProvider implements TokenProvider {
     }
 
     @Override
-    public Optional<Caller> caller(String token, long authRevision) {
+    public Optional<Caller> resolveCaller(String token, long authRevision) {
         Entry entry = tokens.get(token);
         long now = nanoTime.getAsLong();
         if (entry == null || now - entry.expiryNanos > 0) {

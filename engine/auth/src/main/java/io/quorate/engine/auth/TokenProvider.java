@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
 /** Issues and verifies one type of token. Implementations must be thread-safe. */
 interface TokenProvider {
     /** Creates the provider for a configuration. */
-    static TokenProvider of(TokenConfig kind, LongSupplier nanoTime, InstantSource wallClock) {
-        return switch (kind) {
+    static TokenProvider of(TokenConfig config, LongSupplier nanoTime, InstantSource wallClock) {
+        return switch (config) {
             case TokenConfig.Simple(Duration ttl) ->
                     new SimpleTokenProvider(ttl.toNanos(), nanoTime, new SecureRandom());
             case TokenConfig.Jwt jwt -> new JwtTokenProvider(jwt.keys(), jwt.ttl(), wallClock);
@@ -23,7 +23,7 @@ interface TokenProvider {
     }
 
     /** Returns the token prefix for a login proposal: random letters, or an empty string. */
-    String prefix();
+    String newPrefix();
 
     /**
      * Registers the token of an applied login, whichever member served it.
@@ -58,7 +58,7 @@ interface TokenProvider {
      *
      * @param authRevision the current auth revision
      */
-    Optional<Caller> caller(String token, long authRevision);
+    Optional<Caller> resolveCaller(String token, long authRevision);
 
     /** Invalidates the tokens of a user. */
     void invalidate(String user);

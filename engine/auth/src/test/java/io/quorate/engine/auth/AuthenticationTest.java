@@ -28,24 +28,24 @@ import java.util.concurrent.CompletionException;
 
 /** Tests token resolution with a fake clock. */
 class AuthenticationTest {
-    private static final long TTL = Duration.ofMinutes(5).toNanos();
-    private static final long WAIT = Duration.ofSeconds(7).toNanos();
+    private static final long TTL_NANOS = Duration.ofMinutes(5).toNanos();
+    private static final long MAX_WAIT_NANOS = Duration.ofSeconds(7).toNanos();
 
     private final StateMachine state =
             StateMachine.open(
                     new MemoryStorageProvider()
                             .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
-    private long now = Long.MAX_VALUE - WAIT / 2;
+    private long now = Long.MAX_VALUE - MAX_WAIT_NANOS / 2;
     private long index;
 
     /** The outcome of ReadIndex requests; incomplete while the member is partitioned. */
     private CompletableFuture<Void> readIndex = CompletableFuture.completedFuture(null);
 
     private Authentication authentication =
-            start(new SimpleTokenProvider(TTL, () -> now, new Random(1)));
+            newAuthentication(new SimpleTokenProvider(TTL_NANOS, () -> now, new Random(1)));
 
-    private Authentication start(TokenProvider tokens) {
-        return new Authentication(state, tokens, () -> now, WAIT, () -> readIndex);
+    private Authentication newAuthentication(TokenProvider tokens) {
+        return new Authentication(state, tokens, () -> now, MAX_WAIT_NANOS, () -> readIndex);
     }
 
     private void sync() {
@@ -54,14 +54,15 @@ class AuthenticationTest {
 
     /** Applies a login that another member has served. */
     private String remoteLogin(String user) {
-        AuthCommand.Authenticate command = authentication.authenticate(user);
+        AuthCommand.Authenticate command = authentication.newLoginCommand(user);
         apply(command);
         return command.tokenPrefix() + "." + (index - 1);
     }
 
     private void useJwt() {
-        var kind = new TokenConfig.Jwt("HS256", new byte[32], new byte[0], Duration.ofHours(1));
-        authentication = start(TokenProvider.of(kind, () -> now, InstantSource.system()));
+        var config = new TokenConfig.Jwt("HS256", new byte[32], new byte[0], Duration.ofHours(1));
+        authentication =
+                newAuthentication(TokenProvider.of(config, () -> now, InstantSource.system()));
     }
 
     private Result apply(AuthCommand command) {
@@ -81,12 +82,12 @@ class AuthenticationTest {
     }
 
     private String login(String user) {
-        AuthCommand.Authenticate command = authentication.authenticate(user);
-        return authentication.token(command, (Result.Authenticated) apply(command));
+        AuthCommand.Authenticate command = authentication.newLoginCommand(user);
+        return authentication.issueToken(command, (Result.Authenticated) apply(command));
     }
 
     private Caller caller(String token) {
-        CompletableFuture<Caller> caller = authentication.caller(token);
+        CompletableFuture<Caller> caller = authentication.resolveCaller(token);
         assertTrue(caller.isDone());
         return caller.join();
     }
@@ -110,14 +111,14 @@ class AuthenticationTest {
         enableAuth();
         String token = login("u");
         for (int i = 0; i < 3; i++) {
-            now += TTL;
+            now += TTL_NANOS;
             authentication.tick();
             assertEquals(new Caller("u", state.auth().revision()), caller(token));
         }
-        now += TTL + 1;
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(token));
+        now += TTL_NANOS + 1;
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(token));
         authentication.tick();
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(token));
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(token));
     }
 
     @Test
@@ -132,52 +133,57 @@ class AuthenticationTest {
     @Tag("SE-101")
     void callerWaitsUntilLoginIsApplied() {
         enableAuth();
-        AuthCommand.Authenticate command = authentication.authenticate("u");
+        AuthCommand.Authenticate command = authentication.newLoginCommand("u");
         var result = new Result.Authenticated(1, state.auth().revision(), index + 1);
-        CompletableFuture<Caller> early =
-                authentication.caller(authentication.token(command, result));
-        CompletableFuture<Caller> forged = authentication.caller("abc." + index);
-        CompletableFuture<Caller> tooFar = authentication.caller("abc." + (Long.MAX_VALUE - 1));
-        assertFalse(early.isDone() || forged.isDone() || tooFar.isDone());
+        CompletableFuture<Caller> earlyCaller =
+                authentication.resolveCaller(authentication.issueToken(command, result));
+        CompletableFuture<Caller> forgedCaller = authentication.resolveCaller("abc." + index);
+        CompletableFuture<Caller> farFutureCaller =
+                authentication.resolveCaller("abc." + (Long.MAX_VALUE - 1));
+        assertFalse(earlyCaller.isDone() || forgedCaller.isDone() || farFutureCaller.isDone());
 
         apply(command);
-        assertEquals("u", early.join().user());
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, forged);
-        now += WAIT - 1;
+        assertEquals("u", earlyCaller.join().user());
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, forgedCaller);
+        now += MAX_WAIT_NANOS - 1;
         authentication.tick();
-        assertFalse(tooFar.isDone());
+        assertFalse(farFutureCaller.isDone());
         now++;
         authentication.tick();
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, tooFar);
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, farFutureCaller);
     }
 
     @Test
     @Tag("SE-110")
     void tokensAreInvalidatedByUserDeletionPasswordChangeAndAuthDisable() {
         enableAuth();
-        String deleted = login("u");
-        String root = login("root");
+        String deletedUserToken = login("u");
+        String rootToken = login("root");
         apply(new AuthCommand.UserDelete("u"));
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(deleted));
-        caller(root);
+        assertRejected(
+                EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(deletedUserToken));
+        caller(rootToken);
         apply(new AuthCommand.UserChangePassword("root", ""));
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(root));
-        String again = login("root");
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(rootToken));
+        String tokenBeforeDisable = login("root");
         apply(new AuthCommand.Disable());
         apply(new AuthCommand.Enable());
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(again));
-        String replaced = login("root");
+        assertRejected(
+                EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(tokenBeforeDisable));
+        String tokenBeforeSnapshot = login("root");
         authentication.onSnapshotInstalled();
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(replaced));
+        assertRejected(
+                EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(tokenBeforeSnapshot));
     }
 
     @Test
     void loginReplayedAfterRestartGivesNoToken() {
         enableAuth();
-        authentication = start(new SimpleTokenProvider(TTL, () -> now, new Random(2)));
-        String replayed = remoteLogin("u");
+        authentication =
+                newAuthentication(new SimpleTokenProvider(TTL_NANOS, () -> now, new Random(2)));
+        String replayedToken = remoteLogin("u");
         sync();
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(replayed));
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(replayedToken));
         assertEquals("u", caller(remoteLogin("u")).user());
     }
 
@@ -185,13 +191,13 @@ class AuthenticationTest {
     void loginAppliedAfterPartitionLongerThanTtlGivesNoToken() {
         enableAuth();
         readIndex = new CompletableFuture<>();
-        now += TTL / 2;
+        now += TTL_NANOS / 2;
         authentication.tick();
-        now += TTL / 2 + 1;
-        String late = remoteLogin("u");
+        now += TTL_NANOS / 2 + 1;
+        String lateToken = remoteLogin("u");
         readIndex.complete(null);
         authentication.tick();
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(late));
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(lateToken));
         assertEquals("u", caller(remoteLogin("u")).user());
     }
 
@@ -199,11 +205,11 @@ class AuthenticationTest {
     void idleMemberAcceptsRemoteTokenForNineTenthsOfTtl() {
         enableAuth();
         for (int tick = 0; tick < 1234; tick++) {
-            now += TTL / 100;
+            now += TTL_NANOS / 100;
             authentication.tick();
         }
         String token = remoteLogin("u");
-        now += TTL / 10 * 9;
+        now += TTL_NANOS / 10 * 9;
         assertEquals("u", caller(token).user());
     }
 
@@ -211,9 +217,10 @@ class AuthenticationTest {
     void failedReadIndexIsNotASyncPoint() {
         enableAuth();
         readIndex = CompletableFuture.failedFuture(EtcdError.TIMEOUT.exception());
-        now += TTL + 1;
+        now += TTL_NANOS + 1;
         authentication.tick();
-        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(remoteLogin("u")));
+        assertRejected(
+                EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(remoteLogin("u")));
     }
 
     @Test
@@ -233,7 +240,7 @@ class AuthenticationTest {
             apply(new AuthCommand.UserChangePassword("root", ""));
             assertEquals("u", caller(token).user(), "a change of another user must not matter");
             change.forEach(this::apply);
-            assertRejected(EtcdError.AUTH_OLD_REVISION, authentication.caller(token));
+            assertRejected(EtcdError.AUTH_OLD_REVISION, authentication.resolveCaller(token));
         }
     }
 
@@ -241,24 +248,24 @@ class AuthenticationTest {
     void jwtFromBeforePasswordChangeStaysRejectedAfterSnapshotInstallAndRestart() {
         useJwt();
         enableAuth();
-        String old = login("u");
+        String oldToken = login("u");
         apply(new AuthCommand.UserChangePassword("u", ""));
-        String fresh = login("u");
+        String newToken = login("u");
         for (Runnable event :
                 List.<Runnable>of(authentication::onSnapshotInstalled, this::useJwt)) {
             event.run();
-            assertRejected(EtcdError.AUTH_OLD_REVISION, authentication.caller(old));
-            assertEquals("u", caller(fresh).user());
+            assertRejected(EtcdError.AUTH_OLD_REVISION, authentication.resolveCaller(oldToken));
+            assertEquals("u", caller(newToken).user());
         }
     }
 
     @Test
     void waitingCallersFailOnClose() {
         enableAuth();
-        CompletableFuture<Caller> waiting = authentication.caller("abc.99");
+        CompletableFuture<Caller> waitingCaller = authentication.resolveCaller("abc.99");
         authentication.close();
-        assertRejected(EtcdError.STOPPED, waiting);
-        assertRejected(EtcdError.STOPPED, authentication.caller("abc.99"));
+        assertRejected(EtcdError.STOPPED, waitingCaller);
+        assertRejected(EtcdError.STOPPED, authentication.resolveCaller("abc.99"));
     }
 
     @Test
@@ -271,7 +278,7 @@ class AuthenticationTest {
                 new TokenConfig.Simple(minute),
                 TokenConfig.parse("simple,a=b", minute, Duration::parse));
         assertEquals(new TokenConfig.None(), TokenConfig.parse("", minute, Duration::parse));
-        for (String bad :
+        for (String invalidValue :
                 new String[] {
                     "other",
                     "simple,a",
@@ -283,7 +290,7 @@ class AuthenticationTest {
             var thrown =
                     assertThrows(
                             IllegalArgumentException.class,
-                            () -> TokenConfig.parse(bad, minute, Duration::parse));
+                            () -> TokenConfig.parse(invalidValue, minute, Duration::parse));
             assertEquals("auth: invalid auth options", thrown.getMessage());
         }
     }

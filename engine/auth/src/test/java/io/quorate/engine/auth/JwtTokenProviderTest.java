@@ -43,9 +43,10 @@ import javax.crypto.spec.SecretKeySpec;
 
 /** Tests issuing and verifying JSON Web Tokens. */
 class JwtTokenProviderTest {
-    private static final byte[] NONE = {};
+    private static final byte[] NO_KEY = {};
     private static final Duration TTL = Duration.ofMinutes(5);
-    private static final Map<JwtAlgorithm, Pair> PAIRS = new EnumMap<>(JwtAlgorithm.class);
+    private static final Map<JwtAlgorithm, EncodedKeyPair> KEY_PAIRS =
+            new EnumMap<>(JwtAlgorithm.class);
 
     /**
      * Test-only keys: the first from {@code openssl genpkey}, the others from {@code openssl
@@ -83,23 +84,23 @@ class JwtTokenProviderTest {
 
     private Instant now = Instant.ofEpochSecond(1_000_000_000);
 
-    private record Pair(byte[] privateKey, byte[] publicKey) {}
+    private record EncodedKeyPair(byte[] privateKey, byte[] publicKey) {}
 
-    private static Pair pair(JwtAlgorithm method) {
+    private static EncodedKeyPair pair(JwtAlgorithm algorithm) {
         boolean rsa =
-                method.family == JwtAlgorithm.Family.RSA
-                        || method.family == JwtAlgorithm.Family.RSA_PSS;
+                algorithm.family == JwtAlgorithm.Family.RSA
+                        || algorithm.family == JwtAlgorithm.Family.RSA_PSS;
         // RSA keys are slow to generate, so all RSA algorithms share one pair.
-        return PAIRS.computeIfAbsent(
-                rsa ? JwtAlgorithm.RS256 : method, JwtTokenProviderTest::generate);
+        return KEY_PAIRS.computeIfAbsent(
+                rsa ? JwtAlgorithm.RS256 : algorithm, JwtTokenProviderTest::generate);
     }
 
-    private static Pair generate(JwtAlgorithm method) {
+    private static EncodedKeyPair generate(JwtAlgorithm algorithm) {
         try {
-            return switch (method.family) {
-                case HMAC -> new Pair(utf8("secret of " + method), NONE);
-                case EC -> ecPair(utf8(EC_KEYS.get(method)));
-                case RSA, RSA_PSS -> rsa();
+            return switch (algorithm.family) {
+                case HMAC -> new EncodedKeyPair(utf8("secret of " + algorithm), NO_KEY);
+                case EC -> ecPair(utf8(EC_KEYS.get(algorithm)));
+                case RSA, RSA_PSS -> rsaPair();
                 case ED -> pair(KeyPairGenerator.getInstance("Ed25519").generateKeyPair());
             };
         } catch (IOException | GeneralSecurityException e) {
@@ -107,74 +108,76 @@ class JwtTokenProviderTest {
         }
     }
 
-    private static Pair rsa() throws GeneralSecurityException {
+    private static EncodedKeyPair rsaPair() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
         generator.initialize(2048);
         return pair(generator.generateKeyPair());
     }
 
-    private static Pair ecPair(byte[] file) throws IOException, GeneralSecurityException {
-        return new Pair(
+    private static EncodedKeyPair ecPair(byte[] file) throws IOException, GeneralSecurityException {
+        return new EncodedKeyPair(
                 file, pem("PUBLIC KEY", Pem.derivePublicKey("a", file).orElseThrow().getEncoded()));
     }
 
-    private static Pair pair(KeyPair keys) {
-        return new Pair(
+    private static EncodedKeyPair pair(KeyPair keys) {
+        return new EncodedKeyPair(
                 pem("PRIVATE KEY", keys.getPrivate().getEncoded()),
                 pem("PUBLIC KEY", keys.getPublic().getEncoded()));
     }
 
-    private static byte[] pem(String title, byte[] der) {
+    private static byte[] pem(String label, byte[] der) {
         String text = Base64.getMimeEncoder(64, utf8("\n")).encodeToString(der);
-        return utf8("-----BEGIN " + title + "-----\n" + text + "\n-----END " + title + "-----\n");
+        return utf8("-----BEGIN " + label + "-----\n" + text + "\n-----END " + label + "-----\n");
     }
 
     private static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private JwtTokenProvider tokens(JwtAlgorithm method, byte[] privateKey, byte[] publicKey) {
-        return new JwtTokenProvider(JwtKeys.of(method, privateKey, publicKey), TTL, () -> now);
+    private JwtTokenProvider newProvider(
+            JwtAlgorithm algorithm, byte[] privateKey, byte[] publicKey) {
+        return new JwtTokenProvider(JwtKeys.of(algorithm, privateKey, publicKey), TTL, () -> now);
     }
 
     private static String issue(JwtTokenProvider tokens, String user) {
-        return tokens.issue(user, tokens.prefix(), new Result.Authenticated(1, 42, 7));
+        return tokens.issue(user, tokens.newPrefix(), new Result.Authenticated(1, 42, 7));
     }
 
     @ParameterizedTest
     @EnumSource
     @Tag("SE-102")
     @Tag("SE-103")
-    void anyMemberWithKeyVerifiesToken(JwtAlgorithm method) {
-        Pair pair = pair(method);
-        JwtTokenProvider signer = tokens(method, pair.privateKey, NONE);
+    void anyMemberWithKeyVerifiesToken(JwtAlgorithm algorithm) {
+        EncodedKeyPair pair = pair(algorithm);
+        JwtTokenProvider signer = newProvider(algorithm, pair.privateKey, NO_KEY);
         String token = issue(signer, "ü\"\\");
         Caller caller = new Caller("ü\"\\", 42);
-        assertEquals(Optional.of(caller), signer.caller(token, 99));
+        assertEquals(Optional.of(caller), signer.resolveCaller(token, 99));
         if (pair.publicKey.length > 0) {
             assertEquals(
                     Optional.of(caller),
-                    tokens(method, pair.privateKey, pair.publicKey).caller(token, 99));
-            JwtTokenProvider verifier = tokens(method, NONE, pair.publicKey);
-            assertEquals(Optional.of(caller), verifier.caller(token, 99));
+                    newProvider(algorithm, pair.privateKey, pair.publicKey)
+                            .resolveCaller(token, 99));
+            JwtTokenProvider verifier = newProvider(algorithm, NO_KEY, pair.publicKey);
+            assertEquals(Optional.of(caller), verifier.resolveCaller(token, 99));
             assertEquals(
                     EtcdError.VERIFY_ONLY,
                     assertThrows(EtcdException.class, () -> issue(verifier, "u")).error());
         }
         String[] parts = token.split("\\.");
-        String other = issue(signer, "root").split("\\.")[1];
-        for (String forged :
+        String rootClaims = issue(signer, "root").split("\\.")[1];
+        for (String forgedToken :
                 new String[] {
-                    parts[0] + "." + other + "." + parts[2],
+                    parts[0] + "." + rootClaims + "." + parts[2],
                     parts[0] + "." + parts[1] + ".",
                     parts[0] + "." + parts[1],
                     "." + parts[1] + "." + parts[2],
                     token + "x",
                     "",
                     "..",
-                    encode("{\"alg\":\"none\"}") + "." + other + ".",
+                    encode("{\"alg\":\"none\"}") + "." + rootClaims + ".",
                 }) {
-            assertEquals(Optional.empty(), signer.caller(forged, 99), forged);
+            assertEquals(Optional.empty(), signer.resolveCaller(forgedToken, 99), forgedToken);
         }
     }
 
@@ -185,7 +188,7 @@ class JwtTokenProviderTest {
     @Test
     @Tag("SE-102")
     void tokenIsValidUntilExpiry() {
-        JwtTokenProvider tokens = tokens(JwtAlgorithm.HS256, utf8("s"), NONE);
+        JwtTokenProvider tokens = newProvider(JwtAlgorithm.HS256, utf8("s"), NO_KEY);
         String token = issue(tokens, "u");
         assertEquals(
                 "{\"exp\":1000000300,\"revision\":42,\"username\":\"u\"}",
@@ -193,9 +196,9 @@ class JwtTokenProviderTest {
                         Base64.getUrlDecoder().decode(token.split("\\.")[1]),
                         StandardCharsets.UTF_8));
         now = now.plus(TTL).minusSeconds(1);
-        assertTrue(tokens.caller(token, 42).isPresent());
+        assertTrue(tokens.resolveCaller(token, 42).isPresent());
         now = now.plusSeconds(1);
-        assertFalse(tokens.caller(token, 42).isPresent());
+        assertFalse(tokens.resolveCaller(token, 42).isPresent());
     }
 
     /** Covers tokens from other issuers, which may have additional claims. */
@@ -226,17 +229,19 @@ class JwtTokenProviderTest {
 
     private Optional<Caller> verifyClaims(String claims) {
         String token = hmacToken("HmacSHA512", utf8("s"), "{\"alg\":\"HS512\"}", claims);
-        return tokens(JwtAlgorithm.HS512, utf8("s"), NONE).caller(token, 3);
+        return newProvider(JwtAlgorithm.HS512, utf8("s"), NO_KEY).resolveCaller(token, 3);
     }
 
     /** Signs with the JDK, independently of the code under test. */
     static String hmacToken(String algorithm, byte[] secret, String header, String claims) {
-        String signed = encode(header) + "." + encode(claims);
+        String signingInput = encode(header) + "." + encode(claims);
         try {
             Mac mac = Mac.getInstance(algorithm);
             mac.init(new SecretKeySpec(secret, algorithm));
-            byte[] signature = mac.doFinal(utf8(signed));
-            return signed + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
+            byte[] signature = mac.doFinal(utf8(signingInput));
+            return signingInput
+                    + "."
+                    + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
         } catch (GeneralSecurityException e) {
             throw new AssertionError(e);
         }
@@ -251,24 +256,26 @@ class JwtTokenProviderTest {
             String header = "{\"alg\":\"HS" + bits + "\",\"typ\":\"JWT\"}";
             assertEquals(
                     hmacToken("HmacSHA" + bits, secret, header, claims),
-                    issue(tokens(JwtAlgorithm.valueOf("HS" + bits), secret, NONE), "u"));
+                    issue(newProvider(JwtAlgorithm.valueOf("HS" + bits), secret, NO_KEY), "u"));
         }
     }
 
     @Test
     void tokenOfAnotherAlgorithmIsRejectedEvenWithTheSameKey() {
         byte[] key = pair(JwtAlgorithm.RS256).privateKey;
-        String token = issue(tokens(JwtAlgorithm.RS512, key, NONE), "u");
-        assertEquals(Optional.empty(), tokens(JwtAlgorithm.RS256, key, NONE).caller(token, 42));
+        String token = issue(newProvider(JwtAlgorithm.RS512, key, NO_KEY), "u");
+        assertEquals(
+                Optional.empty(),
+                newProvider(JwtAlgorithm.RS256, key, NO_KEY).resolveCaller(token, 42));
     }
 
     @Test
     void rsaKeyOf1024BitsIsAccepted() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
         generator.initialize(1024);
-        Pair keys = pair(generator.generateKeyPair());
-        JwtTokenProvider tokens = tokens(JwtAlgorithm.RS256, keys.privateKey, keys.publicKey);
-        assertTrue(tokens.caller(issue(tokens, "u"), 42).isPresent());
+        EncodedKeyPair keys = pair(generator.generateKeyPair());
+        JwtTokenProvider tokens = newProvider(JwtAlgorithm.RS256, keys.privateKey, keys.publicKey);
+        assertTrue(tokens.resolveCaller(issue(tokens, "u"), 42).isPresent());
     }
 
     /** RFC 7515, appendix A.1; RFC 8037, appendix A.4. */
@@ -281,7 +288,7 @@ class JwtTokenProviderTest {
                         base64.decode(
                                 "AyM1SysPpbyDfgZld3umj1qzKObwVMkoqQ-EstJQLr_T-1qS0gZH75aKtMN3Yj0i"
                                         + "PS4hcgUuTwjAzZr1Z9CAow"),
-                        NONE);
+                        NO_KEY);
         assertTrue(
                 hmac.verify(
                         JWSObject.parse(
@@ -289,11 +296,13 @@ class JwtTokenProviderTest {
                                         + "eHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19y"
                                         + "b290Ijp0cnVlfQ."
                                         + "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk")));
-        byte[] head = {0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20};
+        byte[] pkcs8Header = {
+            0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20
+        };
         byte[] seed = base64.decode("nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A");
-        byte[] der = Arrays.copyOf(head, head.length + seed.length);
-        System.arraycopy(seed, 0, der, head.length, seed.length);
-        JwtKeys ed = JwtKeys.of(JwtAlgorithm.EDDSA, pem("PRIVATE KEY", der), NONE);
+        byte[] der = Arrays.copyOf(pkcs8Header, pkcs8Header.length + seed.length);
+        System.arraycopy(seed, 0, der, pkcs8Header.length, seed.length);
+        JwtKeys ed = JwtKeys.of(JwtAlgorithm.EDDSA, pem("PRIVATE KEY", der), NO_KEY);
         assertTrue(
                 ed.verify(
                         JWSObject.parse(
@@ -313,37 +322,37 @@ class JwtTokenProviderTest {
     @Test
     @Tag("FL-76")
     void mismatchedKeysAreRejected(@TempDir Path directory) throws Exception {
-        Pair first = pair(JwtAlgorithm.RS256);
-        Pair second = generate(JwtAlgorithm.RS256);
+        EncodedKeyPair first = pair(JwtAlgorithm.RS256);
+        EncodedKeyPair second = generate(JwtAlgorithm.RS256);
         assertRejected(
                 "auth: public and private keys don't match",
                 JwtAlgorithm.RS256,
                 first.privateKey,
                 second.publicKey);
-        assertRejected("auth: missing key data", JwtAlgorithm.RS256, NONE, NONE);
-        assertRejected("auth: missing key data", JwtAlgorithm.HS256, NONE, first.publicKey);
+        assertRejected("auth: missing key data", JwtAlgorithm.RS256, NO_KEY, NO_KEY);
+        assertRejected("auth: missing key data", JwtAlgorithm.HS256, NO_KEY, first.publicKey);
         assertThrows(
                 IllegalArgumentException.class,
-                () -> JwtKeys.of(JwtAlgorithm.ES384, pair(JwtAlgorithm.ES256).privateKey, NONE));
+                () -> JwtKeys.of(JwtAlgorithm.ES384, pair(JwtAlgorithm.ES256).privateKey, NO_KEY));
         assertThrows(
                 IllegalArgumentException.class,
-                () -> JwtKeys.of(JwtAlgorithm.RS256, utf8("no key"), NONE));
+                () -> JwtKeys.of(JwtAlgorithm.RS256, utf8("no key"), NO_KEY));
         assertThrows(
                 IllegalArgumentException.class,
-                () -> JwtKeys.of(JwtAlgorithm.EDDSA, first.privateKey, NONE));
+                () -> JwtKeys.of(JwtAlgorithm.EDDSA, first.privateKey, NO_KEY));
 
         Path file = Files.write(directory.resolve("key.pem"), first.privateKey);
         String flag = "jwt,sign-method=PS384,ttl=PT1M,priv-key=" + file;
-        TokenConfig kind = TokenConfig.parse(flag, TTL, Duration::parse);
-        assertEquals(Duration.ofMinutes(1), ((TokenConfig.Jwt) kind).ttl());
+        TokenConfig config = TokenConfig.parse(flag, TTL, Duration::parse);
+        assertEquals(Duration.ofMinutes(1), ((TokenConfig.Jwt) config).ttl());
     }
 
     private static void assertRejected(
-            String text, JwtAlgorithm method, byte[] privateKey, byte[] publicKey) {
+            String text, JwtAlgorithm algorithm, byte[] privateKey, byte[] publicKey) {
         var thrown =
                 assertThrows(
                         IllegalArgumentException.class,
-                        () -> JwtKeys.of(method, privateKey, publicKey));
+                        () -> JwtKeys.of(algorithm, privateKey, publicKey));
         assertEquals(text, thrown.getMessage());
     }
 
@@ -353,7 +362,7 @@ class JwtTokenProviderTest {
      */
     @Test
     void readsPkcs1Keys() {
-        Pair keys = pair(JwtAlgorithm.RS256);
+        EncodedKeyPair keys = pair(JwtAlgorithm.RS256);
         JwtKeys.of(
                 JwtAlgorithm.RS256,
                 pem("RSA PRIVATE KEY", unwrapPkcs8(der(keys.privateKey))),
@@ -366,13 +375,13 @@ class JwtTokenProviderTest {
     void ecKeyWithoutPublicPointRequiresPublicKey() throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"));
-        Pair keys = pair(generator.generateKeyPair());
+        EncodedKeyPair keys = pair(generator.generateKeyPair());
         assertRejected(
                 "auth: the priv-key of --auth-token does not include its public key; extract it"
                         + " with openssl pkey -in KEY -pubout -out PUB, and add pub-key=PUB",
                 JwtAlgorithm.ES256,
                 keys.privateKey,
-                NONE);
+                NO_KEY);
         JwtKeys.of(JwtAlgorithm.ES256, keys.privateKey, keys.publicKey);
     }
 

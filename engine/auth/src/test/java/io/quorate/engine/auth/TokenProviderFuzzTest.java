@@ -31,11 +31,12 @@ class TokenProviderFuzzTest {
     void token(byte[] input) {
         String text = new String(input, UTF_8);
         simple.requiredIndex(text);
-        assertEquals(Optional.empty(), simple.caller(text, 1));
-        assertEquals(Optional.empty(), jwt.caller(text, 1));
+        assertEquals(Optional.empty(), simple.resolveCaller(text, 1));
+        assertEquals(Optional.empty(), jwt.resolveCaller(text, 1));
         String[] lines = text.split("\n", 2);
         if (lines.length < 2) return;
-        jwt.caller(JwtTokenProviderTest.hmacToken("HmacSHA256", SECRET, lines[0], lines[1]), 1);
+        jwt.resolveCaller(
+                JwtTokenProviderTest.hmacToken("HmacSHA256", SECRET, lines[0], lines[1]), 1);
     }
 
     static List<String> tokenSeeds() {

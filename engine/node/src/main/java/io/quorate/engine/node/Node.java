@@ -57,12 +57,12 @@ public final class Node implements AutoCloseable {
     private final ClusterSettings cluster;
     private final NodeRuntime runtime;
     private final NodeComponents components;
-    private final Ticker.Handle ticks;
+    private final Ticker.Handle tickHandle;
     private final PeriodicTasks periodicTasks;
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean transferLeadershipOnClose = true;
 
-    // Assigned by run(), before the node is published.
+    // Assigned by startLoops(), before the node is published.
     @SuppressWarnings("NullAway.Init")
     private Workers.Worker applyWorker;
 
@@ -116,10 +116,10 @@ public final class Node implements AutoCloseable {
             MetricRegistry metrics,
             NodeListener listener,
             NodeRuntime runtime) {
-        try (var onFailure = new CloseGuard(log, store)) {
+        try (var closeGuard = new CloseGuard(log, store)) {
             Node node = new Node(config, cluster, log, store, metrics, listener, runtime);
-            onFailure.release();
-            node.run();
+            closeGuard.release();
+            node.startLoops();
             return node;
         }
     }
@@ -140,23 +140,23 @@ public final class Node implements AutoCloseable {
                         config, cluster, log, store, registry, listener, runtime, this::halt);
         NodeGauges.register(registry, this);
         components.metrics.reloadStateGauges(memberId(), state());
-        this.ticks = runtime.ticker().start(config.tick(), this::tick);
+        this.tickHandle = runtime.ticker().start(config.tick(), this::tick);
         this.periodicTasks = components.startPeriodicTasks();
     }
 
     private void tick() {
-        components.raft.tick();
+        components.raftLoop.tick();
         components.peers.ifPresent(PeerManager::tick);
         components.leases.tick();
         components.v2Expirer.tick();
         components.authentication.tick();
         components.publisher.tick();
         components.versionMonitor.tick();
-        components.disk.tick();
+        components.diskMonitor.tick();
         components.shutdown.tick();
     }
 
-    private void run() {
+    private void startLoops() {
         String clusterVersion = clusterVersion();
         LOG.log(
                 INFO,
@@ -173,17 +173,19 @@ public final class Node implements AutoCloseable {
                                 ? "to_be_decided"
                                 : ServerVersion.majorMinor(clusterVersion)));
         List<Member> members = components.initialPeers;
-        // Before the loops start, or this would overwrite membership changes that they apply.
+        // Set the peers before the loops start, or this would overwrite membership changes that the
+        // loops apply.
         components.peers.ifPresent(peers -> peers.update(members));
         Workers workers = runtime.workers();
-        applyWorker = workers.start("apply-" + memberHex(), components.apply);
-        raftWorker = workers.start("raft-" + memberHex(), components.raft);
+        applyWorker = workers.start("apply-" + memberHex(), components.applyLoop);
+        raftWorker = workers.start("raft-" + memberHex(), components.raftLoop);
         lessorWorker = workers.start("lessor-" + memberHex(), components.lessor);
         if (components.state.isRemovedMember(components.identity.memberId())) {
             components.shutdown.onRemoved();
         } else {
             components.publisher.publish();
-            // A state that was never flushed lists no members yet.
+            // A sole member needs no tick advance. The list is empty if the state was never
+            // flushed.
             tickAdvance =
                     members.size() != 1
                             ? components.peers.flatMap(this::startTickAdvance)
@@ -204,7 +206,7 @@ public final class Node implements AutoCloseable {
                         components.identity.memberId(),
                         config.electionTicks(),
                         peers::activeCount,
-                        components.raft::advanceTicks,
+                        components.raftLoop::advanceTicks,
                         runtime.nanoTime(),
                         runtime.ticker()));
     }
@@ -264,8 +266,8 @@ public final class Node implements AutoCloseable {
      *     empty for none
      */
     public CompletableFuture<Result> reconfigure(Command change, String token) {
-        return change instanceof Command.MemberPromote learner
-                ? components.promoter.promote(learner, token)
+        return change instanceof Command.MemberPromote promotion
+                ? components.promoter.promote(promotion, token)
                 : components
                         .reconfigValidator
                         .check(change, components.inbox::status)
@@ -276,8 +278,8 @@ public final class Node implements AutoCloseable {
      * Checks whether a learner may be promoted, and changes nothing. Fails with NOT_LEADER,
      * MEMBER_NOT_FOUND, LEARNER_NOT_READY, NOT_ENOUGH_STARTED or STOPPED.
      */
-    public CompletableFuture<Void> checkPromotion(long learner) {
-        return components.promoter.check(new Command.MemberPromote(learner));
+    public CompletableFuture<Void> checkPromotion(long learnerId) {
+        return components.promoter.check(new Command.MemberPromote(learnerId));
     }
 
     /**
@@ -396,7 +398,7 @@ public final class Node implements AutoCloseable {
 
     /** Returns the IDs of all leases. The leader sorts them by expiry time. */
     public List<Long> leases() {
-        return components.leases.ids();
+        return components.leases.leaseIds();
     }
 
     /** Returns the state machine for reading. Only this node may modify it. */
@@ -409,7 +411,7 @@ public final class Node implements AutoCloseable {
      * it could not replicate the alarm yet.
      */
     public List<Alarm> alarms() {
-        return components.disk.alarms();
+        return components.diskMonitor.alarms();
     }
 
     /**
@@ -426,8 +428,8 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Returns the space freed by compaction to the file system. Writes wait meanwhile; reads do
-     * not. A storage error stops the member.
+     * Returns the space freed by compaction to the file system. Writes are blocked during
+     * defragmentation; reads are not. A storage error stops the member.
      */
     public void defragment() {
         components.maintenance.defragment();
@@ -450,7 +452,7 @@ public final class Node implements AutoCloseable {
 
     /** Returns the current status of this member. */
     public NodeStatus status() {
-        RaftLoop.View view = components.raft.view();
+        RaftLoop.View view = components.raftLoop.view();
         return new NodeStatus(
                 components.identity.clusterId(),
                 components.identity.memberId(),
@@ -482,12 +484,12 @@ public final class Node implements AutoCloseable {
 
     /** Returns the current Raft term. */
     public long term() {
-        return components.raft.view().term();
+        return components.raftLoop.view().term();
     }
 
     /** Returns the ID of the leader, or 0 if none is known. */
     public long leader() {
-        return components.raft.view().leader();
+        return components.raftLoop.view().leader();
     }
 
     /**
@@ -495,11 +497,11 @@ public final class Node implements AutoCloseable {
      * one.
      */
     public Optional<Duration> leaderAge() {
-        OptionalLong elected = components.raft.leaderChangedAt();
-        return elected.isEmpty()
+        OptionalLong electedAt = components.raftLoop.leaderChangedAt();
+        return electedAt.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
-                        Duration.ofNanos(runtime.nanoTime().getAsLong() - elected.getAsLong()));
+                        Duration.ofNanos(runtime.nanoTime().getAsLong() - electedAt.getAsLong()));
     }
 
     /** Returns the statistics of sent and received append messages. */
@@ -509,17 +511,22 @@ public final class Node implements AutoCloseable {
 
     /** Returns whether this member is a learner in its applied configuration. */
     public boolean isLearner() {
-        return components.raft.view().conf().learners().contains(components.identity.memberId());
+        return components
+                .raftLoop
+                .view()
+                .conf()
+                .learners()
+                .contains(components.identity.memberId());
     }
 
     /** Returns the highest log index known to be committed. */
     public long committedIndex() {
-        return components.raft.view().commit();
+        return components.raftLoop.view().commit();
     }
 
     /** Returns the highest log index that is visible to reads. */
     public long appliedIndex() {
-        return components.apply.applied().index();
+        return components.applyLoop.applied().index();
     }
 
     /** Returns the number of local proposals in flight. */
@@ -563,8 +570,8 @@ public final class Node implements AutoCloseable {
     /** Fails all pending requests and signals the loops to stop, without waiting for them. */
     private void halt() {
         failPendingRequests();
-        components.raft.post(RaftEvent.Signal.STOP);
-        components.apply.stop();
+        components.raftLoop.post(RaftEvent.Signal.STOP);
+        components.applyLoop.stop();
     }
 
     private void failPendingRequests() {
@@ -593,14 +600,14 @@ public final class Node implements AutoCloseable {
         components.shutdown.begin();
         periodicTasks.close();
         tickAdvance.ifPresent(ElectionTickAdvance::close);
-        ticks.close();
+        tickHandle.close();
         components.peers.ifPresent(PeerManager::close);
         failPendingRequests();
         lessorWorker.join();
-        components.raft.stop();
+        components.raftLoop.stop();
         raftWorker.join();
-        // Only after the Raft thread, which feeds the apply loop, has stopped.
-        components.apply.stop();
+        // Stop the apply loop only after the Raft thread, which feeds it, has stopped.
+        components.applyLoop.stop();
         applyWorker.join();
         components.state.close();
         try (components.store) {

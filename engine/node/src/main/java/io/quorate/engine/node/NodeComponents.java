@@ -113,7 +113,7 @@ final class NodeComponents {
     final List<Member> initialPeers;
     final NodeMetrics metrics;
     final ShutdownCoordinator shutdown;
-    final DiskSpaceMonitor disk;
+    final DiskSpaceMonitor diskMonitor;
     final RaftInbox inbox;
     final Proposer proposer;
     final MaintenanceOperations maintenance;
@@ -128,8 +128,8 @@ final class NodeComponents {
     final ReconfigValidator reconfigValidator;
     final LearnerPromoter promoter;
     final LeadershipTransfer leadershipTransfer;
-    final ApplyLoop apply;
-    final RaftLoop raft;
+    final ApplyLoop applyLoop;
+    final RaftLoop raftLoop;
     final PeerHttpClient peerClient;
 
     /** A separate connection pool, so that slow requests cannot delay lease renewals. */
@@ -139,9 +139,9 @@ final class NodeComponents {
     private final NodeRuntime runtime;
     private final LongSupplier nanoTime;
     private final Mailbox<RaftEvent> events = new Mailbox<>();
-    private final PendingProposals pending;
+    private final PendingProposals pendingProposals;
     private final BackendQuota quota;
-    private final CorruptionChecker checker;
+    private final CorruptionChecker corruptionChecker;
     private final TimeoutClassifier timeoutClassifier;
 
     /**
@@ -173,14 +173,14 @@ final class NodeComponents {
                         task -> runtime.workers().execute("watch-dispatch", task));
 
         // Identity and initial state.
-        var etcdPeers = new EtcdApplySettings(config.minLeaseTtl(), cluster.maxLearners());
+        var etcdApplySettings = new EtcdApplySettings(config.minLeaseTtl(), cluster.maxLearners());
         var modeSwitch =
                 new CompatibilityModeSwitch(
                         log,
                         state,
                         cluster.transportFactory()
                                 .filter(TransportFactory::supportsEtcdPeers)
-                                .map(present -> etcdPeers));
+                                .map(present -> etcdApplySettings));
         modeSwitch.drainOldMode();
         var bootstrap = Bootstrap.of(config, cluster, log, state);
         modeSwitch.enterNewMode();
@@ -192,21 +192,21 @@ final class NodeComponents {
         // Shutdown handling and the inputs of the Raft loop.
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
         this.inbox = new RaftInbox(events, nanoTime, timeout.toNanos(), shutdown::isStopping);
-        var ids = new RequestIdGenerator(memberId, runtime.wallClock().millis());
+        var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota = new BackendQuota(config.maintenance(), state::sizeOnDisk);
-        this.disk =
+        this.diskMonitor =
                 new DiskSpaceMonitor(memberId, state::alarms, this::raiseAlarm, this::retryCommit);
-        this.pending = new PendingProposals(metrics);
+        this.pendingProposals = new PendingProposals(metrics);
         this.proposer =
                 new Proposer(
                         memberId,
                         config,
                         state,
                         quota,
-                        disk,
-                        ids,
-                        this::backlog,
-                        pending,
+                        diskMonitor,
+                        requestIds,
+                        this::applyBacklog,
+                        pendingProposals,
                         events::post,
                         metrics,
                         nanoTime,
@@ -224,18 +224,18 @@ final class NodeComponents {
                         cluster.transportFactory().flatMap(TransportFactory::sslSocketFactory));
         var hashClient = new PeerHashClient(identity, state::members, peerClient);
         boolean standalone = cluster.transportFactory().isEmpty();
-        this.checker =
-                checker(
+        this.corruptionChecker =
+                createCorruptionChecker(
                         standalone ? PeerHashes.NONE : hashClient,
                         standalone ? V2StoreChecker.PeerV2Hashes.NONE : hashClient::fetchV2Hashes);
         if (config.maintenance().corruptCheck().initial()) {
-            checker.initialCheck();
+            corruptionChecker.initialCheck();
         }
 
         // Publication, cluster version, leases and authentication.
         this.publisher =
                 new MemberPublisher(identity, config, timeout, this::publish, shutdown::isStopping);
-        var versions = new PeerVersionClient(memberId, state::members, peerClient);
+        var versionClient = new PeerVersionClient(memberId, state::members, peerClient);
         this.versionMonitor =
                 new ClusterVersionMonitor(
                         state,
@@ -244,7 +244,7 @@ final class NodeComponents {
                         proposer::propose,
                         () ->
                                 CompletableFuture.supplyAsync(
-                                        versions::lowest,
+                                        versionClient::fetchLowestVersion,
                                         task ->
                                                 runtime.workers()
                                                         .execute("member-versions", task)));
@@ -254,7 +254,7 @@ final class NodeComponents {
                         this::isLeader,
                         runtime.wallClock(),
                         command -> proposer.propose(command, term()));
-        this.lessor = lessor();
+        this.lessor = createLessor();
         this.authentication =
                 new Authentication(
                         state,
@@ -278,8 +278,8 @@ final class NodeComponents {
                         state.applied().index(),
                         bootstrap.conf(),
                         snapshots);
-        RawNode rawNode = rawNode(bootstrap, storage);
-        this.peers = cluster.transportFactory().map(this::peers);
+        RawNode rawNode = createRawNode(bootstrap, storage);
+        this.peers = cluster.transportFactory().map(this::createPeerManager);
         this.appendStatistics =
                 peers.map(PeerManager::appendStatistics)
                         .orElseGet(() -> new AppendStatistics(nanoTime));
@@ -290,13 +290,14 @@ final class NodeComponents {
                         state,
                         peers.map(present -> present::connectedSince),
                         nanoTime);
-        this.apply = applyLoop();
-        this.raft = raftLoop(rawNode, bootstrap, storage, snapshots, ids.next());
-        this.timeoutClassifier = new TimeoutClassifier(config, raft, reconfigValidator);
+        this.applyLoop = createApplyLoop();
+        this.raftLoop = createRaftLoop(rawNode, bootstrap, storage, snapshots, requestIds.next());
+        this.timeoutClassifier = new TimeoutClassifier(config, raftLoop, reconfigValidator);
 
         // Operations that need more than one proposal.
         this.leadershipTransfer =
-                new LeadershipTransfer(memberId, timeout, reconfigValidator, raft, inbox, nanoTime);
+                new LeadershipTransfer(
+                        memberId, timeout, reconfigValidator, raftLoop, inbox, nanoTime);
         this.promoter =
                 new LearnerPromoter(
                         memberId,
@@ -304,15 +305,15 @@ final class NodeComponents {
                         reconfigValidator,
                         peerClient,
                         state,
-                        metrics::promotionFailed);
+                        metrics::recordPromotionFailure);
         this.leases =
                 new LeaseManager(
                         config,
                         state,
-                        ids::next,
+                        requestIds::next,
                         proposer::propose,
                         lessor,
-                        peers.map(present -> leaseForwarder()),
+                        peers.map(present -> createLeaseForwarder()),
                         this::isLeader,
                         nanoTime);
     }
@@ -326,15 +327,15 @@ final class NodeComponents {
     }
 
     private boolean isLeader() {
-        return raft.view().isLeader();
+        return raftLoop.view().isLeader();
     }
 
     private long leader() {
-        return raft.view().leader();
+        return raftLoop.view().leader();
     }
 
     private long term() {
-        return raft.view().term();
+        return raftLoop.view().term();
     }
 
     private CompletableFuture<?> raiseAlarm(Alarm alarm) {
@@ -342,12 +343,12 @@ final class NodeComponents {
     }
 
     private void retryCommit() {
-        apply.retryCommit();
+        applyLoop.retryCommit();
     }
 
     /** Returns the number of entries that are committed but not yet applied. */
-    private long backlog() {
-        return raft.view().commit() - apply.applied().index();
+    private long applyBacklog() {
+        return raftLoop.view().commit() - applyLoop.applied().index();
     }
 
     /** Starts automatic compaction and the periodic corruption checks. */
@@ -358,13 +359,14 @@ final class NodeComponents {
                         state::revision,
                         this::isLeader,
                         revision -> proposer.propose(new Command.Compact(revision, false))),
-                checker,
+                corruptionChecker,
                 this::isLeader,
                 nanoTime,
                 runtime.ticker());
     }
 
-    private CorruptionChecker checker(PeerHashes peerHashes, V2StoreChecker.PeerV2Hashes v2Hashes) {
+    private CorruptionChecker createCorruptionChecker(
+            PeerHashes peerHashes, V2StoreChecker.PeerV2Hashes v2Hashes) {
         Runnable readBarrier = () -> inbox.readBarrier().join();
         return new CorruptionChecker(
                 identity.memberId(),
@@ -377,8 +379,8 @@ final class NodeComponents {
                                 new Command.RaiseAlarm(new Alarm(corruptMemberId, Alarm.CORRUPT))));
     }
 
-    private Lessor lessor() {
-        var times =
+    private Lessor createLessor() {
+        var timing =
                 new Lessor.Timing(
                         config.tick().toNanos(),
                         config.electionTimeout().toNanos(),
@@ -399,11 +401,11 @@ final class NodeComponents {
                 },
                 metrics.leases,
                 nanoTime,
-                times,
+                timing,
                 shutdown::fail);
     }
 
-    private LeaseForwarder leaseForwarder() {
+    private LeaseForwarder createLeaseForwarder() {
         return new LeaseForwarder(
                 lessor,
                 new LeaseForwarder.Leadership(
@@ -418,20 +420,20 @@ final class NodeComponents {
                 config.electionTimeout().toNanos());
     }
 
-    private PeerManager peers(TransportFactory network) {
+    private PeerManager createPeerManager(TransportFactory transportFactory) {
         return new PeerManager(
                 identity,
                 config.peerUrls(),
                 state,
-                inbox::fromPeer,
+                inbox::postFromPeer,
                 shutdown::onRemoved,
-                disk,
+                diskMonitor,
                 metrics.snapshots,
                 nanoTime,
-                network);
+                transportFactory);
     }
 
-    private RawNode rawNode(Bootstrap bootstrap, RaftLogStorage storage) {
+    private RawNode createRawNode(Bootstrap bootstrap, RaftLogStorage storage) {
         var rawNode =
                 new RawNode(
                         new RaftConfig(
@@ -458,7 +460,7 @@ final class NodeComponents {
         return rawNode;
     }
 
-    private ApplyLoop applyLoop() {
+    private ApplyLoop createApplyLoop() {
         var checkpointer =
                 new Checkpointer(
                         config,
@@ -467,7 +469,7 @@ final class NodeComponents {
                         metrics.checkpoints,
                         position -> events.post(new RaftEvent.Checkpointed(position)),
                         shutdown::fail,
-                        disk);
+                        diskMonitor);
         var observer =
                 new ApplyObserver(
                         metrics,
@@ -479,7 +481,7 @@ final class NodeComponents {
                         runtime.wallClock());
         return new ApplyLoop(
                 state,
-                pending,
+                pendingProposals,
                 checkpointer,
                 observer,
                 quota,
@@ -492,10 +494,10 @@ final class NodeComponents {
                 events::post,
                 shutdown::fail,
                 shutdown::hasFailed,
-                disk);
+                diskMonitor);
     }
 
-    private RaftLoop raftLoop(
+    private RaftLoop createRaftLoop(
             RawNode rawNode,
             Bootstrap bootstrap,
             RaftLogStorage storage,
@@ -508,10 +510,10 @@ final class NodeComponents {
                 bootstrap.conf(),
                 state.applied(),
                 storage,
-                disk,
+                diskMonitor,
                 new RaftLoop.LogCompactor(config.catchUpEntries(), config.maxLogBytes()),
                 new ReadIndexQueue(metrics, initialReadId),
-                pending,
+                pendingProposals,
                 new ForwardedProposalBuffer(config.electionTicks()),
                 new ProposalRetries(config.electionTicks()),
                 metrics,
@@ -549,17 +551,17 @@ final class NodeComponents {
     private final class RaftCallbacks implements RaftLoop.Callbacks {
         @Override
         public void apply(List<Entry> entries, List<Message> responses) {
-            apply.apply(entries, responses);
+            applyLoop.apply(entries, responses);
         }
 
         @Override
         public long appliedIndex() {
-            return apply.applied().index();
+            return applyLoop.applied().index();
         }
 
         @Override
         public void install(ReceivedSnapshot snapshot) {
-            apply.install(snapshot);
+            applyLoop.install(snapshot);
         }
 
         @Override

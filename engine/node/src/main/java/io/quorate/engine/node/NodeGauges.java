@@ -62,7 +62,7 @@ final class NodeGauges {
         registry.gauge(
                 "etcd_debugging_mvcc_watch_stream_total",
                 "Total number of watch streams.",
-                watches::streamCount);
+                watches::openStreamCount);
         registry.gauge(
                 "etcd_debugging_mvcc_watcher_total",
                 "Total number of watchers.",

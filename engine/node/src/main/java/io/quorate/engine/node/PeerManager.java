@@ -70,13 +70,13 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private static final int MAX_LOGGED_PEERS = 256;
 
     /** Ticks between two checks for peers whose recorded URLs may be stale. */
-    private static final int STALE_URL_TICKS = 20;
+    private static final int STALE_URL_CHECK_TICKS = 20;
 
     private final LogIdentity identity;
     private final StateMachine state;
-    private final Consumer<RaftEvent> raft;
+    private final Consumer<RaftEvent> raftEventSink;
     private final Runnable onRemoved;
-    private final DiskSpaceMonitor disk;
+    private final DiskSpaceMonitor diskMonitor;
     private final SnapshotMetrics metrics;
     private final LongSupplier nanoTime;
     private final AppendStatistics appendStatistics;
@@ -84,15 +84,16 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final Transport transport;
 
     // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
-    private final Map<Long, List<byte[]>> unsent = new LinkedHashMap<>();
+    private final Map<Long, List<byte[]>> unsentMessages = new LinkedHashMap<>();
 
     // Guarded by this: the peers registered with the transport.
-    private final Map<Long, Peer> known = new HashMap<>();
-    // Guarded by this: the members as last recorded, and as they described themselves when dialing.
-    private final Map<Long, Peer> recorded = new HashMap<>();
-    private final Map<Long, Peer> announced = new HashMap<>();
+    private final Map<Long, Peer> registeredPeers = new HashMap<>();
+    // Guarded by this: the peers as recorded in the membership, and as they announced themselves
+    // when they connected.
+    private final Map<Long, Peer> recordedPeers = new HashMap<>();
+    private final Map<Long, Peer> announcedPeers = new HashMap<>();
     private int ticks;
-    private final Semaphore receiving = new Semaphore(1);
+    private final Semaphore snapshotPermit = new Semaphore(1);
     // The last warning per peer, so that repeated rejections are logged once.
     private final Map<Long, String> lastWarnings = new ConcurrentHashMap<>();
 
@@ -100,7 +101,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
      * Opens the transport.
      *
      * @param peerUrls the peer URLs of this member
-     * @param raft receives the incoming messages
+     * @param raftEventSink receives the incoming messages
      * @param onRemoved called, possibly repeatedly, when a peer reports that this member was
      *     removed
      */
@@ -108,17 +109,17 @@ final class PeerManager implements PeerSender, AutoCloseable {
             LogIdentity identity,
             List<String> peerUrls,
             StateMachine state,
-            Consumer<RaftEvent> raft,
+            Consumer<RaftEvent> raftEventSink,
             Runnable onRemoved,
-            DiskSpaceMonitor disk,
+            DiskSpaceMonitor diskMonitor,
             SnapshotMetrics metrics,
             LongSupplier nanoTime,
             TransportFactory transportFactory) {
         this.identity = identity;
         this.state = state;
-        this.raft = raft;
+        this.raftEventSink = raftEventSink;
         this.onRemoved = onRemoved;
-        this.disk = disk;
+        this.diskMonitor = diskMonitor;
         this.format = transportFactory.snapshotFormat();
         this.metrics = metrics;
         this.nanoTime = nanoTime;
@@ -136,63 +137,64 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     /** Sets the peers to the given members, excluding this one, and drops removed members. */
     synchronized void update(List<Member> members) {
-        Map<Long, Peer> desired = new HashMap<>();
+        Map<Long, Peer> desiredPeers = new HashMap<>();
         for (Member member : members) {
             if (member.peerUrls().stream().allMatch(url -> MemberUrl.tryParse(url).isEmpty())) {
-                // Keep using its previous or announced address. Otherwise a running voter would be
-                // cut off, and the repair might not reach a quorum.
+                // Keep using the member's previous or announced address. Otherwise a running voter
+                // would be cut off, and the update that corrects its URL might not reach a quorum.
                 warnOnce(
                         member.id(),
                         "member has no valid peer URL; correct it with \"etcdctl member update\""
                                 + " or remove it with \"etcdctl member remove\"");
             } else if (member.id() != identity.memberId()) {
-                desired.put(member.id(), new Peer(member.id(), member.peerUrls()));
+                desiredPeers.put(member.id(), new Peer(member.id(), member.peerUrls()));
             }
         }
-        recorded.clear();
-        recorded.putAll(desired);
+        recordedPeers.clear();
+        recordedPeers.putAll(desiredPeers);
         // An unknown peer that has connected is kept until it is known to be removed.
-        known.forEach((id, peer) -> {
+        registeredPeers.forEach((id, peer) -> {
             if (!state.isRemovedMember(id)) {
-                desired.putIfAbsent(id, peer);
+                desiredPeers.putIfAbsent(id, peer);
             }
         });
-        known.keySet().stream()
-                .filter(id -> !desired.containsKey(id))
+        registeredPeers.keySet().stream()
+                .filter(id -> !desiredPeers.containsKey(id))
                 .toList()
                 .forEach(this::removePeer);
-        desired.values().forEach(this::put);
+        desiredPeers.values().forEach(this::putPeer);
     }
 
     /**
-     * Adds the URLs that a disconnected peer has announced to those that are dialed.
+     * Also dials the URLs that a disconnected peer has announced.
      *
      * <p>The state lags behind the cluster after a restart or during a join, so it may record a URL
-     * that the peer has since left. This member could then never respond to that peer, and never
+     * that the peer no longer uses. This member could then never respond to that peer, and never
      * receive the entry that updates the URL.
      */
     synchronized void tick() {
-        if (++ticks % STALE_URL_TICKS != 0) return;
-        announced.forEach((id, peer) -> {
-            if (isConnected(id) || requireNonNull(known.get(id)).urls().containsAll(peer.urls())) {
+        if (++ticks % STALE_URL_CHECK_TICKS != 0) return;
+        announcedPeers.forEach((id, peer) -> {
+            if (isConnected(id)
+                    || requireNonNull(registeredPeers.get(id)).urls().containsAll(peer.urls())) {
                 return;
             }
-            var urls = new LinkedHashSet<>(recorded.getOrDefault(id, peer).urls());
+            var urls = new LinkedHashSet<>(recordedPeers.getOrDefault(id, peer).urls());
             urls.addAll(peer.urls());
-            put(new Peer(id, List.copyOf(urls)));
+            putPeer(new Peer(id, List.copyOf(urls)));
         });
     }
 
-    private synchronized void put(Peer peer) {
-        Peer old = known.get(peer.memberId());
-        if (peer.equals(old)) {
+    private synchronized void putPeer(Peer peer) {
+        Peer previousPeer = registeredPeers.get(peer.memberId());
+        if (peer.equals(previousPeer)) {
             return;
         }
         transport.putPeer(peer);
-        known.put(peer.memberId(), peer);
+        registeredPeers.put(peer.memberId(), peer);
         LOG.log(
                 INFO,
-                old == null ? "added remote peer" : "updated remote peer",
+                previousPeer == null ? "added remote peer" : "updated remote peer",
                 LogFields.of(
                         "local-member-id",
                         hex(identity.memberId()),
@@ -203,8 +205,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
     }
 
     private void removePeer(long id) {
-        known.remove(id);
-        announced.remove(id);
+        registeredPeers.remove(id);
+        announcedPeers.remove(id);
         transport.removePeer(id);
         LOG.log(
                 INFO,
@@ -220,20 +222,20 @@ final class PeerManager implements PeerSender, AutoCloseable {
     public void send(Message message) {
         byte[] bytes = RaftMessageCodec.encode(message);
         appendStatistics.sent(message, bytes.length);
-        unsent.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
+        unsentMessages.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
     }
 
     @Override
     public void flush() {
-        unsent.forEach(transport::sendAll);
-        unsent.clear();
+        unsentMessages.forEach(transport::sendAll);
+        unsentMessages.clear();
     }
 
     @Override
     public void sendSnapshot(Message message, ReadView view) {
         long to = message.to();
         LOG.log(INFO, "sending database snapshot", logFields(to, message.requireSnapshot()));
-        SnapshotMetrics.Transfer transfer = metrics.sending(to);
+        SnapshotMetrics.Transfer transfer = metrics.startSend(to);
         long start = nanoTime.getAsLong();
         transport
                 .sendSnapshot(to, RaftMessageCodec.encode(message), new ViewBody(view, format))
@@ -249,7 +251,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                         fields.put("error", String.valueOf(thrown.getMessage()));
                         LOG.log(WARNING, "failed to send database snapshot", fields);
                     }
-                    raft.accept(new RaftEvent.SnapshotSent(to, thrown == null));
+                    raftEventSink.accept(new RaftEvent.SnapshotSent(to, thrown == null));
                 });
     }
 
@@ -295,7 +297,10 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     /** Returns the number of connected peers. */
     synchronized int activeCount() {
-        return (int) known.keySet().stream().filter(id -> connectedSince(id).isPresent()).count();
+        return (int)
+                registeredPeers.keySet().stream()
+                        .filter(id -> connectedSince(id).isPresent())
+                        .count();
     }
 
     @Override
@@ -333,10 +338,10 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 return Optional.of(RejectionReason.REMOVED);
             }
             synchronized (PeerManager.this) {
-                if (!known.containsKey(from.memberId())) {
-                    put(from);
+                if (!registeredPeers.containsKey(from.memberId())) {
+                    putPeer(from);
                 }
-                announced.put(from.memberId(), from);
+                announcedPeers.put(from.memberId(), from);
             }
             return Optional.empty();
         }
@@ -349,17 +354,17 @@ final class PeerManager implements PeerSender, AutoCloseable {
         @Override
         public void onMessages(long from, List<byte[]> encoded) {
             List<Message> messages = new ArrayList<>(encoded.size());
-            for (byte[] bytes : encoded) decode(from, bytes, messages);
-            if (!messages.isEmpty()) raft.accept(new RaftEvent.Step(messages));
+            for (byte[] bytes : encoded) decodeInto(from, bytes, messages);
+            if (!messages.isEmpty()) raftEventSink.accept(new RaftEvent.Step(messages));
         }
 
-        private void decode(long from, byte[] bytes, List<Message> target) {
+        private void decodeInto(long from, byte[] bytes, List<Message> target) {
             try {
                 Message message = RaftMessageCodec.decode(bytes);
                 PeerMessageValidator.validate(message, false);
                 if (message.to() == identity.memberId()) {
                     appendStatistics.received(message, bytes.length);
-                    if (message.type() == MessageType.PROP) addValid(from, message, target);
+                    if (message.type() == MessageType.PROP) addValidProposal(from, message, target);
                     else target.add(message);
                 }
             } catch (IllegalArgumentException e) {
@@ -368,14 +373,14 @@ final class PeerManager implements PeerSender, AutoCloseable {
         }
 
         /** Drops the invalid entries of a forwarded proposal; their clients time out. */
-        private void addValid(long from, Message proposal, List<Message> target) {
-            List<Entry> valid = new ArrayList<>(proposal.entries().size());
+        private void addValidProposal(long from, Message proposal, List<Message> target) {
+            List<Entry> validEntries = new ArrayList<>(proposal.entries().size());
             for (Entry entry : proposal.entries()) {
-                Optional<String> rejection = ProposalValidator.rejection(entry, state);
-                if (rejection.isEmpty()) valid.add(entry);
+                Optional<String> rejection = ProposalValidator.rejectionReason(entry, state);
+                if (rejection.isEmpty()) validEntries.add(entry);
                 else warnOnce(from, "dropped an invalid forwarded proposal", rejection.get());
             }
-            if (!valid.isEmpty()) target.add(proposal.withEntries(valid));
+            if (!validEntries.isEmpty()) target.add(proposal.withEntries(validEntries));
         }
 
         @Override
@@ -394,31 +399,31 @@ final class PeerManager implements PeerSender, AutoCloseable {
         @Override
         public CompletableFuture<Void> receiveSnapshot(long from, byte[] header, InputStream body)
                 throws IOException {
-            if (!receiving.tryAcquire()) {
+            if (!snapshotPermit.tryAcquire()) {
                 throw new IOException("another snapshot is being received; retry later");
             }
             CompletableFuture<Void> outcome = null;
-            SnapshotMetrics.Transfer transfer = metrics.receiving(from);
+            SnapshotMetrics.Transfer transfer = metrics.startReceive(from);
             long start = nanoTime.getAsLong();
             try {
-                outcome = receive(from, decodeSnapshotHeader(header), body);
+                outcome = stageSnapshot(from, decodeSnapshotHeader(header), body);
             } catch (StorageException e) {
                 // The sender will retry.
                 if (e instanceof StorageException.NoSpaceException noSpace) {
-                    disk.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, noSpace);
+                    diskMonitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, noSpace);
                 }
                 throw new IOException("cannot store the snapshot: " + e.getMessage(), e);
             } finally {
                 if (outcome == null) {
                     transfer.end(false, nanoTime.getAsLong() - start);
-                    receiving.release();
+                    snapshotPermit.release();
                 }
             }
             return outcome.whenComplete((done, thrown) -> {
                 long nanos = nanoTime.getAsLong() - start;
                 transfer.end(thrown == null, nanos);
-                if (thrown == null) metrics.saved(nanos);
-                receiving.release();
+                if (thrown == null) metrics.recordSave(nanos);
+                snapshotPermit.release();
             });
         }
 
@@ -433,7 +438,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             }
         }
 
-        private CompletableFuture<Void> receive(long from, Message message, InputStream body)
+        private CompletableFuture<Void> stageSnapshot(long from, Message message, InputStream body)
                 throws IOException {
             LOG.log(
                     INFO,
@@ -447,7 +452,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             try {
                 format.read(message.requireSnapshot(), body, installer);
                 installer.prepare();
-                disk.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
+                diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
                 staged = true;
             } catch (IOException
                     | StorageException.IncompatibleFormatException
@@ -463,7 +468,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             }
             ReceivedSnapshot received =
                     new ReceivedSnapshot(message, installer, new CompletableFuture<>());
-            raft.accept(new RaftEvent.SnapshotReceived(received));
+            raftEventSink.accept(new RaftEvent.SnapshotReceived(received));
             return received.future()
                     .thenRun(() ->
                             LOG.log(
@@ -474,8 +479,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
         @Override
         public void onUnreachable(long to) {
-            appendStatistics.failed(to);
-            raft.accept(new RaftEvent.Unreachable(to));
+            appendStatistics.recordFailure(to);
+            raftEventSink.accept(new RaftEvent.Unreachable(to));
         }
 
         @Override
@@ -484,7 +489,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 // etcd logs different messages on the dialing side and on the accepting side.
                 boolean known;
                 synchronized (PeerManager.this) {
-                    known = PeerManager.this.known.containsKey(memberId);
+                    known = PeerManager.this.registeredPeers.containsKey(memberId);
                 }
                 String warning =
                         known

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *       the node.
  * </ul>
  *
- * <p>Thread-safe, except that only the ticker thread may call {@link #tick}.
+ * <p>Thread-safe, except that only the ticker thread may call {@link #tickInterval}.
  */
 final class ShutdownCoordinator {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -31,7 +31,7 @@ final class ShutdownCoordinator {
     private static final Duration REMOVAL_DELAY = Duration.ofSeconds(1);
 
     private final String memberHex;
-    private final Duration tick;
+    private final Duration tickInterval;
     private final NodeListener listener;
     private final Runnable halt;
     private final AtomicBoolean failureReported = new AtomicBoolean();
@@ -44,12 +44,13 @@ final class ShutdownCoordinator {
     /**
      * Creates a coordinator.
      *
-     * @param tick the interval between calls of {@link #tick}
+     * @param tickInterval the interval between calls of {@link #tickInterval}
      * @param halt stops the components after a failure, without waiting for them
      */
-    ShutdownCoordinator(long memberId, Duration tick, NodeListener listener, Runnable halt) {
+    ShutdownCoordinator(
+            long memberId, Duration tickInterval, NodeListener listener, Runnable halt) {
         this.memberHex = Long.toHexString(memberId);
-        this.tick = tick;
+        this.tickInterval = tickInterval;
         this.listener = listener;
         this.halt = halt;
     }
@@ -79,7 +80,7 @@ final class ShutdownCoordinator {
         if (!failureReported.compareAndSet(false, true)) {
             return;
         }
-        Throwable root =
+        Throwable rootCause =
                 cause instanceof CompletionException e && e.getCause() != null
                         ? e.getCause()
                         : cause;
@@ -88,9 +89,9 @@ final class ShutdownCoordinator {
         halt.run();
         LOG.log(
                 ERROR,
-                failureMessage(root),
-                LogFields.of("local-member-id", memberHex, "error", String.valueOf(root)));
-        listener.failed(root);
+                failureMessage(rootCause),
+                LogFields.of("local-member-id", memberHex, "error", String.valueOf(rootCause)));
+        listener.failed(rootCause);
     }
 
     /** Returns the log message for a fatal error, with the operator's next step. */
@@ -128,7 +129,7 @@ final class ShutdownCoordinator {
                         "error",
                         "the member has been permanently removed from the cluster"));
         LOG.log(WARNING, "data-dir used by this member must be removed");
-        removalTicks.set(Math.max(1, REMOVAL_DELAY.dividedBy(tick)));
+        removalTicks.set(Math.max(1, REMOVAL_DELAY.dividedBy(tickInterval)));
     }
 
     /** Advances the removal delay by one tick. */

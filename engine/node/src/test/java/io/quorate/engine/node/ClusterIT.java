@@ -80,16 +80,16 @@ final class ClusterIT {
     void lostReadIndexRequestIsRetried() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
+            Replica isolatedFollower = cluster.followers().getFirst();
             TestMember.await(leader.put("key", "before"));
-            cluster.network.isolate(isolated.id());
-            CompletableFuture<Void> read = isolated.node.readBarrier();
+            cluster.network.isolate(isolatedFollower.id());
+            CompletableFuture<Void> read = isolatedFollower.node.readBarrier();
             TestMember.await(leader.put("key", "after"));
-            until(() -> isolated.node.leader() == 0);
+            until(() -> isolatedFollower.node.leader() == 0);
             assertFalse(read.isDone());
-            cluster.network.rejoin(isolated.id());
+            cluster.network.rejoin(isolatedFollower.id());
             TestMember.await(read);
-            assertEquals("after", isolated.getLocally("key"));
+            assertEquals("after", isolatedFollower.getLocally("key"));
         }
     }
 
@@ -99,9 +99,9 @@ final class ClusterIT {
         try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
             cluster.start("a", TestCluster.memory(), null);
             cluster.start("b", TestCluster.memory(), null);
-            SimulatedLog disk = new SimulatedLog();
+            SimulatedLog candidateLog = new SimulatedLog();
             Replica candidate =
-                    cluster.start("c", disk, TestCluster.state(TestCluster.memory(), null));
+                    cluster.start("c", candidateLog, TestCluster.state(TestCluster.memory(), null));
             cluster.awaitReady();
             until(() -> candidate.node.state().clusterVersion().isPresent());
             Replica leader = cluster.leader();
@@ -116,7 +116,7 @@ final class ClusterIT {
             TestMember.await(leader.put("key", "value"));
             assertTrue(cluster.hashesMatch());
             long term = leader.node.term();
-            disk.stall();
+            candidateLog.stall();
             var unused = leader.node.moveLeader(candidate.id());
             until(() -> candidate.node.term() == term + 1);
             // Completes after the iteration in which it became a candidate.
@@ -131,7 +131,7 @@ final class ClusterIT {
                             "a vote request was sent before the term was durable");
                 }
             }
-            disk.release();
+            candidateLog.release();
             until(() -> candidate.node.leader() == candidate.id());
             assertEquals(term + 1, candidate.node.term());
         }
@@ -144,8 +144,8 @@ final class ClusterIT {
             Replica follower = cluster.followers().getFirst();
             TestMember.await(follower.put("key", "value"));
             assertTrue(cluster.hashesMatch());
-            CountDownLatch deliver = new CountDownLatch(1);
-            cluster.network.holdMessages(follower.id(), deliver);
+            CountDownLatch deliveryLatch = new CountDownLatch(1);
+            cluster.network.holdMessages(follower.id(), deliveryLatch);
             // No tick can start the second round.
             cluster.stopTicks();
             CompletableFuture<Void> first = follower.node.readBarrier();
@@ -153,7 +153,7 @@ final class ClusterIT {
             TestMember.await(follower.node.raftStatus());
             CompletableFuture<Void> second = follower.node.readBarrier();
             assertFalse(first.isDone());
-            deliver.countDown();
+            deliveryLatch.countDown();
             TestMember.await(first);
             TestMember.await(second);
         }
@@ -164,18 +164,18 @@ final class ClusterIT {
     void partitionedFollowerCatchesUpWithoutDisruptingLeader() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
+            Replica isolatedFollower = cluster.followers().getFirst();
             long term = leader.node.term();
-            cluster.network.isolate(isolated.id());
+            cluster.network.isolate(isolatedFollower.id());
             List<CompletableFuture<Result>> writes = new ArrayList<>();
             for (int i = 0; i < 200; i++) {
                 writes.add(leader.put("key" + i, "value"));
             }
             writes.forEach(TestMember::await);
-            // By now it has campaigned.
-            until(() -> isolated.node.leader() == 0);
-            cluster.network.rejoin(isolated.id());
-            assertEquals("value", isolated.get("key199"));
+            // Once it knows no leader, the isolated follower has campaigned.
+            until(() -> isolatedFollower.node.leader() == 0);
+            cluster.network.rejoin(isolatedFollower.id());
+            assertEquals("value", isolatedFollower.get("key199"));
             // With pre-vote, a rejoining member does not depose the leader.
             assertEquals(term, leader.node.term());
             assertTrue(cluster.hashesMatch());
@@ -190,11 +190,11 @@ final class ClusterIT {
             List<Replica> others = cluster.followers();
             others.forEach(other -> cluster.network.isolate(other.id()));
             TestCluster.until(() -> leader.node.leader() == 0);
-            CompletableFuture<Result> waiting = leader.put("key", "value");
-            CompletableFuture<Void> reading = leader.node.readBarrier();
+            CompletableFuture<Result> pendingWrite = leader.put("key", "value");
+            CompletableFuture<Void> pendingRead = leader.node.readBarrier();
             others.forEach(other -> cluster.network.rejoin(other.id()));
-            TestMember.await(waiting);
-            TestCluster.awaitRead(reading); // may also fail with LEADER_CHANGED
+            TestMember.await(pendingWrite);
+            TestCluster.awaitRead(pendingRead); // may also fail with LEADER_CHANGED
             assertEquals("value", others.getFirst().get("key"));
         }
     }
@@ -203,17 +203,17 @@ final class ClusterIT {
     @Tag("RA-09")
     void minorityMemberServesOnlySerializableReads() {
         try (TestCluster cluster = TestCluster.of(3)) {
-            Replica isolated = cluster.followers().getFirst();
+            Replica isolatedFollower = cluster.followers().getFirst();
             TestMember.await(cluster.leader().put("key", "value"));
-            assertEquals("value", isolated.get("key"));
-            cluster.network.isolate(isolated.id());
-            until(() -> isolated.node.leader() == 0);
-            CompletableFuture<Void> read = isolated.node.readBarrier();
-            CompletableFuture<Result> write = isolated.put("key", "other");
-            assertEquals("value", isolated.getLocally("key"));
+            assertEquals("value", isolatedFollower.get("key"));
+            cluster.network.isolate(isolatedFollower.id());
+            until(() -> isolatedFollower.node.leader() == 0);
+            CompletableFuture<Void> read = isolatedFollower.node.readBarrier();
+            CompletableFuture<Result> write = isolatedFollower.put("key", "other");
+            assertEquals("value", isolatedFollower.getLocally("key"));
             assertEquals(EtcdError.TIMEOUT, TestMember.errorOf(read));
             TestMember.errorOf(write);
-            assertEquals("value", isolated.getLocally("key"));
+            assertEquals("value", isolatedFollower.getLocally("key"));
         }
     }
 
@@ -222,23 +222,26 @@ final class ClusterIT {
     void replicationIsLimitedTo1MibPerMessageAnd512InFlight() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica leader = cluster.leader();
-            Replica lagging = cluster.followers().getFirst();
-            cluster.network.blackhole(lagging.id());
+            Replica laggingFollower = cluster.followers().getFirst();
+            cluster.network.blackhole(laggingFollower.id());
             // Wait for each put, so that each is sent in its own message.
             for (int i = 0; i < 600; i++) {
                 TestMember.await(leader.put("key" + i, "value"));
             }
-            var progress = TestMember.await(leader.node.raftStatus()).progress().get(lagging.id());
+            var progress =
+                    TestMember.await(leader.node.raftStatus()).progress().get(laggingFollower.id());
             assertEquals(512, progress.inflight());
             assertTrue(progress.inflightFull());
-            String large = "x".repeat(100 << 10);
+            String largeValue = "x".repeat(100 << 10);
             for (int i = 0; i < 40; i++) {
-                TestMember.await(leader.put("large" + i, large));
+                TestMember.await(leader.put("large" + i, largeValue));
             }
-            cluster.network.restore(lagging.id());
-            assertEquals(large, lagging.get("large39"));
-            int largest = cluster.network.maxMessageBytesTo(lagging.id());
-            assertTrue(largest > 900 << 10 && largest <= (1 << 20) + 1000, largest + " bytes");
+            cluster.network.restore(laggingFollower.id());
+            assertEquals(largeValue, laggingFollower.get("large39"));
+            int largestMessageBytes = cluster.network.maxMessageBytesTo(laggingFollower.id());
+            assertTrue(
+                    largestMessageBytes > 900 << 10 && largestMessageBytes <= (1 << 20) + 1000,
+                    largestMessageBytes + " bytes");
         }
     }
 
@@ -349,16 +352,16 @@ final class ClusterIT {
             Replica leader = cluster.leader();
             TestMember.await(leader.put("key", "before"));
             SimulatedStore store = stores.get(leader.name);
-            long applied = store.applied().index();
+            long appliedIndex = store.applied().index();
             store.exhaustMemory();
-            CompletableFuture<Result> pending = leader.put("key", "during");
+            CompletableFuture<Result> pendingWrite = leader.put("key", "during");
             assertInstanceOf(OutOfMemoryError.class, TestMember.await(leader.failure));
-            assertEquals(EtcdError.STOPPED, TestMember.errorOf(pending));
+            assertEquals(EtcdError.STOPPED, TestMember.errorOf(pendingWrite));
             assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.put("key", "more")));
             assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.node.readBarrier()));
-            // No later entry reached its state.
+            // No later entry reached the failed member's state.
             assertEquals(1, store.outOfMemoryCommits());
-            assertEquals(applied, store.applied().index());
+            assertEquals(appliedIndex, store.applied().index());
             leader.close();
             Replica newLeader = cluster.leader();
             TestMember.await(newLeader.put("key", "after"));

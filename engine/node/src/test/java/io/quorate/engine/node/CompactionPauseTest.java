@@ -78,11 +78,11 @@ class CompactionPauseTest {
         start(PAUSE);
         member.advanceClockOnEachRead(PAUSE);
         compactAll();
-        Pause normal = pauses.take();
-        assertTrue(normal.nanos > PAUSE.toNanos(), normal.toString());
+        Pause normalPause = pauses.take();
+        assertTrue(normalPause.nanos > PAUSE.toNanos(), normalPause.toString());
         long revision = await(member.put("k", "later")).revision();
         await(member.node.propose(new Command.Compact(revision, false)));
-        normal.resume.run();
+        normalPause.resume.run();
         assertEquals(PAUSE.toNanos(), pauses.take().nanos);
     }
 
@@ -100,7 +100,7 @@ class CompactionPauseTest {
                                 new SimulatedLog(),
                                 new SimulatedStore(),
                                 new PauseCapturingWorkers(Workers.threads()))
-                        .ready();
+                        .awaitReady();
     }
 
     private CompletableFuture<Result> compactAll() {
@@ -114,20 +114,20 @@ class CompactionPauseTest {
     private record Pause(long nanos, Runnable resume) {}
 
     private final class PauseCapturingWorkers implements Workers {
-        private final Workers threads;
+        private final Workers delegate;
 
-        PauseCapturingWorkers(Workers threads) {
-            this.threads = threads;
+        PauseCapturingWorkers(Workers delegate) {
+            this.delegate = delegate;
         }
 
         @Override
         public Worker start(String name, EventLoop loop) {
-            return threads.start(name, loop);
+            return delegate.start(name, loop);
         }
 
         @Override
         public void execute(String name, Runnable task) {
-            threads.execute(name, task);
+            delegate.execute(name, task);
         }
 
         @Override

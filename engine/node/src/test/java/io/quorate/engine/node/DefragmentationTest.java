@@ -32,8 +32,8 @@ import java.util.concurrent.CountDownLatch;
 final class DefragmentationTest {
     private static final int KEYS = 500;
 
-    private final CountDownLatch rewriting = new CountDownLatch(1);
-    private final CountDownLatch released = new CountDownLatch(1);
+    private final CountDownLatch mergeStarted = new CountDownLatch(1);
+    private final CountDownLatch mergeReleased = new CountDownLatch(1);
 
     // Set for the second defragmentation, which has two SSTables to merge.
     private volatile boolean blockMerges;
@@ -49,21 +49,21 @@ final class DefragmentationTest {
                 provider.openState(
                         TestStorageEnv.forDirectory(subdirectory("state"))
                                 .withFileIo(mergeBlockingIo()));
-        try (var member = new TestMember(TestMember.CONFIG, log, state).ready()) {
+        try (var member = new TestMember(TestMember.CONFIG, log, state).awaitReady()) {
             for (int i = 0; i < KEYS; i++) await(member.put("k" + i, "older"));
             member.node.defragment();
             for (int i = 0; i < KEYS; i++) await(member.put("k" + i, "old"));
             blockMerges = true;
             var defragmentation = CompletableFuture.runAsync(member.node::defragment);
-            rewriting.await();
+            mergeStarted.await();
             for (int i = 0; i < KEYS; i++) await(member.put("k" + i, "new"));
             for (int i = 0; i < KEYS; i++) {
                 assertEquals("new", text(member.get("k" + i).value()));
             }
             assertFalse(defragmentation.isDone());
-            released.countDown();
+            mergeReleased.countDown();
             await(defragmentation);
-            assertEquals(KEYS, member.all().count());
+            assertEquals(KEYS, member.getAll().count());
         }
     }
 
@@ -72,11 +72,11 @@ final class DefragmentationTest {
     }
 
     private FileIo mergeBlockingIo() {
-        FileIo disk = new NioFileIo();
+        FileIo delegate = new NioFileIo();
         return proxy(
                 FileIo.class,
                 (method, arguments) -> {
-                    Object result = invoke(method, disk, arguments);
+                    Object result = invoke(method, delegate, arguments);
                     return result instanceof FileIo.Channel file
                             ? proxy(
                                     FileIo.Channel.class,
@@ -88,11 +88,11 @@ final class DefragmentationTest {
                 });
     }
 
-    private void blockIfMerging(Method call) throws InterruptedException {
-        boolean merges = Thread.currentThread().getName().equals("quorate-state-merge");
-        if (blockMerges && merges && call.getName().equals("write")) {
-            rewriting.countDown();
-            released.await();
+    private void blockIfMerging(Method method) throws InterruptedException {
+        boolean onMergeThread = Thread.currentThread().getName().equals("quorate-state-merge");
+        if (blockMerges && onMergeThread && method.getName().equals("write")) {
+            mergeStarted.countDown();
+            mergeReleased.await();
         }
     }
 
@@ -100,12 +100,12 @@ final class DefragmentationTest {
         Object intercept(Method method, Object[] arguments) throws Throwable;
     }
 
-    private static <T> T proxy(Class<T> type, Interceptor call) {
+    private static <T> T proxy(Class<T> type, Interceptor interceptor) {
         return type.cast(
                 Proxy.newProxyInstance(
                         type.getClassLoader(),
                         new Class<?>[] {type},
-                        (self, method, arguments) -> call.intercept(method, arguments)));
+                        (self, method, arguments) -> interceptor.intercept(method, arguments)));
     }
 
     private static Object invoke(Method method, Object target, Object[] arguments)

@@ -116,34 +116,34 @@ final class ElectionTickAdvanceTest {
         assertEquals(RaftRole.LEADER, a.role());
     }
 
-    private ManualMember start(String name, boolean advance) {
-        ManualMember member = new ManualMember(name, advance);
+    private ManualMember start(String name, boolean tickAdvanceEnabled) {
+        ManualMember member = new ManualMember(name, tickAdvanceEnabled);
         members.put(name, member);
         return member;
     }
 
     /** One member of a three-member cluster. */
     private final class ManualMember {
-        private final Map<Duration, Runnable> scheduled = new HashMap<>();
+        private final Map<Duration, Runnable> scheduledTicks = new HashMap<>();
         private volatile long nanos = 1;
         private final Node node;
 
-        private ManualMember(String name, boolean advance) {
-            Map<String, List<String>> initial = new TreeMap<>();
+        private ManualMember(String name, boolean tickAdvanceEnabled) {
+            Map<String, List<String>> initialCluster = new TreeMap<>();
             for (String peer : List.of("a", "b", "c")) {
-                initial.put(peer, List.of("http://" + peer + ":2380"));
+                initialCluster.put(peer, List.of("http://" + peer + ":2380"));
             }
             var storage = TestCluster.memory();
             node =
                     Node.start(
-                            TestMember.named(name, initial, "test"),
+                            TestMember.memberConfig(name, initialCluster, "test"),
                             new ClusterSettings(
                                     Optional.of(network.transportFactory()),
                                     true,
                                     1,
                                     Optional.empty(),
                                     false,
-                                    advance),
+                                    tickAdvanceEnabled),
                             TestCluster.log(storage, null),
                             TestCluster.state(storage, null),
                             new MetricRegistry(),
@@ -159,16 +159,16 @@ final class ElectionTickAdvanceTest {
         }
 
         private Ticker.Handle schedule(Duration period, Runnable tick) {
-            scheduled.put(period, tick);
-            return () -> scheduled.remove(period);
+            scheduledTicks.put(period, tick);
+            return () -> scheduledTicks.remove(period);
         }
 
         private void poll() {
-            scheduled.get(ElectionTickAdvance.POLL_INTERVAL).run();
+            scheduledTicks.get(ElectionTickAdvance.POLL_INTERVAL).run();
         }
 
         private boolean isPolling() {
-            return scheduled.containsKey(ElectionTickAdvance.POLL_INTERVAL);
+            return scheduledTicks.containsKey(ElectionTickAdvance.POLL_INTERVAL);
         }
 
         private void advanceClock(Duration time) {
@@ -181,7 +181,7 @@ final class ElectionTickAdvanceTest {
 
         /** Ticks once and waits until Raft has processed the tick. */
         private void tick() {
-            scheduled.get(TICK).run();
+            scheduledTicks.get(TICK).run();
             role();
         }
 

@@ -35,57 +35,58 @@ class FileBackendTest {
 
     @Test
     void acknowledgedWritesSurviveRestart() throws IOException {
-        long applied;
-        try (var first = start(TestMember.CONFIG).ready()) {
+        long appliedIndex;
+        try (var first = start(TestMember.CONFIG).awaitReady()) {
             List<CompletableFuture<Result>> writes = new ArrayList<>();
             for (int i = 0; i < 2_000; i++) {
                 writes.add(first.put("k" + i % 100, "v" + i));
             }
             writes.forEach(TestMember::await);
-            applied = first.node.appliedIndex();
+            appliedIndex = first.node.appliedIndex();
         }
         try (var second = start(TestMember.CONFIG)) {
-            assertTrue(second.node.appliedIndex() >= applied, "the state must not need a replay");
-            second.ready();
+            assertTrue(
+                    second.node.appliedIndex() >= appliedIndex, "the state must not need a replay");
+            second.awaitReady();
             assertEquals("v1999", text(second.get("k99").value()));
             assertEquals(2_001, second.node.state().revision());
-            assertEquals(100, second.all().count());
+            assertEquals(100, second.getAll().count());
         }
     }
 
     @Test
     void acknowledgedWritesSurviveKill() throws IOException {
         var random = new Random(7);
-        int written = 0;
+        int writeCount = 0;
         for (int run = 0; run < 8; run++) {
             NodeConfig config = TestMember.checkpointEvery(50, 10);
-            var member = start(config).ready();
-            for (int i = 0; i < written; i++) {
+            var member = start(config).awaitReady();
+            for (int i = 0; i < writeCount; i++) {
                 assertEquals("v" + i, text(member.get("k" + i).value()), "run " + run);
             }
-            int target = written + random.nextInt(200);
-            while (written < target) {
-                await(member.put("k" + written, "v" + written));
-                written++;
+            int target = writeCount + random.nextInt(200);
+            while (writeCount < target) {
+                await(member.put("k" + writeCount, "v" + writeCount));
+                writeCount++;
             }
             // Stop without the final checkpoint and hard state.
             member.node.fail(new AssertionError("killed"));
             member.close();
             assertEquals("killed", await(member.failure).getMessage());
         }
-        try (var last = start(TestMember.CONFIG).ready()) {
-            assertEquals(written, last.all().count());
-            assertEquals(written + 1, last.node.state().revision());
+        try (var last = start(TestMember.CONFIG).awaitReady()) {
+            assertEquals(writeCount, last.getAll().count());
+            assertEquals(writeCount + 1, last.node.state().revision());
         }
     }
 
     @Test
     void logSizeStaysBoundedUnderContinuousWrites() throws IOException {
         String value = "x".repeat(10_000);
-        long bound = 24 << 20;
-        int entries = 1_500;
-        RaftLog written = openLog();
-        try (var member = start(TestMember.checkpointEvery(500, 100), written).ready()) {
+        long maxLogBytes = 24 << 20;
+        int maxEntries = 1_500;
+        RaftLog writtenLog = openLog();
+        try (var member = start(TestMember.checkpointEvery(500, 100), writtenLog).awaitReady()) {
             for (int round = 0; round < 40; round++) {
                 List<CompletableFuture<Result>> writes = new ArrayList<>();
                 for (int i = 0; i < 200; i++) {
@@ -100,12 +101,12 @@ class FileBackendTest {
             // The log is compacted after the state is flushed, which may finish after the writes.
             until(() -> {
                 await(member.put("k", value));
-                return written.lastIndex() - written.baseIndex() < entries;
+                return writtenLog.lastIndex() - writtenLog.baseIndex() < maxEntries;
             });
         }
         try (RaftLog log = openLog()) {
-            assertTrue(log.lastIndex() - log.baseIndex() < entries);
-            assertTrue(log.sizeOnDisk() < bound, () -> log.sizeOnDisk() + " bytes of log");
+            assertTrue(log.lastIndex() - log.baseIndex() < maxEntries);
+            assertTrue(log.sizeOnDisk() < maxLogBytes, () -> log.sizeOnDisk() + " bytes of log");
         }
     }
 

@@ -21,7 +21,7 @@ import java.util.List;
 /** Tests recovery from a permanent loss of quorum. */
 @Timeout(120)
 final class ForceNewClusterTest {
-    private final StorageProvider files = new FileStorageProvider();
+    private final StorageProvider storageProvider = new FileStorageProvider();
 
     @TempDir private Path directory;
 
@@ -30,7 +30,8 @@ final class ForceNewClusterTest {
     @Tag("FL-101")
     void survivorContinuesAloneWithItsData() {
         try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
-            List.of("a", "b", "c").forEach(n -> cluster.start(n, files, directory.resolve(n)));
+            List.of("a", "b", "c")
+                    .forEach(n -> cluster.start(n, storageProvider, directory.resolve(n)));
             cluster.awaitReady();
             Replica survivor = cluster.replicas.get("b");
             await(survivor.put("key", "value"));
@@ -38,28 +39,31 @@ final class ForceNewClusterTest {
             long clusterId = survivor.node.clusterId();
             List.copyOf(cluster.replicas.values()).forEach(Replica::close);
 
-            Replica forced = cluster.startForced("b", files, directory.resolve("b"));
-            await(forced.node.ready());
-            assertEquals("value", forced.get("key"));
-            assertEquals(id, forced.id());
-            assertEquals(clusterId, forced.node.clusterId());
+            Replica forcedReplica =
+                    cluster.startForced("b", storageProvider, directory.resolve("b"));
+            await(forcedReplica.node.ready());
+            assertEquals("value", forcedReplica.get("key"));
+            assertEquals(id, forcedReplica.id());
+            assertEquals(clusterId, forcedReplica.node.clusterId());
             assertEquals(
-                    List.of(id), forced.node.state().members().stream().map(Member::id).toList());
-            await(forced.put("key", "other"));
-            forced.close();
+                    List.of(id),
+                    forcedReplica.node.state().members().stream().map(Member::id).toList());
+            await(forcedReplica.put("key", "other"));
+            forcedReplica.close();
 
             // The membership persists across restarts, with and without the flag.
-            Replica restarted = cluster.start("b", files, directory.resolve("b"));
+            Replica restarted = cluster.start("b", storageProvider, directory.resolve("b"));
             await(restarted.node.ready());
             assertEquals("other", restarted.get("key"));
             restarted.close();
-            Replica forcedAgain = cluster.startForced("b", files, directory.resolve("b"));
-            await(forcedAgain.node.ready());
-            assertEquals("other", forcedAgain.get("key"));
+            Replica secondForcedReplica =
+                    cluster.startForced("b", storageProvider, directory.resolve("b"));
+            await(secondForcedReplica.node.ready());
+            assertEquals("other", secondForcedReplica.get("key"));
 
             // The cluster can grow again.
-            Member added = forcedAgain.add("http://member:300", true);
-            Replica joined = cluster.join(added, "z", files, directory.resolve("z"));
+            Member added = secondForcedReplica.add("http://member:300", true);
+            Replica joined = cluster.join(added, "z", storageProvider, directory.resolve("z"));
             await(joined.node.ready());
             assertEquals("other", joined.get("key"));
         }
@@ -69,23 +73,25 @@ final class ForceNewClusterTest {
     @Tag("RC-11")
     void keepsUncommittedWrites() {
         try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
-            List.of("a", "b", "c").forEach(n -> cluster.start(n, files, directory.resolve(n)));
+            List.of("a", "b", "c")
+                    .forEach(n -> cluster.start(n, storageProvider, directory.resolve(n)));
             cluster.awaitReady();
             Replica leader = cluster.leader();
             await(leader.put("key", "value"));
             cluster.followers().forEach(other -> cluster.network.isolate(other.id()));
-            long before = leader.log.lastIndex();
+            long lastIndexBefore = leader.log.lastIndex();
             leader.put("late", "value");
-            TestCluster.until(() -> leader.log.durableIndex() > before);
+            TestCluster.until(() -> leader.log.durableIndex() > lastIndexBefore);
             String name = leader.name;
             // A failure prevents the leadership transfer.
             leader.node.fail(new AssertionError("killed"));
             List.copyOf(cluster.replicas.values()).forEach(Replica::close);
-            Replica forced = cluster.startForced(name, files, directory.resolve(name));
-            await(forced.node.ready());
-            assertEquals("value", forced.get("key"));
-            assertEquals("value", forced.get("late"));
-            assertEquals(1, forced.node.state().members().size());
+            Replica forcedReplica =
+                    cluster.startForced(name, storageProvider, directory.resolve(name));
+            await(forcedReplica.node.ready());
+            assertEquals("value", forcedReplica.get("key"));
+            assertEquals("value", forcedReplica.get("late"));
+            assertEquals(1, forcedReplica.node.state().members().size());
         }
     }
 }

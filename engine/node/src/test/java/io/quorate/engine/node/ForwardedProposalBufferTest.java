@@ -27,10 +27,10 @@ class ForwardedProposalBufferTest {
             cluster.stopTicks();
             TestMember.await(oldLeader.put("key", "before"));
             assertTrue(cluster.hashesMatch());
-            long before = oldLeader.revision();
+            long revisionBefore = oldLeader.revision();
             CountDownLatch deliverToTransferee = new CountDownLatch(1);
             cluster.network.holdMessages(followers.getFirst().id(), deliverToTransferee);
-            var moved = oldLeader.node.moveLeader(followers.getFirst().id());
+            var transfer = oldLeader.node.moveLeader(followers.getFirst().id());
 
             var puts =
                     followers.stream().map(follower -> follower.put("key", "meanwhile")).toList();
@@ -42,10 +42,10 @@ class ForwardedProposalBufferTest {
             cluster.network.awaitDelivery(oldLeader.id());
             deliverToTransferee.countDown();
 
-            TestMember.await(moved);
+            TestMember.await(transfer);
             puts.forEach(TestMember::await);
             TestMember.await(oldLeader.put("key", "after"));
-            assertEquals(before + 3, oldLeader.revision());
+            assertEquals(revisionBefore + 3, oldLeader.revision());
         }
     }
 
@@ -59,7 +59,7 @@ class ForwardedProposalBufferTest {
             cluster.stopTicks();
             TestMember.await(leader.put("key", "before"));
             assertTrue(cluster.hashesMatch());
-            long before = leader.revision();
+            long revisionBefore = leader.revision();
 
             cluster.network.isolate(transferee.id());
             leader.node.moveLeader(transferee.id());
@@ -74,7 +74,7 @@ class ForwardedProposalBufferTest {
             TestMember.await(put);
             cluster.awaitTicks(2);
             TestMember.await(leader.put("key", "after"));
-            assertEquals(before + 2, leader.revision());
+            assertEquals(revisionBefore + 2, leader.revision());
         }
     }
 
@@ -87,7 +87,7 @@ class ForwardedProposalBufferTest {
                                 0,
                                 EntryType.NORMAL,
                                 new byte[(int) ForwardedProposalBuffer.MAX_BYTES / 2]));
-        var half =
+        var halfLimitProposal =
                 new Message(
                         MessageType.PROP,
                         1,
@@ -104,13 +104,13 @@ class ForwardedProposalBufferTest {
                         new byte[0],
                         List.of());
         ForwardedProposalBuffer buffer = new ForwardedProposalBuffer(30);
-        for (int i = 0; i < 3; i++) buffer.add(half);
+        for (int i = 0; i < 3; i++) buffer.add(halfLimitProposal);
         assertEquals(2, drain(buffer));
         assertEquals(0, drain(buffer));
 
-        buffer.add(half);
+        buffer.add(halfLimitProposal);
         buffer.tick();
-        buffer.add(half);
+        buffer.add(halfLimitProposal);
         for (int i = 1; i < 60; i++) {
             buffer.retry(droppedAgain -> false);
             buffer.tick();

@@ -37,7 +37,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/** A full disk blocks writes, and only while it is full. */
+/** Tests that a full disk blocks writes, and that writes resume when space is available again. */
 @Tag("T22")
 @Tag("EX-11")
 class FullDiskIT {
@@ -47,24 +47,27 @@ class FullDiskIT {
         return List.of(new FileStorageProvider(), new XodusStorageProvider());
     }
 
-    private static void fill(SimulatedDisk disk) {
-        disk.injectFaults((call, path) -> {
-            if (call.allocates() || call == SimulatedDisk.Operation.OVERWRITE) {
+    private static void fillDisk(SimulatedDisk disk) {
+        disk.injectFaults((operation, path) -> {
+            if (operation.allocates() || operation == SimulatedDisk.Operation.OVERWRITE) {
                 throw new FileIo.DiskFullException("no space (simulated)", null);
             }
         });
     }
 
     private static void freeSpace(SimulatedDisk disk) {
-        disk.injectFaults((call, path) -> {});
+        disk.injectFaults((operation, path) -> {});
     }
 
     private static TestMember start(
-            NodeConfig config, StorageProvider backend, SimulatedDisk log, SimulatedDisk state) {
+            NodeConfig config,
+            StorageProvider backend,
+            SimulatedDisk logDisk,
+            SimulatedDisk stateDisk) {
         return new TestMember(
                 config,
-                backend.openLog(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(log)),
-                backend.openState(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(state)));
+                backend.openLog(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(logDisk)),
+                backend.openState(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(stateDisk)));
     }
 
     private static void tickUntil(TestMember member, BooleanSupplier condition) {
@@ -74,7 +77,7 @@ class FullDiskIT {
         });
     }
 
-    private static Alarm alarm(Node node) {
+    private static Alarm noSpaceAlarm(Node node) {
         return new Alarm(node.memberId(), Alarm.NOSPACE);
     }
 
@@ -83,7 +86,7 @@ class FullDiskIT {
         tickUntil(
                 member,
                 () -> {
-                    await(member.node.propose(new Command.ClearAlarm(alarm(member.node))));
+                    await(member.node.propose(new Command.ClearAlarm(noSpaceAlarm(member.node))));
                     return member.node.alarms().isEmpty();
                 });
     }
@@ -93,12 +96,12 @@ class FullDiskIT {
     void failedLogWriteIsRetriedWhenSpaceReturns(StorageProvider backend) {
         SimulatedDisk log = new SimulatedDisk();
         SimulatedDisk state = new SimulatedDisk();
-        try (TestMember member = start(TestMember.CONFIG, backend, log, state).ready()) {
+        try (TestMember member = start(TestMember.CONFIG, backend, log, state).awaitReady()) {
             await(member.put("k", "v"));
-            fill(log);
+            fillDisk(log);
             CompletableFuture<Result> blockedWrite = member.put("k", "w");
             tickUntil(member, () -> !member.node.alarms().isEmpty());
-            assertEquals(List.of(alarm(member.node)), member.node.alarms());
+            assertEquals(List.of(noSpaceAlarm(member.node)), member.node.alarms());
             assertEquals(
                     List.of(),
                     member.node.state().alarms(),
@@ -123,7 +126,7 @@ class FullDiskIT {
         Random random = new Random(1);
         try (TestMember restarted =
                 start(TestMember.CONFIG, backend, log.crash(random), state.crash(random))) {
-            restarted.ready();
+            restarted.awaitReady();
             assertEquals("w", text(restarted.get("k").value()));
             assertEquals("y", text(restarted.get("x").value()));
             assertEquals(4, restarted.node.state().revision(), "three puts, each applied once");
@@ -136,28 +139,28 @@ class FullDiskIT {
         SimulatedDisk log = new SimulatedDisk();
         SimulatedDisk state = new SimulatedDisk();
         NodeConfig config = TestMember.checkpointEvery(1, 1);
-        int written = 0;
-        try (TestMember member = start(config, backend, log, state).ready()) {
-            fill(state);
+        int writeCount = 0;
+        try (TestMember member = start(config, backend, log, state).awaitReady()) {
+            fillDisk(state);
             while (member.node.alarms().isEmpty()) {
-                await(member.put("k" + written, "v" + written));
-                written++;
+                await(member.put("k" + writeCount, "v" + writeCount));
+                writeCount++;
             }
             tickUntil(member, () -> !member.node.state().alarms().isEmpty());
             assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
-            assertEquals(written, member.all().count());
+            assertEquals(writeCount, member.getAll().count());
 
             freeSpace(state);
             disarm(member);
-            await(member.put("k" + written, "v" + written));
-            written++;
+            await(member.put("k" + writeCount, "v" + writeCount));
+            writeCount++;
             assertFalse(member.failure.isDone());
         }
         Random random = new Random(1);
         try (TestMember restarted =
                 start(config, backend, log.crash(random), state.crash(random))) {
-            assertEquals(written, restarted.ready().all().count());
-            assertEquals(written + 1, restarted.node.state().revision());
+            assertEquals(writeCount, restarted.awaitReady().getAll().count());
+            assertEquals(writeCount + 1, restarted.node.state().revision());
         }
     }
 
@@ -165,7 +168,7 @@ class FullDiskIT {
     void uncommittedStateStaysReadableAndIsCommittedLater() {
         SimulatedLog log = new SimulatedLog();
         SimulatedStore store = new SimulatedStore();
-        try (TestMember member = new TestMember(log, store).ready()) {
+        try (TestMember member = new TestMember(log, store).awaitReady()) {
             await(member.put("k", "v"));
             store.failNextCommit(
                     new StorageException.NoSpaceException("the simulated disk is full", null));
@@ -182,7 +185,8 @@ class FullDiskIT {
             await(member.put("x", "y"));
         }
         SimulatedStore.Survivors survivors = store.crash(log, new Random(1));
-        try (TestMember restarted = new TestMember(survivors.log(), survivors.store()).ready()) {
+        try (TestMember restarted =
+                new TestMember(survivors.log(), survivors.store()).awaitReady()) {
             assertEquals("w", text(restarted.get("k").value()));
             assertEquals(4, restarted.node.state().revision());
         }
@@ -192,7 +196,7 @@ class FullDiskIT {
     void shutsDownGracefullyOnFullDisk() {
         SimulatedLog log = new SimulatedLog();
         SimulatedStore store = new SimulatedStore();
-        TestMember member = new TestMember(log, store).ready();
+        TestMember member = new TestMember(log, store).awaitReady();
         await(member.put("k", "v"));
         store.failNextCommit(
                 new StorageException.NoSpaceException("the simulated disk is full", null));
@@ -210,53 +214,54 @@ class FullDiskIT {
             SimulatedStore state = new SimulatedStore();
             cluster.start("a", TestCluster.memory(), null);
             cluster.start("b", TestCluster.memory(), null);
-            Replica lagging =
+            Replica laggingReplica =
                     cluster.start("c", TestCluster.log(TestCluster.memory(), null), state);
             cluster.awaitReady();
-            Replica leader = leaderOtherThan(cluster, lagging);
+            Replica leader = leaderOtherThan(cluster, laggingReplica);
             await(leader.put("k", "old"));
-            until(() -> "old".equals(lagging.getLocally("k")));
-            isolateUntilLogCompacted(cluster, leader, lagging);
+            until(() -> "old".equals(laggingReplica.getLocally("k")));
+            isolateUntilLogCompacted(cluster, leader, laggingReplica);
             state.failInstalls();
-            cluster.network.rejoin(lagging.id());
-            List<Alarm> alarms = List.of(alarm(lagging.node));
+            cluster.network.rejoin(laggingReplica.id());
+            List<Alarm> alarms = List.of(noSpaceAlarm(laggingReplica.node));
             Node healthy = leader.node;
             until(() -> healthy.state().alarms().equals(alarms));
-            assertEquals("old", lagging.getLocally("k"), "the old state must be intact");
+            assertEquals("old", laggingReplica.getLocally("k"), "the old state must be intact");
 
             state.release();
-            until(() -> "new".equals(lagging.getLocally("k")));
+            until(() -> "new".equals(laggingReplica.getLocally("k")));
             await(healthy.propose(new Command.ClearAlarm(alarms.getFirst())));
             await(leader.put("k", "newer"));
             assertTrue(cluster.hashesMatch());
-            assertFalse(lagging.failure.isDone());
+            assertFalse(laggingReplica.failure.isDone());
         }
     }
 
     @Test
     void leaderWithFullDiskTransfersLeadership() {
         try (TestCluster cluster = clusterWithSimulatedLogs()) {
-            Replica full = cluster.leader();
-            await(full.put("k", "v"));
-            log(full).fill();
-            CompletableFuture<Result> blockedWrite = full.put("k", "w");
-            Replica leader = cluster.leaderOtherThan(full);
-            assertNotEquals(full.id(), leader.id());
+            Replica fullReplica = cluster.leader();
+            await(fullReplica.put("k", "v"));
+            log(fullReplica).fill();
+            CompletableFuture<Result> blockedWrite = fullReplica.put("k", "w");
+            Replica leader = cluster.leaderOtherThan(fullReplica);
+            assertNotEquals(fullReplica.id(), leader.id());
             assertEquals("w", leader.get("k"), "the other members formed a quorum for the write");
             assertFalse(blockedWrite.isDone());
-            until(() -> leader.node.state().alarms().equals(List.of(alarm(full.node))));
+            until(() ->
+                    leader.node.state().alarms().equals(List.of(noSpaceAlarm(fullReplica.node))));
             assertEquals(EtcdError.NO_SPACE, errorOf(leader.put("x", "y")));
 
-            log(full).freeSpace();
-            until(() -> full.node.appliedIndex() >= leader.node.appliedIndex());
+            log(fullReplica).freeSpace();
+            until(() -> fullReplica.node.appliedIndex() >= leader.node.appliedIndex());
             until(() -> {
-                await(leader.node.propose(new Command.ClearAlarm(alarm(full.node))));
-                return full.node.alarms().isEmpty();
+                await(leader.node.propose(new Command.ClearAlarm(noSpaceAlarm(fullReplica.node))));
+                return fullReplica.node.alarms().isEmpty();
             });
             await(leader.put("x", "y"));
             assertTrue(cluster.hashesMatch());
-            assertEquals("w", full.get("k"));
-            assertFalse(full.failure.isDone());
+            assertEquals("w", fullReplica.get("k"));
+            assertFalse(fullReplica.failure.isDone());
         }
     }
 
@@ -293,15 +298,16 @@ class FullDiskIT {
     void leaderStaysAndServesReadsWithTwoOfThreeDisksFull() {
         try (TestCluster cluster = clusterWithSimulatedLogs()) {
             Replica leader = cluster.leader();
-            Replica full = cluster.followers().getFirst();
+            Replica fullReplica = cluster.followers().getFirst();
             Replica healthy = cluster.followers().getLast();
             await(leader.put("k", "v"));
-            log(full).fill();
+            log(fullReplica).fill();
             await(proposeEmptyDelete(leader));
-            until(() -> healthy.node.state().alarms().equals(List.of(alarm(full.node))));
+            until(() ->
+                    healthy.node.state().alarms().equals(List.of(noSpaceAlarm(fullReplica.node))));
             log(leader).fill();
             CompletableFuture<Result> blockedWrite = proposeEmptyDelete(leader);
-            until(() -> leader.node.alarms().contains(alarm(leader.node)));
+            until(() -> leader.node.alarms().contains(noSpaceAlarm(leader.node)));
 
             cluster.awaitTicks(3 * NodeConfig.DEFAULT_ELECTION_TICKS);
             assertEquals(leader.id(), healthy.node.leader());
@@ -310,10 +316,10 @@ class FullDiskIT {
             assertFalse(blockedWrite.isDone());
 
             log(leader).freeSpace();
-            log(full).freeSpace();
+            log(fullReplica).freeSpace();
             await(blockedWrite);
             // The leader's alarm also waited for space, and must not arrive after the disarm.
-            for (Replica replica : List.of(leader, full, healthy)) {
+            for (Replica replica : List.of(leader, fullReplica, healthy)) {
                 until(() -> replica.node.state().alarms().size() == 2);
             }
             cluster.awaitTicks(3);
@@ -325,28 +331,29 @@ class FullDiskIT {
 
     @Test
     void followerWithFullDiskDropsEntriesAndCatchesUpLater() {
-        int missed = 1000;
+        int missedEntries = 1000;
         try (TestCluster cluster = clusterWithSimulatedLogs()) {
             Replica leader = cluster.leader();
-            Replica full = cluster.followers().getFirst();
-            log(full).fill();
+            Replica fullReplica = cluster.followers().getFirst();
+            log(fullReplica).fill();
             await(leader.put("k", "v"));
-            until(() -> full.node.alarms().contains(alarm(full.node)));
-            for (int i = 0; i < missed; i++) {
+            until(() -> fullReplica.node.alarms().contains(noSpaceAlarm(fullReplica.node)));
+            for (int i = 0; i < missedEntries; i++) {
                 await(proposeEmptyDelete(leader));
             }
-            int before = log(full).batchSizes().size();
-            log(full).freeSpace();
-            until(() -> full.node.appliedIndex() >= leader.node.committedIndex());
-            int batches = log(full).batchSizes().size() - before;
+            int batchesBefore = log(fullReplica).batchSizes().size();
+            log(fullReplica).freeSpace();
+            until(() -> fullReplica.node.appliedIndex() >= leader.node.committedIndex());
+            int batches = log(fullReplica).batchSizes().size() - batchesBefore;
             assertTrue(
-                    batches < missed / 10, "entries were queued individually, batches: " + batches);
-            until(() -> full.node.state().alarms().contains(alarm(full.node)));
+                    batches < missedEntries / 10,
+                    "entries were queued individually, batches: " + batches);
+            until(() -> fullReplica.node.state().alarms().contains(noSpaceAlarm(fullReplica.node)));
             cluster.awaitTicks(3);
             disarm(leader);
             await(leader.put("k", "w"));
             assertTrue(cluster.hashesMatch());
-            assertFalse(full.failure.isDone());
+            assertFalse(fullReplica.failure.isDone());
         }
     }
 
@@ -354,7 +361,7 @@ class FullDiskIT {
     void earlierFlushCompletionDoesNotClearDiskFull() {
         SimulatedStore store = new SimulatedStore();
         NodeConfig config = TestMember.checkpointEvery(1, 1);
-        try (TestMember member = new TestMember(config, new SimulatedLog(), store).ready()) {
+        try (TestMember member = new TestMember(config, new SimulatedLog(), store).awaitReady()) {
             store.stallFlushes();
             until(() -> {
                 await(member.put("k", "v"));
@@ -380,33 +387,33 @@ class FullDiskIT {
             SimulatedLog log = new SimulatedLog();
             cluster.start("a", TestCluster.memory(), null);
             cluster.start("b", TestCluster.memory(), null);
-            Replica lagging =
+            Replica laggingReplica =
                     cluster.start("c", log, TestCluster.state(TestCluster.memory(), null));
             cluster.awaitReady();
-            Replica leader = leaderOtherThan(cluster, lagging);
+            Replica leader = leaderOtherThan(cluster, laggingReplica);
             await(leader.put("k", "old"));
-            until(() -> "old".equals(lagging.getLocally("k")));
-            isolateUntilLogCompacted(cluster, leader, lagging);
+            until(() -> "old".equals(laggingReplica.getLocally("k")));
+            isolateUntilLogCompacted(cluster, leader, laggingReplica);
             log.fill();
-            cluster.network.rejoin(lagging.id());
+            cluster.network.rejoin(laggingReplica.id());
             until(() -> log.failedResets() > 0);
             // Each retry flushes the state, which would normally trigger log compaction.
             cluster.awaitTicks(3 * DiskSpaceMonitor.RETRY_TICKS);
-            assertFalse(lagging.failure.isDone());
+            assertFalse(laggingReplica.failure.isDone());
             assertTrue(log.failedResets() < 2 * 3, "the reset must be retried only periodically");
 
             log.freeSpace();
-            until(() -> log.baseIndex() > 0 && "new".equals(lagging.getLocally("k")));
+            until(() -> log.baseIndex() > 0 && "new".equals(laggingReplica.getLocally("k")));
             disarm(leader);
             await(leader.put("k", "newer"));
             assertTrue(cluster.hashesMatch());
-            assertFalse(lagging.failure.isDone());
+            assertFalse(laggingReplica.failure.isDone());
         }
     }
 
     /**
      * The log has stale entries of an old leader at the snapshot index. The next start can detect
-     * the interrupted install only if they are not marked as committed.
+     * the interrupted snapshot installation only if those entries are not marked as committed.
      */
     @Test
     void restartsAfterStopBetweenSnapshotInstallAndLogReset() {
@@ -414,40 +421,40 @@ class FullDiskIT {
         SimulatedLog log = new SimulatedLog();
         SimulatedStore state = new SimulatedStore();
         try (TestCluster cluster = TestCluster.unstarted(3, 40)) {
-            Replica lagging = cluster.start("a", log, state);
+            Replica laggingReplica = cluster.start("a", log, state);
             cluster.start("b", TestCluster.memory(), null);
             cluster.start("c", TestCluster.memory(), null);
             cluster.awaitReady();
-            if (cluster.leader() != lagging) {
-                await(cluster.leader().node.moveLeader(lagging.id()));
-                until(() -> cluster.leader() == lagging);
+            if (cluster.leader() != laggingReplica) {
+                await(cluster.leader().node.moveLeader(laggingReplica.id()));
+                until(() -> cluster.leader() == laggingReplica);
             }
             state.stall();
             // The first put is being applied, the second is queued, and the snapshot will queue
             // behind it.
             for (int i = 0; i < 2; i++) {
-                long committed = lagging.node.committedIndex();
-                lagging.put("k", "old");
-                until(() -> lagging.node.committedIndex() > committed);
+                long committedIndex = laggingReplica.node.committedIndex();
+                laggingReplica.put("k", "old");
+                until(() -> laggingReplica.node.committedIndex() > committedIndex);
             }
             long lastIndex = log.lastIndex();
-            cluster.network.isolate(lagging.id());
+            cluster.network.isolate(laggingReplica.id());
             for (int i = 0; i < uncommittedEntries; i++) {
-                lagging.put("k", "lost");
+                laggingReplica.put("k", "lost");
             }
             until(() -> log.lastIndex() > lastIndex + uncommittedEntries / 2);
-            Replica leader = cluster.leaderOtherThan(lagging);
+            Replica leader = cluster.leaderOtherThan(laggingReplica);
             while (leader.log.baseIndex() <= lastIndex) {
                 await(leader.put("k", "new"));
             }
             assertTrue(leader.log.lastIndex() < log.lastIndex());
             log.failResets();
-            cluster.network.rejoin(lagging.id());
-            until(() -> cluster.network.snapshotsTo(lagging.id()) > 0);
+            cluster.network.rejoin(laggingReplica.id());
+            until(() -> cluster.network.snapshotsTo(laggingReplica.id()) > 0);
             cluster.awaitTicks(NodeConfig.DEFAULT_ELECTION_TICKS);
             state.release();
             until(() -> log.failedResets() > 0);
-            lagging.close();
+            laggingReplica.close();
 
             SimulatedStore.Survivors survivors = state.crash(log, new Random(1));
             Replica restarted = cluster.start("a", survivors.log(), survivors.store());

@@ -48,14 +48,15 @@ final class LaggingStateTest {
             await(leader.put("key", "before"));
             Member added = leader.add("http://member:300", true);
             await(leader.put("key", "after"));
-            var running =
+            var existingCluster =
                     new ExistingCluster(leader.node.clusterId(), leader.node.state().members());
             var log = new SimulatedLog();
             try (Replica learner =
-                    cluster.startAdded(added, log, new SimulatedStore(), Optional.of(running))) {
+                    cluster.startAdded(
+                            added, log, new SimulatedStore(), Optional.of(existingCluster))) {
                 await(learner.node.ready());
             }
-            for (long index = 0, last = log.lastIndex(); index <= last; index++) {
+            for (long index = 0, lastIndex = log.lastIndex(); index <= lastIndex; index++) {
                 log = log.crash(DURABLE_ONLY);
                 try (Replica learner =
                         cluster.startAdded(added, log, stateAt(log, index), Optional.empty())) {
@@ -77,15 +78,15 @@ final class LaggingStateTest {
             Replica survivor = cluster.leader();
             Replica removed = cluster.followers().getFirst();
             await(survivor.node.propose(new Command.MemberRemove(removed.id())));
-            long removal = survivor.node.appliedIndex();
+            long removalIndex = survivor.node.appliedIndex();
             removed.close();
             // No further write follows that could carry the commit index.
             SimulatedLog log = (SimulatedLog) survivor.log;
-            TestCluster.until(() -> log.crash(DURABLE_ONLY).hardState().commit() >= removal);
-            SimulatedLog crashed = log.crash(DURABLE_ONLY);
+            TestCluster.until(() -> log.crash(DURABLE_ONLY).hardState().commit() >= removalIndex);
+            SimulatedLog crashedLog = log.crash(DURABLE_ONLY);
             survivor.close();
 
-            Replica restarted = cluster.start(survivor.name, crashed, new SimulatedStore());
+            Replica restarted = cluster.start(survivor.name, crashedLog, new SimulatedStore());
             await(restarted.node.ready());
             await(restarted.put("key", "value"));
         }
@@ -98,8 +99,8 @@ final class LaggingStateTest {
             try (Replica first = cluster.start("a", log, new SimulatedStore())) {
                 await(first.node.ready());
                 await(first.put("key", "value"));
-                var lastVoter = new Command.MemberRemove(first.id());
-                assertThrows(EtcdException.class, () -> await(first.node.propose(lastVoter)));
+                var removeLastVoter = new Command.MemberRemove(first.id());
+                assertThrows(EtcdException.class, () -> await(first.node.propose(removeLastVoter)));
                 await(
                         first.node.propose(
                                 new Command.MemberAdd(
@@ -113,10 +114,10 @@ final class LaggingStateTest {
             }
             for (long index = 0; index <= log.lastIndex(); index++) {
                 SimulatedLog copy = log.crash(DURABLE_ONLY);
-                try (Replica forced = cluster.startForced("a", copy, stateAt(copy, index))) {
-                    await(forced.node.ready());
-                    assertEquals("value", forced.get("key"), "index " + index);
-                    assertEquals(1, forced.node.state().members().size(), "index " + index);
+                try (Replica forcedReplica = cluster.startForced("a", copy, stateAt(copy, index))) {
+                    await(forcedReplica.node.ready());
+                    assertEquals("value", forcedReplica.get("key"), "index " + index);
+                    assertEquals(1, forcedReplica.node.state().members().size(), "index " + index);
                 }
             }
         }
@@ -125,12 +126,12 @@ final class LaggingStateTest {
     @Test
     void stateOfAnotherMemberIsRejectedWithoutResettingLog() {
         var otherMembersState = new SimulatedStore();
-        try (var member = new TestMember(new SimulatedLog(), otherMembersState).ready()) {
+        try (var member = new TestMember(new SimulatedLog(), otherMembersState).awaitReady()) {
             for (int i = 0; i < 10; i++) await(member.put("key", "value"));
         }
-        NodeConfig config = TestMember.named("x", Map.of("x", List.of("http://x:1")), "t");
+        NodeConfig config = TestMember.memberConfig("x", Map.of("x", List.of("http://x:1")), "t");
         var log = new SimulatedLog();
-        try (var member = new TestMember(config, log, new SimulatedStore()).ready()) {
+        try (var member = new TestMember(config, log, new SimulatedStore()).awaitReady()) {
             await(member.put("key", "value"));
         }
         SimulatedLog ownLog = log.crash(DURABLE_ONLY);

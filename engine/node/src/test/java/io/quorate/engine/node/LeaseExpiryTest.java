@@ -67,14 +67,14 @@ class LeaseExpiryTest {
     void expiredLeaseIsRevokedThroughTheLog() {
         grant(7, 10);
         put("k", 7);
-        long before = member.node.committedIndex();
+        long committedIndexBefore = member.node.committedIndex();
         member.advanceClock(Duration.ofMillis(9_900));
         await(member.node.readBarrier());
         assertTrue(member.node.state().lease(7).isPresent());
         member.advanceClock(SCAN_INTERVAL);
         until(() -> member.node.state().lease(7).isEmpty());
         assertEquals(null, member.get("k"));
-        assertTrue(member.node.committedIndex() > before);
+        assertTrue(member.node.committedIndex() > committedIndexBefore);
         until(() -> hasMetricLine("etcd_debugging_server_lease_expired_total 1"));
     }
 
@@ -103,12 +103,12 @@ class LeaseExpiryTest {
         grant(7, 10);
         log.stall();
         member.advanceClock(Duration.ofSeconds(11));
-        CompletableFuture<Long> late = member.node.renewLease(7);
-        assertFalse(late.isDone());
+        CompletableFuture<Long> lateRenewal = member.node.renewLease(7);
+        assertFalse(lateRenewal.isDone());
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 10, 0)), await(member.node.leaseTimeToLive(7)));
         log.release();
-        assertEquals(0, await(late));
+        assertEquals(0, await(lateRenewal));
     }
 
     @Test
@@ -204,17 +204,17 @@ class LeaseExpiryTest {
     @Tag("SE-71")
     @Tag("T27")
     void simultaneousExpiriesAreRevokedInBoundedBatches() {
-        int leases = 1200;
+        int leaseCount = 1200;
         List<CompletableFuture<Result>> grants = new ArrayList<>();
-        for (int id = 1; id <= leases; id++) {
+        for (int id = 1; id <= leaseCount; id++) {
             grants.add(member.node.grantLease(id, 10));
         }
         grants.forEach(TestMember::await);
         member.advanceClock(Duration.ofSeconds(10));
         // The clock does not advance here; another scan would revoke more leases.
-        TestCluster.until(() -> member.node.state().leases().size() == leases - 500);
+        TestCluster.until(() -> member.node.state().leases().size() == leaseCount - 500);
         member.advanceClock(SCAN_INTERVAL);
-        TestCluster.until(() -> member.node.state().leases().size() == leases - 1000);
+        TestCluster.until(() -> member.node.state().leases().size() == leaseCount - 1000);
         member.advanceClock(SCAN_INTERVAL);
         until(() -> member.node.state().leases().isEmpty());
     }
@@ -222,21 +222,22 @@ class LeaseExpiryTest {
     @Test
     @Tag("SE-72")
     void newLeaderSpreadsExpiriesOverTime() {
-        int leases = 3000;
+        int leaseCount = 3000;
         List<CompletableFuture<Result>> grants = new ArrayList<>();
-        for (int id = 1; id <= leases; id++) {
+        for (int id = 1; id <= leaseCount; id++) {
             grants.add(member.node.grantLease(id, 10));
         }
         grants.forEach(TestMember::await);
         restart(TestMember.CONFIG);
-        long[] bySecond = new long[20];
-        for (int id = 1; id <= leases; id++) {
-            bySecond[(int) await(member.node.leaseTimeToLive(id)).orElseThrow().remainingTtl()]++;
+        long[] expiriesBySecond = new long[20];
+        for (int id = 1; id <= leaseCount; id++) {
+            expiriesBySecond[
+                    (int) await(member.node.leaseTimeToLive(id)).orElseThrow().remainingTtl()]++;
         }
-        assertEquals(750, bySecond[11]);
-        assertEquals(750, bySecond[12]);
-        assertEquals(750, bySecond[13]);
-        assertEquals(750, bySecond[14]);
+        assertEquals(750, expiriesBySecond[11]);
+        assertEquals(750, expiriesBySecond[12]);
+        assertEquals(750, expiriesBySecond[13]);
+        assertEquals(750, expiriesBySecond[14]);
     }
 
     @Test
@@ -244,25 +245,25 @@ class LeaseExpiryTest {
     @Tag("SE-77")
     void leaseRequestsTimeOutAfterOneSecondOfSlowApply() {
         grant(7, 10);
-        long before = slowReads(); // startup may have caused a slow read
+        long slowReadsBefore = slowReads(); // startup may have caused a slow read
         store.stall();
         var blockedWrite = member.put("k", "v");
         while (member.node.committedIndex() == member.node.appliedIndex()) {
             Thread.onSpinWait();
         }
-        var time = member.node.leaseTimeToLive(7);
-        untilSlowReads(before + 1);
+        var timeToLive = member.node.leaseTimeToLive(7);
+        awaitSlowReads(slowReadsBefore + 1);
         var renewal = member.node.renewLease(8);
-        untilSlowReads(before + 2);
+        awaitSlowReads(slowReadsBefore + 2);
         CompletableFuture<Void> read = member.node.readBarrier();
-        untilSlowReads(before + 3);
+        awaitSlowReads(slowReadsBefore + 3);
         assertEquals(
                 10,
                 await(member.node.renewLease(7)),
                 "renewing a known lease needs no read barrier");
-        assertFalse(time.isDone() || renewal.isDone());
+        assertFalse(timeToLive.isDone() || renewal.isDone());
         member.advanceClock(Duration.ofSeconds(1));
-        assertEquals(EtcdError.TIMEOUT_WAIT_APPLIED, errorOf(time));
+        assertEquals(EtcdError.TIMEOUT_WAIT_APPLIED, errorOf(timeToLive));
         assertEquals(EtcdError.TIMEOUT_WAIT_APPLIED, errorOf(renewal));
         assertFalse(read.isDone(), "an ordinary read waits for the full request timeout");
         store.release();
@@ -276,14 +277,14 @@ class LeaseExpiryTest {
         grant(7, 10);
         log.stall();
         member.advanceClock(Duration.ofSeconds(11));
-        CompletableFuture<Long> late = member.node.renewLease(7);
+        CompletableFuture<Long> lateRenewal = member.node.renewLease(7);
         log.release();
         member.close();
         // Either the revocation or the shutdown came first.
-        if (late.isCompletedExceptionally()) {
-            assertEquals(EtcdError.STOPPED, errorOf(late));
+        if (lateRenewal.isCompletedExceptionally()) {
+            assertEquals(EtcdError.STOPPED, errorOf(lateRenewal));
         } else {
-            assertEquals(0, await(late));
+            assertEquals(0, await(lateRenewal));
         }
         assertEquals(EtcdError.STOPPED, errorOf(member.node.renewLease(7)));
         assertEquals(EtcdError.STOPPED, errorOf(member.node.leaseTimeToLive(7)));
@@ -316,7 +317,7 @@ class LeaseExpiryTest {
      * then is not deducted from its TTL.
      */
     private static TestMember awaitLessor(TestMember member) {
-        await(member.ready().node.leaseTimeToLive(1));
+        await(member.awaitReady().node.leaseTimeToLive(1));
         return member;
     }
 
@@ -353,7 +354,7 @@ class LeaseExpiryTest {
     }
 
     /** Waits without advancing the clock. */
-    private void untilSlowReads(long count) {
+    private void awaitSlowReads(long count) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (slowReads() < count) {
             assertTrue(System.nanoTime() < deadline, "timed out waiting for slow reads");

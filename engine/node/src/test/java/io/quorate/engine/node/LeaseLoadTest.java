@@ -27,44 +27,44 @@ import java.util.concurrent.TimeUnit;
 class LeaseLoadTest {
     private static final int LEASES = Integer.getInteger("quorate.node.leases", 5_000);
     private static final int KEYS = Integer.getInteger("quorate.node.leaseKeys", 10_000);
-    private static final int IN_FLIGHT = 1000;
+    private static final int MAX_IN_FLIGHT = 1000;
     private static final long LARGE_LEASE_ID = Long.MAX_VALUE;
 
     @Test
     @Tag("T27")
     void massExpiryDoesNotBlockOtherWrites() {
-        try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).ready()) {
-            Deque<CompletableFuture<?>> sent = new ArrayDeque<>();
+        try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).awaitReady()) {
+            Deque<CompletableFuture<?>> pendingRequests = new ArrayDeque<>();
             for (int id = 1; id <= LEASES; id++) {
-                send(sent, member.node.grantLease(id, 10));
-                send(sent, put(member, "small-" + id, id));
+                trackRequest(pendingRequests, member.node.grantLease(id, 10));
+                trackRequest(pendingRequests, put(member, "small-" + id, id));
             }
             await(member.node.grantLease(LARGE_LEASE_ID, 10));
             for (int i = 0; i < KEYS; i++) {
-                send(sent, put(member, "huge-" + i, LARGE_LEASE_ID));
+                trackRequest(pendingRequests, put(member, "huge-" + i, LARGE_LEASE_ID));
             }
-            sent.forEach(TestMember::await);
+            pendingRequests.forEach(TestMember::await);
 
-            long renewed = System.nanoTime();
+            long renewalStart = System.nanoTime();
             for (int id = 1; id <= LEASES; id++) {
                 assertEquals(10, await(member.node.renewLease(id)));
             }
-            report("%d renewals", LEASES, System.nanoTime() - renewed);
+            report("%d renewals", LEASES, System.nanoTime() - renewalStart);
 
             member.advanceClock(Duration.ofSeconds(10));
             long expiryStart = System.nanoTime();
-            long longest = 0;
-            long end = expiryStart + TimeUnit.MINUTES.toNanos(5);
+            long maxLatencyNanos = 0;
+            long deadline = expiryStart + TimeUnit.MINUTES.toNanos(5);
             while (!member.node.state().leases().isEmpty()) {
-                assertTrue(System.nanoTime() - end < 0, "leases did not expire in time");
+                assertTrue(System.nanoTime() - deadline < 0, "leases did not expire in time");
                 long start = System.nanoTime();
                 await(put(member, "other", 0));
-                longest = Math.max(longest, System.nanoTime() - start);
+                maxLatencyNanos = Math.max(maxLatencyNanos, System.nanoTime() - start);
                 member.advanceClock(Duration.ofMillis(500));
             }
             report("expiry of all %d leases", LEASES + 1, System.nanoTime() - expiryStart);
-            report("maximum latency of sequential puts%s", "", longest);
-            assertEquals(1, member.all().count());
+            report("maximum latency of sequential puts%s", "", maxLatencyNanos);
+            assertEquals(1, member.getAll().count());
             assertFalse(member.failure.isDone(), "the member failed");
         }
     }
@@ -74,11 +74,12 @@ class LeaseLoadTest {
                 new Command.Put(bytes(key), bytes("v"), lease, false, false, false));
     }
 
-    private static void send(Deque<CompletableFuture<?>> sent, CompletableFuture<?> next) {
-        sent.add(next);
-        if (sent.size() == IN_FLIGHT) {
-            sent.forEach(TestMember::await);
-            sent.clear();
+    private static void trackRequest(
+            Deque<CompletableFuture<?>> pendingRequests, CompletableFuture<?> request) {
+        pendingRequests.add(request);
+        if (pendingRequests.size() == MAX_IN_FLIGHT) {
+            pendingRequests.forEach(TestMember::await);
+            pendingRequests.clear();
         }
     }
 

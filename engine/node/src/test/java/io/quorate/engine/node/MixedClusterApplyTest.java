@@ -69,7 +69,7 @@ import java.util.function.Supplier;
  * docs/reference/mixed-clusters.md.
  */
 final class MixedClusterApplyTest {
-    private static final Optional<EtcdApplySettings> ETCD =
+    private static final Optional<EtcdApplySettings> ETCD_SETTINGS =
             Optional.of(new EtcdApplySettings(2, 2));
     private static final Command V2_WRITE =
             new Command.V2Write(new V2Command.Create("/1/a", "b", false, false, 0, 0));
@@ -82,18 +82,18 @@ final class MixedClusterApplyTest {
     @BeforeEach
     void bootstrapCluster() {
         log.initialize(new LogIdentity(1, 0xa));
-        new CompatibilityModeSwitch(log, state, ETCD).enterNewMode();
-        apply(add(0xa, false));
+        new CompatibilityModeSwitch(log, state, ETCD_SETTINGS).enterNewMode();
+        apply(memberAdd(0xa, false));
     }
 
     @Test
     void appliesMemberAttributesAndVersionFromV2Requests() {
         apply(
-                v2(
+                v2Request(
                         "PUT",
                         "/0/members/a/attributes",
                         "{\"name\":\"one\",\"clientURLs\":[\"http://c\"]}"));
-        apply(v2("PUT", "/0/version", "3.5.0"));
+        apply(v2Request("PUT", "/0/version", "3.5.0"));
 
         assertEquals(
                 List.of(new Member(0xa, "one", List.of("http://p10"), List.of("http://c"), false)),
@@ -104,28 +104,28 @@ final class MixedClusterApplyTest {
 
     @Test
     void v2WritesAreCheckedOnlyBeforeProposal() {
-        version("3.5.0");
-        Caller checked = compatibility.checkBeforeProposal(V2_WRITE, Caller.ANONYMOUS);
+        setClusterVersion("3.5.0");
+        Caller checkedCaller = compatibility.checkBeforeProposal(V2_WRITE, Caller.ANONYMOUS);
         apply(new Command.RaiseAlarm(new Alarm(0xa, Alarm.NOSPACE)));
-        append(EntryType.NORMAL, CommandCodec.encode(1, V2_WRITE, checked));
-        apply(v2("POST", "/1/queue", "job"));
+        append(EntryType.NORMAL, CommandCodec.encode(1, V2_WRITE, checkedCaller));
+        apply(v2Request("POST", "/1/queue", "job"));
 
         assertInstanceOf(V2Result.Found.class, state.v2Store().peek("/1/a"));
         assertInstanceOf(V2Result.Found.class, state.v2Store().peek("/1/queue/%020d".formatted(4)));
-        var rejected =
+        var exception =
                 assertThrows(
                         EtcdException.class,
                         () -> compatibility.checkBeforeProposal(V2_WRITE, Caller.ANONYMOUS));
-        assertEquals(EtcdError.NO_SPACE, rejected.error());
+        assertEquals(EtcdError.NO_SPACE, exception.error());
     }
 
     @Test
     void v2StoreIsDisabledAfter35() {
-        version("3.5.0");
+        setClusterVersion("3.5.0");
         assertEquals(Optional.empty(), compatibility.incompatibility(V2_WRITE, Caller.ANONYMOUS));
 
-        version("3.6.0");
-        apply(add(0xb, false));
+        setClusterVersion("3.6.0");
+        apply(memberAdd(0xb, false));
 
         assertTrue(compatibility.incompatibility(V2_WRITE, Caller.ANONYMOUS).isPresent());
         assertEquals(0, state.v2Store().index());
@@ -140,7 +140,7 @@ final class MixedClusterApplyTest {
         apply(
                 InternalRaftRequest.newBuilder()
                         .setDowngradeVersionTest(DowngradeVersionTestRequest.getDefaultInstance()));
-        apply(v2("QGET", "/1/a", ""));
+        apply(v2Request("QGET", "/1/a", ""));
 
         assertEquals(before, state.hash());
         assertEquals(5, state.applied().index());
@@ -154,27 +154,30 @@ final class MixedClusterApplyTest {
 
     @Test
     void learnerLimitIsEnforcedOnApply() {
-        version("3.5.0");
-        apply(add(0xb, true));
-        apply(add(0xc, true));
-        version("3.6.0");
-        apply(add(0xd, true));
-        apply(add(0xe, true));
+        setClusterVersion("3.5.0");
+        apply(memberAdd(0xb, true));
+        apply(memberAdd(0xc, true));
+        setClusterVersion("3.6.0");
+        apply(memberAdd(0xd, true));
+        apply(memberAdd(0xe, true));
 
         assertEquals(List.of(0xaL, 0xbL, 0xdL), state.members().stream().map(Member::id).toList());
     }
 
     @Test
     void onlyPlainPeerUrlsAreProposed() {
-        var plain = new Command.MemberUpdate(0xa, List.of("http://a-1.b:2380", "https://[::1]:1"));
-        assertEquals(Optional.empty(), compatibility.incompatibility(plain, Caller.ANONYMOUS));
+        var plainUrlUpdate =
+                new Command.MemberUpdate(0xa, List.of("http://a-1.b:2380", "https://[::1]:1"));
+        assertEquals(
+                Optional.empty(), compatibility.incompatibility(plainUrlUpdate, Caller.ANONYMOUS));
 
-        List<String> socket = List.of("unix://peer:2380");
-        var add = new Command.MemberAdd(new Member(0xb, "", socket, List.of(), true));
+        List<String> socketUrls = List.of("unix://peer:2380");
+        var add = new Command.MemberAdd(new Member(0xb, "", socketUrls, List.of(), true));
         assertTrue(compatibility.incompatibility(add, Caller.ANONYMOUS).isPresent());
         assertTrue(
                 compatibility
-                        .incompatibility(new Command.MemberUpdate(0xa, socket), Caller.ANONYMOUS)
+                        .incompatibility(
+                                new Command.MemberUpdate(0xa, socketUrls), Caller.ANONYMOUS)
                         .isPresent());
     }
 
@@ -198,14 +201,14 @@ final class MixedClusterApplyTest {
                                 0));
         var txn = new Command.Txn(List.of(), List.of(read, write), List.of(read));
 
-        version("3.6.0");
-        assertEquals(txn, compatibility.asApplied(txn, Caller.ANONYMOUS, true));
+        setClusterVersion("3.6.0");
+        assertEquals(txn, compatibility.effectiveCommand(txn, Caller.ANONYMOUS, true));
         assertEquals(
                 new Command.Txn(List.of(), List.of(write), List.of()),
-                compatibility.asApplied(txn, Caller.ANONYMOUS, false));
+                compatibility.effectiveCommand(txn, Caller.ANONYMOUS, false));
 
-        version("3.7.0");
-        assertEquals(txn, compatibility.asApplied(txn, Caller.ANONYMOUS, false));
+        setClusterVersion("3.7.0");
+        assertEquals(txn, compatibility.effectiveCommand(txn, Caller.ANONYMOUS, false));
     }
 
     @Test
@@ -226,10 +229,10 @@ final class MixedClusterApplyTest {
     void grantThatDependsOnGoSortOrderIsRejected() {
         apply(new AuthCommand.RoleAdd("r"));
         for (int i = 0; i < 13; i++) apply(grant(Permission.READ, "a", "b" + i));
-        Command again = grant(Permission.WRITE, "a", "b3");
+        Command ambiguousGrant = grant(Permission.WRITE, "a", "b3");
 
-        assertTrue(compatibility.incompatibility(again, Caller.ANONYMOUS).isPresent());
-        assertStopsBefore("revoke the permission", () -> apply(again));
+        assertTrue(compatibility.incompatibility(ambiguousGrant, Caller.ANONYMOUS).isPresent());
+        assertStopsBefore("revoke the permission", () -> apply(ambiguousGrant));
     }
 
     @Test
@@ -239,13 +242,16 @@ final class MixedClusterApplyTest {
         apply(new AuthCommand.Enable());
         StoreHash before = state.hash();
 
-        apply(inLatin1(InternalRaftRequest.AUTH_USER_GET_FIELD_NUMBER, "root"));
-        apply(inLatin1(InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER, ""));
+        apply(requestWithLatin1Name(InternalRaftRequest.AUTH_USER_GET_FIELD_NUMBER, "root"));
+        apply(requestWithLatin1Name(InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER, ""));
 
         assertEquals(before, state.hash());
         assertStopsBefore(
                 "whose name is not UTF-8",
-                () -> apply(inLatin1(InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER, "root")));
+                () ->
+                        apply(
+                                requestWithLatin1Name(
+                                        InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER, "root")));
     }
 
     @Test
@@ -263,7 +269,7 @@ final class MixedClusterApplyTest {
 
     @Test
     void laterClusterVersionStopsTheMember() {
-        assertStopsBefore("3.8.0", () -> version("3.8.0"));
+        assertStopsBefore("3.8.0", () -> setClusterVersion("3.8.0"));
     }
 
     @Test
@@ -275,14 +281,14 @@ final class MixedClusterApplyTest {
 
     @Test
     void clusterVersionStaysAtOldestInitialMember() {
-        var lowest = new AtomicReference<>(Optional.<String>empty());
-        ClusterVersionMonitor monitor = versionMonitor(lowest::get);
+        var lowestVersion = new AtomicReference<>(Optional.<String>empty());
+        ClusterVersionMonitor monitor = versionMonitor(lowestVersion::get);
         monitor.updateIfNeeded();
         assertEquals(Optional.of("3.0.0"), state.clusterVersion());
 
-        lowest.set(Optional.of("3.5.0"));
+        lowestVersion.set(Optional.of("3.5.0"));
         monitor.tick();
-        lowest.set(Optional.of("3.7.0"));
+        lowestVersion.set(Optional.of("3.7.0"));
         monitor.updateIfNeeded();
         assertEquals(Optional.of("3.5.0"), state.clusterVersion());
 
@@ -293,7 +299,7 @@ final class MixedClusterApplyTest {
 
     @Test
     void downgradeLowersTheVersionButNotBelow35() {
-        version("3.6.0");
+        setClusterVersion("3.6.0");
         apply(new Command.Downgrade(new DowngradeInfo(true, "3.5.0")));
         versionMonitor(Optional::empty).updateIfNeeded();
 
@@ -313,9 +319,9 @@ final class MixedClusterApplyTest {
                 CommandCodec.encode(1, new Command.LeaseGrant(7, 1), Caller.ANONYMOUS));
         StateMachine restarted = StateMachine.open(store);
 
-        var change = new CompatibilityModeSwitch(log, restarted, Optional.empty());
-        change.drainOldMode();
-        change.enterNewMode();
+        var modeSwitch = new CompatibilityModeSwitch(log, restarted, Optional.empty());
+        modeSwitch.drainOldMode();
+        modeSwitch.enterNewMode();
 
         assertEquals(2, restarted.lease(7).orElseThrow().ttl());
         assertEquals(2, log.baseIndex());
@@ -324,7 +330,7 @@ final class MixedClusterApplyTest {
                 StateMachine.open(store).compatibilityMode());
     }
 
-    private ClusterVersionMonitor versionMonitor(Supplier<Optional<String>> lowest) {
+    private ClusterVersionMonitor versionMonitor(Supplier<Optional<String>> lowestVersion) {
         return new ClusterVersionMonitor(
                 state,
                 () -> true,
@@ -333,18 +339,18 @@ final class MixedClusterApplyTest {
                     apply(command);
                     return CompletableFuture.completedFuture(null);
                 },
-                () -> CompletableFuture.completedFuture(lowest.get()));
+                () -> CompletableFuture.completedFuture(lowestVersion.get()));
     }
 
     private void assertStopsBefore(String reason, Runnable entry) {
         LogPosition before = state.applied();
-        var stop = assertThrows(StorageException.CorruptionException.class, entry::run);
-        assertInstanceOf(UnknownEffectException.class, stop.getCause());
-        assertTrue(stop.getMessage().contains(reason), stop.getMessage());
+        var exception = assertThrows(StorageException.CorruptionException.class, entry::run);
+        assertInstanceOf(UnknownEffectException.class, exception.getCause());
+        assertTrue(exception.getMessage().contains(reason), exception.getMessage());
         assertEquals(before, state.applied());
     }
 
-    private static Command add(long id, boolean learner) {
+    private static Command memberAdd(long id, boolean learner) {
         return new Command.MemberAdd(
                 new Member(id, "", List.of("http://p" + id), List.of(), learner));
     }
@@ -354,7 +360,7 @@ final class MixedClusterApplyTest {
                 "r", Optional.of(new Permission(type, bytes(key), bytes(end))));
     }
 
-    private static InternalRaftRequest.Builder inLatin1(int field, String caller) {
+    private static InternalRaftRequest.Builder requestWithLatin1Name(int field, String caller) {
         ByteString name = ByteString.copyFrom("Zoë", StandardCharsets.ISO_8859_1);
         var request = UnknownFieldSet.newBuilder().mergeLengthDelimitedField(1, name).build();
         var fields =
@@ -365,11 +371,11 @@ final class MixedClusterApplyTest {
                 .setUnknownFields(fields.build());
     }
 
-    private static Request.Builder v2(String method, String path, String value) {
+    private static Request.Builder v2Request(String method, String path, String value) {
         return Request.newBuilder().setID(1).setMethod(method).setPath(path).setVal(value);
     }
 
-    private void version(String version) {
+    private void setClusterVersion(String version) {
         apply(new Command.ClusterVersion(version));
     }
 

@@ -44,7 +44,7 @@ class NodeTest {
     @Tag("CS-05")
     @Tag("ID-04")
     void newMemberElectsItselfPublishesAndSetsClusterVersion() {
-        member.ready();
+        member.awaitReady();
         // The cluster version was proposed before this write, so it is applied afterwards.
         await(member.put("k", "v"));
         NodeStatus status = member.node.status();
@@ -68,7 +68,7 @@ class NodeTest {
 
     @Test
     void acknowledgedWriteIsVisibleLocally() {
-        member.ready();
+        member.awaitReady();
         var result = assertInstanceOf(Result.Put.class, await(member.put("k", "v")));
         assertEquals(2, result.revision());
         assertEquals("v", text(member.getLocally("k").value()));
@@ -79,7 +79,7 @@ class NodeTest {
 
     @Test
     void onlyMembershipChangesNotifyRaftBeforeCompleting() {
-        member.ready();
+        member.awaitReady();
         assertEquals(1, raftAppliedLag(TestMember.putCommand("k", "v")));
         List<String> urls = List.of("http://localhost:2380");
         assertEquals(0, raftAppliedLag(new Command.MemberUpdate(member.node.memberId(), urls)));
@@ -104,7 +104,7 @@ class NodeTest {
 
     @Test
     void rejectedCommandFailsWithoutEffect() {
-        member.ready();
+        member.awaitReady();
         assertEquals(
                 EtcdError.FUTURE_REVISION,
                 errorOf(member.node.propose(new Command.Compact(100, false))));
@@ -115,7 +115,7 @@ class NodeTest {
     @Test
     @Tag("KV-41")
     void physicalCompactionCompletesAfterRecordsAreDeleted() {
-        member.ready();
+        member.awaitReady();
         for (int i = 0; i < 2_500; i++) {
             member.put("k", "v" + i);
         }
@@ -128,7 +128,7 @@ class NodeTest {
 
     @Test
     void entryIsNotAppliedUntilDurableWhileReadsContinue() {
-        member.ready();
+        member.awaitReady();
         await(member.put("k", "old"));
         log.stall();
         CompletableFuture<Result> write = member.put("k", "new");
@@ -145,7 +145,7 @@ class NodeTest {
 
     @Test
     void proposalsDuringFsyncFormOneBatch() {
-        member.ready();
+        member.awaitReady();
         await(member.put("first", ""));
         log.stall();
         List<CompletableFuture<Result>> writes = new ArrayList<>();
@@ -175,34 +175,34 @@ class NodeTest {
     @Test
     @Tag("SE-40")
     void oversizedRequestIsNotProposed() {
-        member.ready();
+        member.awaitReady();
         await(member.put("settled", ""));
-        long last = log.lastIndex();
+        long lastIndex = log.lastIndex();
         String value = "x".repeat(TestMember.CONFIG.maxRequestBytes());
         assertEquals(EtcdError.REQUEST_TOO_LARGE, errorOf(member.put("k", value)));
         await(member.node.readBarrier());
-        assertEquals(last, log.lastIndex());
+        assertEquals(lastIndex, log.lastIndex());
         await(member.put("k", value.substring(100)));
     }
 
     @Test
     @Tag("SE-26")
     void applyBacklogRejectsProposals() {
-        member.ready();
+        member.awaitReady();
         await(member.put("k", "v"));
         store.stall();
         List<CompletableFuture<Result>> writes = new ArrayList<>();
-        CompletableFuture<Result> rejected = null;
-        while (rejected == null) {
+        CompletableFuture<Result> rejectedWrite = null;
+        while (rejectedWrite == null) {
             CompletableFuture<Result> write = member.put("k", "v");
             if (write.isCompletedExceptionally()) {
-                rejected = write;
+                rejectedWrite = write;
             } else {
                 writes.add(write);
                 Thread.onSpinWait();
             }
         }
-        assertEquals(EtcdError.TOO_MANY_REQUESTS, errorOf(rejected));
+        assertEquals(EtcdError.TOO_MANY_REQUESTS, errorOf(rejectedWrite));
         assertTrue(writes.size() > 5000, writes.size() + " proposals were accepted");
         store.release();
         writes.forEach(TestMember::await);
@@ -212,20 +212,20 @@ class NodeTest {
     @Test
     @Tag("SE-23")
     void timedOutWriteMayStillBeAppliedOnce() {
-        member.ready();
+        member.awaitReady();
         // The member is ready just before its start-up proposals complete; they must not time out.
         await(member.put("before", ""));
         log.stall();
         CompletableFuture<Result> write = member.put("k", "v");
         await(member.node.readBarrier());
-        CompletableFuture<Result> queued = member.put("never", "proposed");
+        CompletableFuture<Result> queuedWrite = member.put("never", "proposed");
         await(member.node.readBarrier());
         member.advanceClock(Duration.ofMillis(6900));
         await(member.node.readBarrier());
         assertFalse(write.isDone());
         member.advanceClock(Duration.ofMillis(101));
         assertEquals(EtcdError.TIMEOUT, errorOf(write));
-        assertEquals(EtcdError.TIMEOUT, errorOf(queued));
+        assertEquals(EtcdError.TIMEOUT, errorOf(queuedWrite));
         log.release();
         await(member.put("after", ""));
         assertEquals(1, member.get("k").version());
@@ -240,7 +240,7 @@ class NodeTest {
     @Tag("SE-23")
     @Tag("ME-05")
     void readTimesOutWhileApplyIsBlocked() {
-        member.ready();
+        member.awaitReady();
         await(member.put("k", "v"));
         store.stall();
         CompletableFuture<Result> write = member.put("k", "w");
@@ -263,7 +263,7 @@ class NodeTest {
 
     @Test
     void readsObservePrecedingWrites() {
-        member.ready();
+        member.awaitReady();
         for (int i = 0; i < 200; i++) {
             CompletableFuture<Result> write = member.put("k", "v" + i);
             List<CompletableFuture<Void>> reads = new ArrayList<>();
@@ -279,7 +279,7 @@ class NodeTest {
     @Test
     @Tag("EX-11")
     void logFailureStopsMember() {
-        member.ready();
+        member.awaitReady();
         await(member.put("k", "v"));
         log.failNextSync();
         CompletableFuture<Result> write = member.put("k", "w");
@@ -293,7 +293,7 @@ class NodeTest {
     @Test
     @Tag("EX-11")
     void stateFailureStopsMember() {
-        member.ready();
+        member.awaitReady();
         await(member.put("k", "v"));
         store.failNextCommit(
                 new StorageException.FatalException("the simulated disk failed", null));
@@ -305,7 +305,7 @@ class NodeTest {
 
     @Test
     void externalFailureStopsMemberAndIsReportedOnce() {
-        member.ready();
+        member.awaitReady();
         var corruption = new StorageException.CorruptionException("corrupt block", null);
         member.node.fail(corruption);
         member.node.fail(new AssertionError("only the first failure is reported"));
@@ -315,7 +315,7 @@ class NodeTest {
 
     @Test
     void closeFailsPendingRequestsAndClosesStorage() {
-        member.ready();
+        member.awaitReady();
         log.stall();
         CompletableFuture<Result> write = member.put("k", "v");
         member.close();
@@ -330,12 +330,12 @@ class NodeTest {
 
     @Test
     void closeFlushesState() {
-        member.ready();
+        member.awaitReady();
         await(member.put("k", "v"));
-        long applied = member.node.appliedIndex();
-        assertTrue(store.durableApplied().index() < applied);
+        long appliedIndex = member.node.appliedIndex();
+        assertTrue(store.durableApplied().index() < appliedIndex);
         member.close();
-        assertEquals(applied, store.durableApplied().index());
+        assertEquals(appliedIndex, store.durableApplied().index());
     }
 
     @Test
@@ -347,7 +347,7 @@ class NodeTest {
     @Tag("ME-17")
     @Tag("ME-21")
     void metricsUseEtcdNames() {
-        member.ready();
+        member.awaitReady();
         await(member.put("k", "value"));
         await(
                 member.node.propose(
@@ -385,7 +385,7 @@ class NodeTest {
 
     @Test
     void soleVoterIsReadyWithoutTicksAndStaysLeader() {
-        assertNotNull(member.ready().node.state());
+        assertNotNull(member.awaitReady().node.state());
         for (int i = 0; i < 100; i++) {
             member.tick();
         }

@@ -41,12 +41,12 @@ final class PeerManagerTest {
      */
     @Test
     void peerThatConnectsDuringOpenIsDialedBack() throws Exception {
-        Peer caller = new Peer(2, List.of("http://member:2"));
-        CompletableFuture<Optional<RejectionReason>> admitted = new CompletableFuture<>();
+        Peer connectingPeer = new Peer(2, List.of("http://member:2"));
+        CompletableFuture<Optional<RejectionReason>> admissionResult = new CompletableFuture<>();
         RecordingTransport transport = new RecordingTransport();
         try (StateMachine state =
                 StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)))) {
-            PeerManager peers =
+            PeerManager peerManager =
                     new PeerManager(
                             new LogIdentity(7, 1),
                             List.of("http://member:1"),
@@ -57,25 +57,27 @@ final class PeerManagerTest {
                             new NodeMetrics(new MetricRegistry()).snapshots,
                             () -> 0,
                             (clusterId, self, handler) -> {
-                                Thread connecting =
+                                Thread connectingThread =
                                         Thread.ofPlatform()
                                                 .start(() -> {
                                                     try {
-                                                        admitted.complete(handler.admit(caller));
+                                                        admissionResult.complete(
+                                                                handler.admit(connectingPeer));
                                                     } catch (RuntimeException e) {
-                                                        admitted.completeExceptionally(e);
+                                                        admissionResult.completeExceptionally(e);
                                                     }
                                                 });
-                                while (connecting.getState() != Thread.State.BLOCKED
-                                        && connecting.isAlive()) {
+                                while (connectingThread.getState() != Thread.State.BLOCKED
+                                        && connectingThread.isAlive()) {
                                     Thread.onSpinWait();
                                 }
                                 return transport;
                             });
-            assertEquals(Optional.empty(), admitted.get(30, TimeUnit.SECONDS));
-            peers.update(List.of(new Member(2, "b", List.of("http://member:2"), List.of(), false)));
-            assertEquals(List.of(caller), transport.dialed);
-            peers.close();
+            assertEquals(Optional.empty(), admissionResult.get(30, TimeUnit.SECONDS));
+            peerManager.update(
+                    List.of(new Member(2, "b", List.of("http://member:2"), List.of(), false)));
+            assertEquals(List.of(connectingPeer), transport.dialedPeers);
+            peerManager.close();
         }
     }
 
@@ -134,11 +136,11 @@ final class PeerManagerTest {
 
     /** Records the peers that it is told to dial. */
     private static final class RecordingTransport implements Transport {
-        final List<Peer> dialed = new CopyOnWriteArrayList<>();
+        final List<Peer> dialedPeers = new CopyOnWriteArrayList<>();
 
         @Override
         public void putPeer(Peer peer) {
-            dialed.add(peer);
+            dialedPeers.add(peer);
         }
 
         @Override

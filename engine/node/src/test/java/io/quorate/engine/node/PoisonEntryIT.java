@@ -56,41 +56,42 @@ import java.util.concurrent.atomic.AtomicLong;
 @Timeout(120)
 final class PoisonEntryIT {
     private static final String LONG_NAME = "é".repeat(16_384) + "x";
-    private static final StorageProvider FILE = new FileStorageProvider();
+    private static final StorageProvider FILE_STORAGE = new FileStorageProvider();
 
     @TempDir Path directory;
 
     /** Commands that must not be proposed, with the error for each. */
     private static Map<Command, EtcdError> invalidCommands() {
-        Map<Command, EtcdError> invalid = new LinkedHashMap<>();
+        Map<Command, EtcdError> errorsByCommand = new LinkedHashMap<>();
         for (List<String> urls :
                 List.of(
                         List.<String>of(),
                         List.of("127.0.0.1:9"),
                         List.of("http://a:1", "http://b"),
                         List.of("http://a:65536"))) {
-            invalid.put(add(9, urls, true), EtcdError.BAD_MEMBER_URLS);
-            invalid.put(new Command.MemberUpdate(9, urls), EtcdError.BAD_MEMBER_URLS);
+            errorsByCommand.put(memberAdd(9, urls, true), EtcdError.BAD_MEMBER_URLS);
+            errorsByCommand.put(new Command.MemberUpdate(9, urls), EtcdError.BAD_MEMBER_URLS);
         }
         for (long id : new long[] {0, -1, -2}) {
-            invalid.put(add(id, List.of("http://a:1"), true), EtcdError.RESERVED_MEMBER_ID);
+            errorsByCommand.put(
+                    memberAdd(id, List.of("http://a:1"), true), EtcdError.RESERVED_MEMBER_ID);
         }
-        invalid.put(new AuthCommand.RoleAdd(LONG_NAME), EtcdError.NAME_TOO_LONG);
-        invalid.put(new AuthCommand.UserAdd(LONG_NAME, "", true), EtcdError.NAME_TOO_LONG);
-        invalid.put(TestMember.putCommand("", "v"), EtcdError.KEY_NOT_PROVIDED);
-        invalid.put(txn(new Command.EmptyOp()), EtcdError.KEY_NOT_FOUND);
-        invalid.put(nested(CommandCodec.MAX_TXN_DEPTH + 1), EtcdError.TOO_MANY_OPS);
-        invalid.put(new Command.ClusterVersion("three"), EtcdError.MALFORMED_VERSION);
-        invalid.put(
+        errorsByCommand.put(new AuthCommand.RoleAdd(LONG_NAME), EtcdError.NAME_TOO_LONG);
+        errorsByCommand.put(new AuthCommand.UserAdd(LONG_NAME, "", true), EtcdError.NAME_TOO_LONG);
+        errorsByCommand.put(TestMember.putCommand("", "v"), EtcdError.KEY_NOT_PROVIDED);
+        errorsByCommand.put(txn(new Command.EmptyOp()), EtcdError.KEY_NOT_FOUND);
+        errorsByCommand.put(nestedTxn(CommandCodec.MAX_TXN_DEPTH + 1), EtcdError.TOO_MANY_OPS);
+        errorsByCommand.put(new Command.ClusterVersion("three"), EtcdError.MALFORMED_VERSION);
+        errorsByCommand.put(
                 new Command.Downgrade(new DowngradeInfo(true, "3.x")), EtcdError.MALFORMED_VERSION);
-        invalid.put(set("/2/users" + "/n".repeat(1000), ""), EtcdError.PATH_TOO_LONG);
-        invalid.put(set("/1/" + "n".repeat(8192), ""), EtcdError.PATH_TOO_LONG);
-        return invalid;
+        errorsByCommand.put(v2Set("/2/users" + "/n".repeat(1000), ""), EtcdError.PATH_TOO_LONG);
+        errorsByCommand.put(v2Set("/1/" + "n".repeat(8192), ""), EtcdError.PATH_TOO_LONG);
+        return errorsByCommand;
     }
 
     @Test
     void invalidCommandIsRejectedBeforeItIsLogged() {
-        try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).ready()) {
+        try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).awaitReady()) {
             long index = member.node.committedIndex();
 
             invalidCommands()
@@ -98,7 +99,7 @@ final class PoisonEntryIT {
                             assertEquals(error, errorOf(member.node.propose(command))));
             assertEquals(
                     EtcdError.UNPAIRED_SURROGATE,
-                    errorOf(member.node.propose(set("/1/k", "a\ud800"))));
+                    errorOf(member.node.propose(v2Set("/1/k", "a\ud800"))));
 
             assertEquals(index, member.node.committedIndex());
         }
@@ -110,9 +111,9 @@ final class PoisonEntryIT {
             Node follower = cluster.followers().getFirst().node;
 
             await(follower.propose(new AuthCommand.RoleAdd("é".repeat(16_384))));
-            await(follower.propose(set("/1" + "/n".repeat(1000), "😀")));
-            await(follower.propose(set("/1/" + "m".repeat(8191), "")));
-            await(follower.propose(nested(CommandCodec.MAX_TXN_DEPTH)));
+            await(follower.propose(v2Set("/1" + "/n".repeat(1000), "😀")));
+            await(follower.propose(v2Set("/1/" + "m".repeat(8191), "")));
+            await(follower.propose(nestedTxn(CommandCodec.MAX_TXN_DEPTH)));
 
             assertTrue(cluster.hashesMatch());
         }
@@ -150,10 +151,10 @@ final class PoisonEntryIT {
         entries.add(entry(new Command.ClusterVersion("three")));
         entries.add(entry(new Command.Downgrade(new DowngradeInfo(true, "3.x"))));
         entries.add(entry(new Command.V2Write(new V2Command.Expire(Long.MAX_VALUE))));
-        commit(entries);
+        appendCommitted(entries);
 
-        try (RaftLog log = TestCluster.log(FILE, directory);
-                StateStore store = TestCluster.state(FILE, directory);
+        try (RaftLog log = TestCluster.log(FILE_STORAGE, directory);
+                StateStore store = TestCluster.state(FILE_STORAGE, directory);
                 StateMachine state = StateMachine.open(store)) {
             var before = state.hash();
             assertEquals(1, LogReplayer.finalMembers(log, state).size());
@@ -161,8 +162,8 @@ final class PoisonEntryIT {
             assertEquals(log.lastIndex(), state.applied().index());
             assertEquals(before, state.hash());
         }
-        commit(entries);
-        try (var cluster = start()) {
+        appendCommitted(entries);
+        try (var cluster = startCluster()) {
             TestCluster.Replica member = cluster.leader();
             await(member.put("after", "v"));
             assertNull(member.get("partial"));
@@ -175,15 +176,15 @@ final class PoisonEntryIT {
     @ValueSource(strings = {"", "127.0.0.1:9", "http://127.0.0.1:9 ", "http://a b:9"})
     void memberStartsWithInvalidPeerUrlInItsLogAndRecordCanBeRepaired(String url) {
         List<String> urls = url.isEmpty() ? List.of() : List.of(url);
-        commit(
+        appendCommitted(
                 List.of(
-                        entry(add(8, urls, true)),
-                        entry(add(9, List.of("http://nine:1"), true)),
+                        entry(memberAdd(8, urls, true)),
+                        entry(memberAdd(9, List.of("http://nine:1"), true)),
                         entry(new Command.MemberRemove(8)),
                         entry(new Command.MemberUpdate(9, urls))));
-        start().close();
+        startCluster().close();
 
-        try (var cluster = start()) {
+        try (var cluster = startCluster()) {
             Node node = cluster.leader().node;
             assertEquals(urls, node.state().members().getFirst().peerUrls());
             await(node.reconfigure(new Command.MemberUpdate(9, List.of("http://nine:2"))));
@@ -194,10 +195,10 @@ final class PoisonEntryIT {
 
     @Test
     void forceNewClusterRemovesVoterWithInvalidPeerUrl() {
-        commit(List.of(entry(add(9, List.of(), false))));
+        appendCommitted(List.of(entry(memberAdd(9, List.of(), false))));
 
-        try (var cluster = unstarted()) {
-            TestCluster.Replica member = cluster.startForced("a", FILE, directory);
+        try (var cluster = unstartedCluster()) {
+            TestCluster.Replica member = cluster.startForced("a", FILE_STORAGE, directory);
             await(member.put("after", "v"));
             assertEquals(1, member.node.state().members().size());
         }
@@ -206,17 +207,17 @@ final class PoisonEntryIT {
     @Test
     void twoVotersKeepTheirQuorumWhenOneHasNoValidPeerUrl() {
         try (var cluster = TestCluster.unstarted(2, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
-            long id = cluster.start("a", FILE, directory.resolve("a")).id();
-            cluster.start("b", FILE, directory.resolve("b"));
+            long id = cluster.start("a", FILE_STORAGE, directory.resolve("a")).id();
+            cluster.start("b", FILE_STORAGE, directory.resolve("b"));
             cluster.awaitReady();
             List.copyOf(cluster.replicas.values()).forEach(TestCluster.Replica::close);
             for (String name : List.of("a", "b")) {
-                try (StateStore store = TestCluster.state(FILE, directory.resolve(name));
+                try (StateStore store = TestCluster.state(FILE_STORAGE, directory.resolve(name));
                         StateMachine state = StateMachine.open(store)) {
                     state.apply(new Command.MemberUpdate(id, List.of()), state.applied());
                     await(state.commit(StateStore.Durability.SYNC));
                 }
-                cluster.start(name, FILE, directory.resolve(name));
+                cluster.start(name, FILE_STORAGE, directory.resolve(name));
             }
             cluster.awaitReady();
 
@@ -229,9 +230,9 @@ final class PoisonEntryIT {
 
     @Test
     void overlongRoleOfAnEarlierReleaseIsAppliedAndCanBeDeleted() {
-        commit(List.of(entry(new AuthCommand.RoleAdd(LONG_NAME))));
+        appendCommitted(List.of(entry(new AuthCommand.RoleAdd(LONG_NAME))));
 
-        try (var cluster = start()) {
+        try (var cluster = startCluster()) {
             Node node = cluster.leader().node;
             assertEquals(List.of(LONG_NAME), node.state().auth().roleNames());
             await(node.propose(new AuthCommand.RoleDelete(LONG_NAME)));
@@ -239,7 +240,10 @@ final class PoisonEntryIT {
         }
     }
 
-    /** Each entry has a few bytes and rewrites 1 MiB. Storage plugins promise 64 MiB per batch. */
+    /**
+     * Each entry is only a few bytes long but rewrites a 1 MiB value. Storage plugins are required
+     * to accept batches of only 64 MiB.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void replayOfSmallEntriesThatRewriteALargeValueCommitsBoundedBatches(boolean offline) {
@@ -249,10 +253,12 @@ final class PoisonEntryIT {
         entries.addAll(
                 Collections.nCopies(
                         70, entry(new Command.Put(key, new byte[0], 0, false, true, false))));
-        commit(entries);
-        var largest = new AtomicLong();
-        StateStore store = withBatchSizeTracking(TestCluster.state(FILE, directory), largest);
-        RaftLog log = TestCluster.log(FILE, directory);
+        appendCommitted(entries);
+        var largestBatchBytes = new AtomicLong();
+        StateStore store =
+                withBatchSizeTracking(
+                        TestCluster.state(FILE_STORAGE, directory), largestBatchBytes);
+        RaftLog log = TestCluster.log(FILE_STORAGE, directory);
 
         if (offline) {
             try (log;
@@ -262,13 +268,13 @@ final class PoisonEntryIT {
                 assertEquals(72, state.revision());
             }
         } else {
-            try (var cluster = unstarted()) {
+            try (var cluster = unstartedCluster()) {
                 TestCluster.Replica member = cluster.start("a", log, store);
                 TestCluster.until(() -> member.revision() == 72);
             }
         }
 
-        assertTrue(largest.get() <= 64 << 20, largest + " bytes in one batch");
+        assertTrue(largestBatchBytes.get() <= 64 << 20, largestBatchBytes + " bytes in one batch");
     }
 
     private static StateStore withBatchSizeTracking(StateStore store, AtomicLong largestBatch) {
@@ -286,45 +292,46 @@ final class PoisonEntryIT {
 
     /** Entries that no release writes. */
     private static List<Entry> malformedEntries() {
-        byte[] nine = MemberJson.write(new Member(9, "", List.of("http://a:1"), List.of(), false));
+        byte[] memberNineJson =
+                MemberJson.write(new Member(9, "", List.of("http://a:1"), List.of(), false));
         return List.of(
                 new Entry(0, 0, EntryType.NORMAL, new byte[] {(byte) 0xff}),
                 // A header without an operation.
                 new Entry(0, 0, EntryType.NORMAL, new byte[] {(byte) 0xa2, 0x06, 0}),
                 new Entry(0, 0, EntryType.CONF_CHANGE, new byte[] {(byte) 0xff}),
-                change(ConfChange.Kind.ADD_NODE, 9, bytes("not JSON")),
-                change(ConfChange.Kind.UPDATE_NODE, 9, new byte[0]),
-                change(ConfChange.Kind.ADD_NODE, 8, nine),
-                change(ConfChange.Kind.ADD_LEARNER_NODE, 9, nine),
-                entry(add(0, List.of("http://a:1"), false)),
-                entry(add(-1, List.of("http://a:1"), false)));
+                confChangeEntry(ConfChange.Kind.ADD_NODE, 9, bytes("not JSON")),
+                confChangeEntry(ConfChange.Kind.UPDATE_NODE, 9, new byte[0]),
+                confChangeEntry(ConfChange.Kind.ADD_NODE, 8, memberNineJson),
+                confChangeEntry(ConfChange.Kind.ADD_LEARNER_NODE, 9, memberNineJson),
+                entry(memberAdd(0, List.of("http://a:1"), false)),
+                entry(memberAdd(-1, List.of("http://a:1"), false)));
     }
 
     /** Appends committed entries to the log of a stopped single member, without validation. */
-    private void commit(List<Entry> entries) {
-        start().close();
-        try (RaftLog log = TestCluster.log(FILE, directory)) {
+    private void appendCommitted(List<Entry> entries) {
+        startCluster().close();
+        try (RaftLog log = TestCluster.log(FILE_STORAGE, directory)) {
             HardState hardState = log.hardState();
-            List<LogEntry> appended = new ArrayList<>();
+            List<LogEntry> logEntries = new ArrayList<>();
             for (Entry entry : entries) {
-                long index = log.lastIndex() + 1 + appended.size();
-                appended.add(
+                long index = log.lastIndex() + 1 + logEntries.size();
+                logEntries.add(
                         new LogEntry(
                                 index, hardState.term(), entry.type().ordinal(), entry.data()));
             }
-            var committed =
-                    new HardState(hardState.term(), hardState.vote(), appended.getLast().index());
-            await(log.append(appended, committed));
+            var committedState =
+                    new HardState(hardState.term(), hardState.vote(), logEntries.getLast().index());
+            await(log.append(logEntries, committedState));
         }
     }
 
-    private static TestCluster unstarted() {
+    private static TestCluster unstartedCluster() {
         return TestCluster.unstarted(1, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
     }
 
-    private TestCluster start() {
-        TestCluster cluster = unstarted();
-        cluster.start("a", FILE, directory);
+    private TestCluster startCluster() {
+        TestCluster cluster = unstartedCluster();
+        cluster.start("a", FILE_STORAGE, directory);
         cluster.awaitReady();
         return cluster;
     }
@@ -362,16 +369,16 @@ final class PoisonEntryIT {
         return new Entry(0, 0, EntryType.CONF_CHANGE, data);
     }
 
-    private static Entry change(ConfChange.Kind kind, long id, byte[] context) {
+    private static Entry confChangeEntry(ConfChange.Kind kind, long id, byte[] context) {
         byte[] data = ConfChangeCodec.encode(ConfChange.single(1, kind, id, context));
         return new Entry(0, 0, EntryType.CONF_CHANGE, data);
     }
 
-    private static Command add(long id, List<String> peerUrls, boolean learner) {
+    private static Command memberAdd(long id, List<String> peerUrls, boolean learner) {
         return new Command.MemberAdd(new Member(id, "", peerUrls, List.of(), learner));
     }
 
-    private static Command set(String path, String value) {
+    private static Command v2Set(String path, String value) {
         return new Command.V2Write(new V2Command.Set(path, value, false, 0, false, 1));
     }
 
@@ -383,7 +390,7 @@ final class PoisonEntryIT {
         return new Command.Txn(List.of(), List.of(success), List.of());
     }
 
-    private static Command.Txn nested(int depth) {
+    private static Command.Txn nestedTxn(int depth) {
         Command.Txn txn = txn(new Command.PutOp(put("nested")));
         for (int level = 1; level < depth; level++) txn = txn(new Command.TxnOp(txn));
         return txn;

@@ -40,7 +40,7 @@ class QuotaAndDowngradeTest {
                         CompactionThrottle.DEFAULT,
                         Duration.ofMillis(100));
         var config = TestMember.CONFIG.with(maintenance);
-        return new TestMember(config, log, new SimulatedStore()).ready();
+        return new TestMember(config, log, new SimulatedStore()).awaitReady();
     }
 
     @AfterEach

@@ -46,7 +46,7 @@ class RestartTest {
     void replayRecoversUnflushedState() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        try (var first = new TestMember(log, store).ready()) {
+        try (var first = new TestMember(log, store).awaitReady()) {
             for (int i = 0; i < 20; i++) {
                 await(first.put("k" + i % 3, "v" + i));
             }
@@ -54,7 +54,7 @@ class RestartTest {
             store = store.crash(DURABLE_ONLY);
         }
         assertEquals(0, store.applied().index());
-        try (var second = new TestMember(log, store).ready()) {
+        try (var second = new TestMember(log, store).awaitReady()) {
             assertEquals("v19", text(second.get("k1").value()));
             assertEquals(7, second.get("k1").version());
             assertEquals(21, second.node.state().revision());
@@ -66,19 +66,19 @@ class RestartTest {
     void gracefulShutdownLeavesNothingToReplay() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        long applied;
-        try (var first = new TestMember(log, store).ready()) {
+        long appliedIndex;
+        try (var first = new TestMember(log, store).awaitReady()) {
             await(first.put("k", "v"));
-            applied = first.node.appliedIndex();
+            appliedIndex = first.node.appliedIndex();
         }
         var survivor = store.crash(DURABLE_ONLY);
-        assertEquals(applied, survivor.applied().index());
+        assertEquals(appliedIndex, survivor.applied().index());
         try (var second = new TestMember(log.crash(DURABLE_ONLY), survivor)) {
             assertEquals(
                     "v",
                     text(second.getLocally("k").value()),
                     "the key must be readable before any replay");
-            second.ready();
+            second.awaitReady();
         }
     }
 
@@ -88,14 +88,16 @@ class RestartTest {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
         long id;
-        try (var first = new TestMember(log, store).ready()) {
+        try (var first = new TestMember(log, store).awaitReady()) {
             await(first.put("k", "v"));
             id = first.node.memberId();
         }
-        NodeConfig other =
-                TestMember.named("renamed", Map.of("x", List.of("http://elsewhere:1")), "other");
+        NodeConfig otherConfig =
+                TestMember.memberConfig(
+                        "renamed", Map.of("x", List.of("http://elsewhere:1")), "other");
         try (var second =
-                new TestMember(other, log.crash(DURABLE_ONLY), store.crash(DURABLE_ONLY)).ready()) {
+                new TestMember(otherConfig, log.crash(DURABLE_ONLY), store.crash(DURABLE_ONLY))
+                        .awaitReady()) {
             assertEquals(id, second.node.memberId());
             assertEquals("renamed", second.node.status().members().getFirst().name());
             assertEquals("v", text(second.get("k").value()));
@@ -107,67 +109,70 @@ class RestartTest {
         var log = new SimulatedLog();
         try (var first =
                 new TestMember(TestMember.checkpointEvery(10, 0), log, new SimulatedStore())
-                        .ready()) {
+                        .awaitReady()) {
             while (log.baseIndex() < 20) {
                 await(first.put("k", "v"));
             }
         }
         var survivor = log.crash(DURABLE_ONLY);
-        var empty = new SimulatedStore();
-        var rejected =
+        var emptyStore = new SimulatedStore();
+        var exception =
                 assertThrows(
                         StorageException.CorruptionException.class,
-                        () -> new TestMember(survivor, empty));
-        assertTrue(rejected.getMessage().contains("restore log and state from the same backup"));
+                        () -> new TestMember(survivor, emptyStore));
+        assertTrue(exception.getMessage().contains("restore log and state from the same backup"));
         assertTrue(
-                survivor.isClosed() && empty.isClosed(),
+                survivor.isClosed() && emptyStore.isClosed(),
                 "a failed start must close the log and the store");
     }
 
     @Test
     void rejectsStateWithoutLog() {
         var store = new SimulatedStore();
-        try (var first = new TestMember(new SimulatedLog(), store).ready()) {
+        try (var first = new TestMember(new SimulatedLog(), store).awaitReady()) {
             await(first.put("k", "v"));
         }
-        var rejected =
+        var exception =
                 assertThrows(
                         StorageException.CorruptionException.class,
                         () -> new TestMember(new SimulatedLog(), store.crash(DURABLE_ONLY)));
-        assertTrue(rejected.getMessage().contains("the Raft log is empty"), rejected.getMessage());
+        assertTrue(
+                exception.getMessage().contains("the Raft log is empty"), exception.getMessage());
     }
 
     @Test
     void rejectsLogOfAnotherMember() {
         var store = new SimulatedStore();
         var log = new SimulatedLog();
-        var other = new SimulatedLog();
-        try (var first = new TestMember(log, store).ready()) {
+        var otherLog = new SimulatedLog();
+        try (var first = new TestMember(log, store).awaitReady()) {
             await(first.put("k", "v"));
         }
-        NodeConfig config = TestMember.named("x", Map.of("x", List.of("http://x:1")), "t");
-        try (var second = new TestMember(config, other, new SimulatedStore()).ready()) {
+        NodeConfig config = TestMember.memberConfig("x", Map.of("x", List.of("http://x:1")), "t");
+        try (var second = new TestMember(config, otherLog, new SimulatedStore()).awaitReady()) {
             await(second.put("k", "v"));
         }
-        var rejected =
+        var exception =
                 assertThrows(
                         StorageException.CorruptionException.class,
-                        () -> new TestMember(other.crash(DURABLE_ONLY), store.crash(DURABLE_ONLY)));
-        assertTrue(rejected.getMessage().contains("is not a member"), rejected.getMessage());
+                        () ->
+                                new TestMember(
+                                        otherLog.crash(DURABLE_ONLY), store.crash(DURABLE_ONLY)));
+        assertTrue(exception.getMessage().contains("is not a member"), exception.getMessage());
     }
 
     @Test
     void stateAheadOfLogResetsLog() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        try (var first = new TestMember(log, store).ready()) {
+        try (var first = new TestMember(log, store).awaitReady()) {
             await(first.put("k", "v"));
         }
         // Simulates a crash after a snapshot at index 100 was installed, before the log was reset.
-        var installed = store.crash(DURABLE_ONLY);
-        installed.commit(new WriteBatch(), new LogPosition(100, 5), Durability.SYNC);
+        var installedStore = store.crash(DURABLE_ONLY);
+        installedStore.commit(new WriteBatch(), new LogPosition(100, 5), Durability.SYNC);
         var staleLog = log.crash(DURABLE_ONLY);
-        try (var second = new TestMember(staleLog, installed).ready()) {
+        try (var second = new TestMember(staleLog, installedStore).awaitReady()) {
             assertEquals(100, staleLog.baseIndex());
             assertEquals("v", text(second.get("k").value()));
             await(second.put("k", "w"));
@@ -179,7 +184,7 @@ class RestartTest {
     void logSupersededBySnapshotIsReset() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        try (var first = new TestMember(log, store).ready()) {
+        try (var first = new TestMember(log, store).awaitReady()) {
             await(first.put("k", "v"));
         }
         // Uncommitted entries of term 7 cover the index at which a snapshot of term 8 ends.
@@ -192,9 +197,9 @@ class RestartTest {
                                 new LogEntry(snapshotIndex, 7, 0, new byte[0]),
                                 new LogEntry(snapshotIndex + 1, 7, 0, new byte[0])),
                         new HardState(8, 0, 0)));
-        var installed = store.crash(DURABLE_ONLY);
-        installed.commit(new WriteBatch(), new LogPosition(snapshotIndex, 8), Durability.SYNC);
-        try (var second = new TestMember(staleLog, installed).ready()) {
+        var installedStore = store.crash(DURABLE_ONLY);
+        installedStore.commit(new WriteBatch(), new LogPosition(snapshotIndex, 8), Durability.SYNC);
+        try (var second = new TestMember(staleLog, installedStore).awaitReady()) {
             assertEquals(snapshotIndex, staleLog.baseIndex());
             assertEquals(8, staleLog.baseTerm());
             assertEquals("v", text(second.get("k").value()));
@@ -205,28 +210,29 @@ class RestartTest {
     void rejectsLogWithDifferentTermAtStateIndex() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        try (var first = new TestMember(log, store).ready()) {
+        try (var first = new TestMember(log, store).awaitReady()) {
             await(first.put("k", "v"));
         }
-        var other = new SimulatedLog();
-        other.initialize(log.identity());
+        var otherLog = new SimulatedLog();
+        otherLog.initialize(log.identity());
         List<LogEntry> entries = new ArrayList<>();
         for (long index = 1; index <= log.lastIndex(); index++) {
             entries.add(new LogEntry(index, 9, 0, new byte[0]));
         }
-        await(other.append(entries, new HardState(9, 0, log.lastIndex())));
-        var rejected =
+        await(otherLog.append(entries, new HardState(9, 0, log.lastIndex())));
+        var exception =
                 assertThrows(
                         StorageException.CorruptionException.class,
-                        () -> new TestMember(other, store.crash(DURABLE_ONLY)));
-        assertTrue(rejected.getMessage().contains("but the log has term 9"), rejected.getMessage());
+                        () -> new TestMember(otherLog, store.crash(DURABLE_ONLY)));
+        assertTrue(
+                exception.getMessage().contains("but the log has term 9"), exception.getMessage());
     }
 
     @Test
     void recoversFromCrashBetweenIdentityAndFirstEntry() {
         var log = new SimulatedLog();
         log.initialize(new LogIdentity(0xcdf818194e3a8c32L, 0x8e9e05c52164694dL));
-        try (var member = new TestMember(log, new SimulatedStore()).ready()) {
+        try (var member = new TestMember(log, new SimulatedStore()).awaitReady()) {
             await(member.put("k", "v"));
         }
     }
@@ -235,51 +241,56 @@ class RestartTest {
     void rejectsIdentityThatDiffersFromConfiguration() {
         var log = new SimulatedLog();
         log.initialize(new LogIdentity(1, 2));
-        var rejected =
+        var exception =
                 assertThrows(
                         IllegalArgumentException.class,
                         () -> new TestMember(log, new SimulatedStore()));
-        assertTrue(rejected.getMessage().contains("member 2 of cluster 1"), rejected.getMessage());
+        assertTrue(
+                exception.getMessage().contains("member 2 of cluster 1"), exception.getMessage());
     }
 
     @Test
     @Tag("CS-01")
     void initialClusterMustListThisMember() {
-        NodeConfig config = TestMember.named("me", Map.of("you", List.of("http://y:1")), "t");
-        var rejected =
+        NodeConfig config =
+                TestMember.memberConfig("me", Map.of("you", List.of("http://y:1")), "t");
+        var exception =
                 assertThrows(
                         IllegalArgumentException.class,
                         () -> new TestMember(config, new SimulatedLog(), new SimulatedStore()));
         assertEquals(
                 "couldn't find local name \"me\" in the initial cluster configuration",
-                rejected.getMessage());
+                exception.getMessage());
     }
 
     @Test
     void multipleMembersRequireTransport() {
         NodeConfig config =
-                TestMember.named(
+                TestMember.memberConfig(
                         "a", Map.of("a", List.of("http://a:1"), "b", List.of("http://b:1")), "t");
-        var rejected =
+        var exception =
                 assertThrows(
                         IllegalArgumentException.class,
                         () -> new TestMember(config, new SimulatedLog(), new SimulatedStore()));
-        assertTrue(rejected.getMessage().contains("has 2 members"), rejected.getMessage());
+        assertTrue(exception.getMessage().contains("has 2 members"), exception.getMessage());
     }
 
     @Test
     void entryOfLaterReleaseStopsMember() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        try (var first = new TestMember(log, store).ready()) {
+        try (var first = new TestMember(log, store).awaitReady()) {
             await(first.put("k", "v"));
         }
         // Field 2000 of InternalRaftRequest, as an empty message.
-        byte[] unknown = {(byte) 0x82, 0x7d, 0};
-        long next = log.lastIndex() + 1;
-        var later = log.crash(DURABLE_ONLY);
-        await(later.append(List.of(new LogEntry(next, 2, 0, unknown)), new HardState(2, 0, next)));
-        try (var second = new TestMember(later, store.crash(DURABLE_ONLY))) {
+        byte[] unknownRequest = {(byte) 0x82, 0x7d, 0};
+        long nextIndex = log.lastIndex() + 1;
+        var logWithUnknownEntry = log.crash(DURABLE_ONLY);
+        await(
+                logWithUnknownEntry.append(
+                        List.of(new LogEntry(nextIndex, 2, 0, unknownRequest)),
+                        new HardState(2, 0, nextIndex)));
+        try (var second = new TestMember(logWithUnknownEntry, store.crash(DURABLE_ONLY))) {
             Throwable cause = await(second.failure);
             assertTrue(
                     cause.getMessage().contains("start the release that wrote it"),
@@ -290,10 +301,10 @@ class RestartTest {
     @Test
     void logStaysBoundedUnderContinuousWrites() {
         var log = new SimulatedLog();
-        long longest = 0;
+        long maxLogEntries = 0;
         try (var member =
                 new TestMember(TestMember.checkpointEvery(200, 50), log, new SimulatedStore())
-                        .ready()) {
+                        .awaitReady()) {
             for (int round = 0; round < 200; round++) {
                 List<CompletableFuture<?>> writes = new ArrayList<>();
                 for (int i = 0; i < 50; i++) {
@@ -301,13 +312,14 @@ class RestartTest {
                 }
                 writes.forEach(TestMember::await);
                 await(member.node.readBarrier());
-                longest = Math.max(longest, log.lastIndex() - log.baseIndex());
+                maxLogEntries = Math.max(maxLogEntries, log.lastIndex() - log.baseIndex());
             }
             assertTrue(log.lastIndex() > 10_000);
             assertTrue(log.baseIndex() <= log.lastIndex() - 50);
             assertEquals("v199", text(member.get("k49").value()));
         }
-        assertTrue(longest <= 200 + 50 + 2 * 50, "the log held " + longest + " entries");
+        assertTrue(
+                maxLogEntries <= 200 + 50 + 2 * 50, "the log held " + maxLogEntries + " entries");
     }
 
     @Test
@@ -330,25 +342,25 @@ class RestartTest {
                         base.preVote(),
                         base.leaseCheckpoint());
         String value = "x".repeat(100_000);
-        long largest = 0;
-        try (var member = new TestMember(config, log, new SimulatedStore()).ready()) {
+        long maxLogBytes = 0;
+        try (var member = new TestMember(config, log, new SimulatedStore()).awaitReady()) {
             for (int i = 0; i < 100; i++) {
                 await(member.put("k", value));
                 await(member.node.readBarrier());
-                largest = Math.max(largest, log.sizeOnDisk());
+                maxLogBytes = Math.max(maxLogBytes, log.sizeOnDisk());
             }
         }
-        assertTrue(largest < 2 << 20, "the log held " + largest + " bytes");
+        assertTrue(maxLogBytes < 2 << 20, "the log held " + maxLogBytes + " bytes");
     }
 
     /**
      * Crashes and restarts the member at random while several clients write. Reproduce a failure
-     * with {@code -Dcrash.seed=N}; set the number of restarts with {@code -Dcrash.lives=N}.
+     * with {@code -Dcrash.seed=N}; set the number of restarts with {@code -Dcrash.restarts=N}.
      */
     @Test
     void noAcknowledgedWriteIsLostAndNoneAppliedTwice() throws Exception {
         long seed = Long.getLong("crash.seed", new Random().nextLong());
-        int runs = Integer.getInteger("crash.lives", 40);
+        int runs = Integer.getInteger("crash.restarts", 40);
         var random = new Random(seed);
         var acknowledged = new ConcurrentHashMap<String, Long>();
         var log = new SimulatedLog();
@@ -362,7 +374,7 @@ class RestartTest {
                 clients.add(Thread.startVirtualThread(() -> write(member, prefix, acknowledged)));
             }
             if (random.nextInt(5) > 0) {
-                member.ready();
+                member.awaitReady();
             }
             int target = acknowledged.size() + random.nextInt(200);
             while (acknowledged.size() < target) {
@@ -378,7 +390,7 @@ class RestartTest {
             log = survivors.log();
             store = survivors.store();
             acknowledged.keySet().retainAll(mustSurvive.keySet());
-            check(
+            assertRecovered(
                     new TestMember(config, log.crash(DURABLE_ONLY), store.crash(random)),
                     mustSurvive,
                     seed);
@@ -393,23 +405,26 @@ class RestartTest {
                 var result = await(member.put(prefix + i, "v" + i));
                 acknowledged.put(prefix + i, result.revision());
             }
-        } catch (EtcdException stopped) {
+        } catch (EtcdException e) {
             // The member has stopped.
         }
     }
 
-    private static void check(TestMember member, Map<String, Long> mustSurvive, long seed) {
+    private static void assertRecovered(
+            TestMember member, Map<String, Long> mustSurvive, long seed) {
         try (member) {
-            member.ready();
-            Map<String, Long> found = new HashMap<>();
-            for (var kv : member.all().kvs()) {
-                found.put(text(kv.key()), kv.modRevision());
+            member.awaitReady();
+            Map<String, Long> actualRevisions = new HashMap<>();
+            for (var kv : member.getAll().kvs()) {
+                actualRevisions.put(text(kv.key()), kv.modRevision());
                 assertEquals(1, kv.version(), "seed " + seed + ": applied twice");
                 assertTrue(text(kv.key()).endsWith("/" + text(kv.value()).substring(1)));
             }
             mustSurvive.forEach((key, revision) ->
-                    assertEquals(revision, found.get(key), "seed " + seed + ": lost " + key));
-            assertEquals(found.size() + 1, member.node.state().revision(), "seed " + seed);
+                    assertEquals(
+                            revision, actualRevisions.get(key), "seed " + seed + ": lost " + key));
+            assertEquals(
+                    actualRevisions.size() + 1, member.node.state().revision(), "seed " + seed);
             assertNull(member.getLocally("never"));
         }
     }

@@ -22,8 +22,8 @@ import java.util.random.RandomGenerator;
 public final class SimulatedLog implements RaftLog {
     private final List<Op> ops = new ArrayList<>();
     private final List<LogEntry> entries = new ArrayList<>();
-    private final Deque<PendingSync> waiting = new ArrayDeque<>();
-    private final ExecutorService disk =
+    private final Deque<PendingSync> pendingSyncs = new ArrayDeque<>();
+    private final ExecutorService syncExecutor =
             Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
     private int durableOps;
     private long durableIndex;
@@ -41,12 +41,12 @@ public final class SimulatedLog implements RaftLog {
     /** Returns a log that a crash at this moment could leave behind. */
     public synchronized SimulatedLog crash(RandomGenerator random) {
         SimulatedLog survivor = new SimulatedLog();
-        int kept = durableOps + random.nextInt(ops.size() - durableOps + 1);
-        for (Op op : ops.subList(0, kept)) {
+        int survivingOps = durableOps + random.nextInt(ops.size() - durableOps + 1);
+        for (Op op : ops.subList(0, survivingOps)) {
             survivor.execute(op);
         }
-        survivor.ops.addAll(ops.subList(0, kept));
-        survivor.durableOps = kept;
+        survivor.ops.addAll(ops.subList(0, survivingOps));
+        survivor.durableOps = survivingOps;
         survivor.durableIndex = survivor.lastIndex();
         return survivor;
     }
@@ -63,7 +63,7 @@ public final class SimulatedLog implements RaftLog {
                 return;
             }
         }
-        disk.execute(this::sync);
+        syncExecutor.execute(this::sync);
     }
 
     /** Makes the next fsync and all later ones fail. */
@@ -93,14 +93,14 @@ public final class SimulatedLog implements RaftLog {
 
     /** Discards all batches that are not durable. */
     private void rollBack() {
-        List<Op> kept = List.copyOf(ops.subList(0, durableOps));
+        List<Op> durableOperations = List.copyOf(ops.subList(0, durableOps));
         ops.clear();
         entries.clear();
         identity = null;
         hardState = HardState.EMPTY;
         baseIndex = 0;
         baseTerm = 0;
-        kept.forEach(this::perform);
+        durableOperations.forEach(this::executeAndRecord);
         durableIndex = lastIndex();
     }
 
@@ -123,7 +123,7 @@ public final class SimulatedLog implements RaftLog {
 
     @Override
     public synchronized void initialize(LogIdentity value) {
-        perform(new Initialize(value));
+        executeAndRecord(new Initialize(value));
         markAllDurable();
     }
 
@@ -169,10 +169,10 @@ public final class SimulatedLog implements RaftLog {
             throw new IllegalArgumentException(
                     "the append leaves a gap or overwrites a committed entry");
         }
-        perform(new Append(List.copyOf(batch), newHardState));
+        executeAndRecord(new Append(List.copyOf(batch), newHardState));
         CompletableFuture<Void> durable = new CompletableFuture<>();
-        waiting.add(new PendingSync(ops.size(), lastIndex(), durable));
-        disk.execute(this::sync);
+        pendingSyncs.add(new PendingSync(ops.size(), lastIndex(), durable));
+        syncExecutor.execute(this::sync);
         return durable;
     }
 
@@ -196,7 +196,7 @@ public final class SimulatedLog implements RaftLog {
         if (index > lastIndex()) {
             throw new IllegalArgumentException("entry " + index + " is not in the log");
         }
-        perform(new Compact(index));
+        executeAndRecord(new Compact(index));
     }
 
     @Override
@@ -205,7 +205,7 @@ public final class SimulatedLog implements RaftLog {
             failedResets++;
             throw new StorageException.NoSpaceException("the simulated disk is full", null);
         }
-        perform(new Reset(index, term));
+        executeAndRecord(new Reset(index, term));
         markAllDurable();
     }
 
@@ -219,11 +219,11 @@ public final class SimulatedLog implements RaftLog {
         synchronized (this) {
             closed = true;
         }
-        disk.shutdown();
+        syncExecutor.shutdown();
     }
 
     private void sync() {
-        List<PendingSync> done = new ArrayList<>();
+        List<PendingSync> completedSyncs = new ArrayList<>();
         StorageException thrown;
         synchronized (this) {
             if (stalled) {
@@ -234,17 +234,17 @@ public final class SimulatedLog implements RaftLog {
                             ? new StorageException.NoSpaceException(
                                     "the simulated disk is full", null)
                             : failure;
-            done.addAll(waiting);
-            waiting.clear();
-            if (full && !done.isEmpty()) {
+            completedSyncs.addAll(pendingSyncs);
+            pendingSyncs.clear();
+            if (full && !completedSyncs.isEmpty()) {
                 rollBack();
             }
-            if (thrown == null && !done.isEmpty()) {
-                durableOps = Math.max(durableOps, done.getLast().ops);
-                durableIndex = done.getLast().lastIndex;
+            if (thrown == null && !completedSyncs.isEmpty()) {
+                durableOps = Math.max(durableOps, completedSyncs.getLast().ops);
+                durableIndex = completedSyncs.getLast().lastIndex;
             }
         }
-        for (PendingSync pending : done) {
+        for (PendingSync pending : completedSyncs) {
             if (thrown == null) {
                 pending.durable.complete(null);
             } else {
@@ -253,7 +253,7 @@ public final class SimulatedLog implements RaftLog {
         }
     }
 
-    private void perform(Op op) {
+    private void executeAndRecord(Op op) {
         execute(op);
         ops.add(op);
     }

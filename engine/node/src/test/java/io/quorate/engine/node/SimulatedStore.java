@@ -53,8 +53,9 @@ public final class SimulatedStore extends ForwardingStateStore {
         lock.lock();
         try {
             SimulatedStore survivor = new SimulatedStore();
-            int kept = durableCommits + random.nextInt(commits.size() - durableCommits + 1);
-            for (Commit commit : commits.subList(0, kept)) {
+            int survivingCommits =
+                    durableCommits + random.nextInt(commits.size() - durableCommits + 1);
+            for (Commit commit : commits.subList(0, survivingCommits)) {
                 survivor.commit(commit.batch, commit.position, Durability.SYNC);
             }
             return survivor;
@@ -126,20 +127,20 @@ public final class SimulatedStore extends ForwardingStateStore {
         installsStalled = false;
         flushesStalled = false;
         released.signalAll();
-        List<CompletableFuture<Void>> completed = List.copyOf(flushes);
+        List<CompletableFuture<Void>> completedFlushes = List.copyOf(flushes);
         flushes.clear();
         durableCommits = Math.max(durableCommits, commitsToFlush);
         lock.unlock();
-        completed.forEach(flush -> flush.complete(null));
+        completedFlushes.forEach(flush -> flush.complete(null));
     }
 
     /**
      * Waits with a timeout, so that the member can still stop if a failed test never releases the
      * store.
      */
-    private void await(BooleanSupplier released) {
+    private void await(BooleanSupplier condition) {
         long remainingNanos = TimeUnit.SECONDS.toNanos(120);
-        while (!released.getAsBoolean()) {
+        while (!condition.getAsBoolean()) {
             if (remainingNanos <= 0) {
                 throw new IllegalStateException("the store was never released");
             }
@@ -228,12 +229,12 @@ public final class SimulatedStore extends ForwardingStateStore {
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
         SnapshotInstaller installer = memory.beginInstall(position);
-        WriteBatch all = new WriteBatch();
+        WriteBatch installedRecords = new WriteBatch();
         return new SnapshotInstaller() {
             @Override
             public void put(Keyspace keyspace, byte[] key, byte[] value) {
                 installer.put(keyspace, key, value);
-                all.put(keyspace, key, value);
+                installedRecords.put(keyspace, key, value);
             }
 
             @Override
@@ -256,7 +257,7 @@ public final class SimulatedStore extends ForwardingStateStore {
                     SimulatedStore.this.await(() -> !installsStalled);
                     installer.commit();
                     commits.clear();
-                    commits.add(new Commit(all, position));
+                    commits.add(new Commit(installedRecords, position));
                     durableCommits = 1;
                 } finally {
                     lock.unlock();

@@ -54,17 +54,17 @@ final class SnapshotIT {
         try (TestCluster cluster = TestCluster.withCatchUpEntries(3, SNAPSHOT_COUNT, 5000)) {
             assertEquals(5000, NodeConfig.DEFAULT_CATCH_UP_ENTRIES);
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
-            cluster.network.isolate(isolated.id());
+            Replica isolatedFollower = cluster.followers().getFirst();
+            cluster.network.isolate(isolatedFollower.id());
             write(leader, "key", 4500);
-            cluster.network.rejoin(isolated.id());
-            assertEquals("value", isolated.get("key4499"));
-            assertEquals(0, cluster.network.snapshotsTo(isolated.id()));
-            isolateUntilLogCompacted(cluster, leader, isolated);
-            assertTrue(leader.log.lastIndex() - isolated.log.lastIndex() > 5000);
-            cluster.network.rejoin(isolated.id());
-            assertEquals("value", isolated.get("key299"));
-            until(() -> cluster.network.snapshotsTo(isolated.id()) > 0);
+            cluster.network.rejoin(isolatedFollower.id());
+            assertEquals("value", isolatedFollower.get("key4499"));
+            assertEquals(0, cluster.network.snapshotsTo(isolatedFollower.id()));
+            isolateUntilLogCompacted(cluster, leader, isolatedFollower);
+            assertTrue(leader.log.lastIndex() - isolatedFollower.log.lastIndex() > 5000);
+            cluster.network.rejoin(isolatedFollower.id());
+            assertEquals("value", isolatedFollower.get("key299"));
+            until(() -> cluster.network.snapshotsTo(isolatedFollower.id()) > 0);
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -74,18 +74,18 @@ final class SnapshotIT {
     void laggingFollowerReceivesSnapshotDuringWrites() {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
-            isolateUntilLogCompacted(cluster, leader, isolated);
+            Replica isolatedFollower = cluster.followers().getFirst();
+            isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             AtomicBoolean done = new AtomicBoolean();
             CompletableFuture<Integer> writer =
                     CompletableFuture.supplyAsync(() -> writeUntil(done, leader));
-            cluster.network.rejoin(isolated.id());
-            until(() -> isolated.log.baseIndex() > 0);
+            cluster.network.rejoin(isolatedFollower.id());
+            until(() -> isolatedFollower.log.baseIndex() > 0);
             done.set(true);
-            int written = writer.join();
-            assertEquals("value", isolated.get("more" + (written - 1)));
-            assertEquals("value", isolated.get("key0"));
-            assertTrue(cluster.network.snapshotsTo(isolated.id()) > 0);
+            int writeCount = writer.join();
+            assertEquals("value", isolatedFollower.get("more" + (writeCount - 1)));
+            assertEquals("value", isolatedFollower.get("key0"));
+            assertTrue(cluster.network.snapshotsTo(isolatedFollower.id()) > 0);
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -95,46 +95,46 @@ final class SnapshotIT {
     void consecutiveSnapshotsReplaceStateDuringCompaction() {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
+            Replica isolatedFollower = cluster.followers().getFirst();
             for (int round = 1; round <= 2; round++) {
-                isolateUntilLogCompacted(cluster, leader, isolated);
+                isolateUntilLogCompacted(cluster, leader, isolatedFollower);
                 // Both members are compacting while the snapshot is transferred.
                 leader.node.propose(new Command.Compact(leader.revision() - 10, false));
-                long previousIndex = isolated.log.baseIndex();
-                cluster.network.rejoin(isolated.id());
+                long previousIndex = isolatedFollower.log.baseIndex();
+                cluster.network.rejoin(isolatedFollower.id());
                 leader.node.propose(new Command.Compact(leader.revision() - 5, false));
-                until(() -> isolated.log.baseIndex() > previousIndex);
-                assertTrue(cluster.network.snapshotsTo(isolated.id()) >= round);
+                until(() -> isolatedFollower.log.baseIndex() > previousIndex);
+                assertTrue(cluster.network.snapshotsTo(isolatedFollower.id()) >= round);
             }
-            assertEquals("value", isolated.get("key299"));
+            assertEquals("value", isolatedFollower.get("key299"));
             assertTrue(cluster.hashesMatch());
         }
     }
 
     private static int writeUntil(AtomicBoolean done, Replica leader) {
-        int written = 0;
-        while (!done.get() || written == 0) {
-            await(leader.put("more" + written++, "value"));
+        int writeCount = 0;
+        while (!done.get() || writeCount == 0) {
+            await(leader.put("more" + writeCount++, "value"));
         }
-        return written;
+        return writeCount;
     }
 
     /** Partitions a member until the leader has compacted the entries that it needs. */
     private static void isolateUntilLogCompacted(
-            TestCluster cluster, Replica leader, Replica isolated) {
-        cluster.network.isolate(isolated.id());
-        long previousIndex = isolated.log.lastIndex();
+            TestCluster cluster, Replica leader, Replica isolatedFollower) {
+        cluster.network.isolate(isolatedFollower.id());
+        long previousIndex = isolatedFollower.log.lastIndex();
         write(leader, "key", 300);
-        int more = 0;
+        int extraBatches = 0;
         while (leader.log.baseIndex() <= previousIndex) {
-            write(leader, "extra" + more++, 20);
+            write(leader, "extra" + extraBatches++, 20);
         }
     }
 
-    private static void write(Replica to, String prefix, int count) {
+    private static void write(Replica replica, String prefix, int count) {
         List<CompletableFuture<Result>> writes = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            writes.add(to.put(prefix + i, "value"));
+            writes.add(replica.put(prefix + i, "value"));
             if (i % 20 == 19) {
                 // Wait, so that the writes form several batches.
                 writes.forEach(TestMember::await);
@@ -162,12 +162,12 @@ final class SnapshotIT {
                 Replica leader = makeLeader(cluster, sender);
                 await(leader.node.propose(new Command.LeaseGrant(sender.charAt(0), 1000)));
                 for (Replica follower : cluster.followers()) {
-                    int before = cluster.network.snapshotsTo(follower.id());
+                    int snapshotsBefore = cluster.network.snapshotsTo(follower.id());
                     isolateUntilLogCompacted(cluster, leader, follower);
                     await(leader.node.propose(new Command.Compact(leader.revision() - 5, true)));
                     cluster.network.rejoin(follower.id());
                     assertTrue(cluster.hashesMatch());
-                    assertTrue(cluster.network.snapshotsTo(follower.id()) > before);
+                    assertTrue(cluster.network.snapshotsTo(follower.id()) > snapshotsBefore);
                 }
             }
             // The persistent backends have the same data after a restart.
@@ -197,12 +197,12 @@ final class SnapshotIT {
 
     @Test
     void recoversFromCrashBetweenInstallAndLogReset() {
-        var files = new FileStorageProvider();
+        var storageProvider = new FileStorageProvider();
         try (TestCluster cluster = TestCluster.unstarted(3, SNAPSHOT_COUNT)) {
             cluster.start("a", TestCluster.memory(), null);
             cluster.start("b", TestCluster.memory(), null);
-            var log = new FailOnResetLog(TestCluster.log(files, directory));
-            Replica victim = cluster.start("c", log, TestCluster.state(files, directory));
+            var log = new FailOnResetLog(TestCluster.log(storageProvider, directory));
+            Replica victim = cluster.start("c", log, TestCluster.state(storageProvider, directory));
             cluster.awaitReady();
             Replica leader = makeLeader(cluster, "a");
             isolateUntilLogCompacted(cluster, leader, victim);
@@ -210,7 +210,7 @@ final class SnapshotIT {
             assertInstanceOf(StorageException.FatalException.class, await(victim.failure));
             long logEnd = log.lastIndex();
             victim.close();
-            Replica restarted = cluster.start("c", files, directory);
+            Replica restarted = cluster.start("c", storageProvider, directory);
             assertTrue(
                     restarted.log.baseIndex() > logEnd,
                     "the log must have been reset to the snapshot");
@@ -224,17 +224,17 @@ final class SnapshotIT {
     void interruptedSnapshotIsDiscardedAndResent() {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
+            Replica isolatedFollower = cluster.followers().getFirst();
             await(leader.put("old", "value"));
-            assertEquals("value", isolated.get("old"));
-            cluster.network.failSnapshots(isolated.id(), 2);
-            isolateUntilLogCompacted(cluster, leader, isolated);
-            cluster.network.rejoin(isolated.id());
-            until(() -> cluster.network.snapshotsTo(isolated.id()) >= 2);
-            assertEquals("value", isolated.getLocally("old"));
-            until(() -> isolated.getLocally("key299") != null);
-            assertEquals(3, cluster.network.snapshotsTo(isolated.id()));
-            assertFalse(isolated.failure.isDone());
+            assertEquals("value", isolatedFollower.get("old"));
+            cluster.network.failSnapshots(isolatedFollower.id(), 2);
+            isolateUntilLogCompacted(cluster, leader, isolatedFollower);
+            cluster.network.rejoin(isolatedFollower.id());
+            until(() -> cluster.network.snapshotsTo(isolatedFollower.id()) >= 2);
+            assertEquals("value", isolatedFollower.getLocally("old"));
+            until(() -> isolatedFollower.getLocally("key299") != null);
+            assertEquals(3, cluster.network.snapshotsTo(isolatedFollower.id()));
+            assertFalse(isolatedFollower.failure.isDone());
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -244,24 +244,24 @@ final class SnapshotIT {
     void logIsNotCompactedDuringSnapshotTransfer() {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
+            Replica isolatedFollower = cluster.followers().getFirst();
             CountDownLatch latch = new CountDownLatch(1);
-            cluster.network.holdSnapshots(isolated.id(), latch);
-            isolateUntilLogCompacted(cluster, leader, isolated);
-            cluster.network.rejoin(isolated.id());
-            until(() -> cluster.network.snapshotsTo(isolated.id()) == 1);
-            long base = leader.log.baseIndex();
+            cluster.network.holdSnapshots(isolatedFollower.id(), latch);
+            isolateUntilLogCompacted(cluster, leader, isolatedFollower);
+            cluster.network.rejoin(isolatedFollower.id());
+            until(() -> cluster.network.snapshotsTo(isolatedFollower.id()) == 1);
+            long baseIndex = leader.log.baseIndex();
             write(leader, "later", 300);
-            assertEquals(base, leader.log.baseIndex());
+            assertEquals(baseIndex, leader.log.baseIndex());
             latch.countDown();
-            assertEquals("value", isolated.get("later299"));
+            assertEquals("value", isolatedFollower.get("later299"));
             assertEquals(
                     1,
-                    cluster.network.snapshotsTo(isolated.id()),
+                    cluster.network.snapshotsTo(isolatedFollower.id()),
                     "the follower must catch up from the log");
-            int more = 0;
-            while (leader.log.baseIndex() == base) {
-                write(leader, "extra" + more++, 20);
+            int extraBatches = 0;
+            while (leader.log.baseIndex() == baseIndex) {
+                write(leader, "extra" + extraBatches++, 20);
             }
             assertTrue(cluster.hashesMatch());
         }
@@ -277,43 +277,60 @@ final class SnapshotIT {
             SimulatedStore state = new SimulatedStore();
             cluster.start("a", TestCluster.memory(), null);
             cluster.start("b", TestCluster.memory(), null);
-            Replica isolated =
+            Replica isolatedFollower =
                     cluster.start("c", TestCluster.log(TestCluster.memory(), null), state);
             cluster.awaitReady();
             Replica leader = makeLeader(cluster, "a");
-            String to = "{To=\"" + Long.toHexString(isolated.id()) + "\"}";
-            String from = "{From=\"" + Long.toHexString(leader.id()) + "\"}";
-            cluster.network.failSnapshots(isolated.id(), 1);
-            isolateUntilLogCompacted(cluster, leader, isolated);
+            String toLabel = "{To=\"" + Long.toHexString(isolatedFollower.id()) + "\"}";
+            String fromLabel = "{From=\"" + Long.toHexString(leader.id()) + "\"}";
+            cluster.network.failSnapshots(isolatedFollower.id(), 1);
+            isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             state.stallInstalls();
-            cluster.network.rejoin(isolated.id());
-            until(() -> isolated.metric("etcd_server_snapshot_apply_in_progress_total") == 1);
-            assertEquals(1, leader.metric("etcd_network_snapshot_send_failures" + to));
-            assertEquals(1, isolated.metric("etcd_network_snapshot_receive_failures" + from));
-            assertEquals(1, leader.metric("etcd_network_snapshot_send_inflights_total" + to));
+            cluster.network.rejoin(isolatedFollower.id());
+            until(() ->
+                    isolatedFollower.metric("etcd_server_snapshot_apply_in_progress_total") == 1);
+            assertEquals(1, leader.metric("etcd_network_snapshot_send_failures" + toLabel));
             assertEquals(
-                    1, isolated.metric("etcd_network_snapshot_receive_inflights_total" + from));
-            assertEquals(0, isolated.metric("etcd_snap_db_save_total_duration_seconds_count"));
+                    1,
+                    isolatedFollower.metric("etcd_network_snapshot_receive_failures" + fromLabel));
+            assertEquals(1, leader.metric("etcd_network_snapshot_send_inflights_total" + toLabel));
+            assertEquals(
+                    1,
+                    isolatedFollower.metric(
+                            "etcd_network_snapshot_receive_inflights_total" + fromLabel));
+            assertEquals(
+                    0, isolatedFollower.metric("etcd_snap_db_save_total_duration_seconds_count"));
             state.release();
-            until(() -> leader.metric("etcd_network_snapshot_send_success" + to) == 1);
-            until(() -> isolated.metric("etcd_network_snapshot_receive_success" + from) == 1);
-            assertEquals(0, leader.metric("etcd_network_snapshot_send_inflights_total" + to));
+            until(() -> leader.metric("etcd_network_snapshot_send_success" + toLabel) == 1);
+            until(() ->
+                    isolatedFollower.metric("etcd_network_snapshot_receive_success" + fromLabel)
+                            == 1);
+            assertEquals(0, leader.metric("etcd_network_snapshot_send_inflights_total" + toLabel));
             assertEquals(
-                    0, isolated.metric("etcd_network_snapshot_receive_inflights_total" + from));
-            String seconds = "_total_duration_seconds_count";
+                    0,
+                    isolatedFollower.metric(
+                            "etcd_network_snapshot_receive_inflights_total" + fromLabel));
+            String durationSuffix = "_total_duration_seconds_count";
             // These metrics are updated one after another.
-            until(() -> leader.metric("etcd_network_snapshot_send" + seconds + to) == 1);
-            until(() -> isolated.metric("etcd_network_snapshot_receive" + seconds + from) == 1);
-            until(() -> isolated.metric("etcd_snap_db_save_total_duration_seconds_count") == 1);
-            until(() -> isolated.metric("etcd_snap_db_fsync_duration_seconds_count") == 1);
-            until(() -> isolated.metric("etcd_server_snapshot_apply_in_progress_total") == 0);
+            until(() ->
+                    leader.metric("etcd_network_snapshot_send" + durationSuffix + toLabel) == 1);
+            until(() ->
+                    isolatedFollower.metric(
+                                    "etcd_network_snapshot_receive" + durationSuffix + fromLabel)
+                            == 1);
+            until(() ->
+                    isolatedFollower.metric("etcd_snap_db_save_total_duration_seconds_count") == 1);
+            until(() -> isolatedFollower.metric("etcd_snap_db_fsync_duration_seconds_count") == 1);
+            until(() ->
+                    isolatedFollower.metric("etcd_server_snapshot_apply_in_progress_total") == 0);
             // The leader's own checkpoints.
-            double saved = leader.metric("etcd_debugging_snap_save_total_duration_seconds_count");
-            assertTrue(saved > 0);
-            assertTrue(leader.metric("etcd_snap_fsync_duration_seconds_count") >= saved);
+            double checkpointCount =
+                    leader.metric("etcd_debugging_snap_save_total_duration_seconds_count");
+            assertTrue(checkpointCount > 0);
+            assertTrue(leader.metric("etcd_snap_fsync_duration_seconds_count") >= checkpointCount);
             assertTrue(
                     leader.metric("etcd_debugging_snap_save_marshalling_duration_seconds_count")
-                            >= saved);
+                            >= checkpointCount);
         }
     }
 
@@ -321,17 +338,17 @@ final class SnapshotIT {
     void snapshotFromDeposedLeaderIsHarmless() {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
+            Replica isolatedFollower = cluster.followers().getFirst();
             Replica transferee = cluster.followers().getLast();
             CountDownLatch latch = new CountDownLatch(1);
-            cluster.network.holdSnapshots(isolated.id(), latch);
-            isolateUntilLogCompacted(cluster, leader, isolated);
-            cluster.network.rejoin(isolated.id());
-            until(() -> cluster.network.snapshotsTo(isolated.id()) == 1);
+            cluster.network.holdSnapshots(isolatedFollower.id(), latch);
+            isolateUntilLogCompacted(cluster, leader, isolatedFollower);
+            cluster.network.rejoin(isolatedFollower.id());
+            until(() -> cluster.network.snapshotsTo(isolatedFollower.id()) == 1);
             await(leader.node.moveLeader(transferee.id()));
             write(transferee, "later", 300);
             latch.countDown();
-            assertEquals("value", isolated.get("later299"));
+            assertEquals("value", isolatedFollower.get("later299"));
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -342,28 +359,29 @@ final class SnapshotIT {
             SimulatedStore store = new SimulatedStore();
             cluster.start("a", TestCluster.memory(), null);
             cluster.start("b", TestCluster.memory(), null);
-            Replica slow = cluster.start("c", new SimulatedLog(), store);
+            Replica slowFollower = cluster.start("c", new SimulatedLog(), store);
             cluster.awaitReady();
             Replica leader = makeLeader(cluster, "a");
             assertTrue(cluster.hashesMatch());
             store.stall();
             Member learner = leader.add("http://member:200", true);
-            // It knows that the change is committed, but cannot finish applying it.
+            // The slow follower knows that the change is committed, but cannot finish applying it.
             until(() ->
-                    await(slow.node.raftStatus()).hardState().commit()
+                    await(slowFollower.node.raftStatus()).hardState().commit()
                             >= leader.node.committedIndex());
-            isolateUntilLogCompacted(cluster, leader, slow);
+            isolateUntilLogCompacted(cluster, leader, slowFollower);
             await(leader.node.reconfigure(new Command.MemberRemove(learner.id())));
             write(leader, "later", 100);
-            cluster.network.rejoin(slow.id());
+            cluster.network.rejoin(slowFollower.id());
             until(() ->
-                    await(slow.node.raftStatus()).hardState().commit() > leader.log.baseIndex());
+                    await(slowFollower.node.raftStatus()).hardState().commit()
+                            > leader.log.baseIndex());
             store.release();
-            assertEquals("value", slow.get("later99"));
-            assertEquals(List.of(), await(slow.node.raftStatus()).conf().learners());
+            assertEquals("value", slowFollower.get("later99"));
+            assertEquals(List.of(), await(slowFollower.node.raftStatus()).conf().learners());
             assertEquals(
                     await(leader.node.raftStatus()).conf().voters(),
-                    await(slow.node.raftStatus()).conf().voters());
+                    await(slowFollower.node.raftStatus()).conf().voters());
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -374,24 +392,25 @@ final class SnapshotIT {
     void watchesOfAFollowerMissNothingAcrossASnapshot() {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
+            Replica isolatedFollower = cluster.followers().getFirst();
             Semaphore notifications = new Semaphore(0);
             try (WatchStream stream =
-                    isolated.node.state().watches().open(notifications::release)) {
+                    isolatedFollower.node.state().watches().open(notifications::release)) {
                 stream.create(1, WatchQuery.range(bytes("key"), bytes("kez"), 1));
                 stream.create(2, WatchQuery.range(bytes("key"), bytes("kez"), 0));
                 await(leader.put("key-first", "value"));
-                isolateUntilLogCompacted(cluster, leader, isolated);
-                cluster.network.rejoin(isolated.id());
-                assertEquals("value", isolated.get("key299"));
+                isolateUntilLogCompacted(cluster, leader, isolatedFollower);
+                cluster.network.rejoin(isolatedFollower.id());
+                assertEquals("value", isolatedFollower.get("key299"));
                 await(leader.put("key-last", "value"));
                 for (long id = 1; id <= 2; id++) {
                     stream.requestProgress(id);
                 }
-                List<Long> all = revisions(leader, "key", "kez");
-                assertEquals(302, all.size());
+                List<Long> expectedRevisions = revisions(leader, "key", "kez");
+                assertEquals(302, expectedRevisions.size());
                 assertEquals(
-                        List.of(all, all), receivedRevisions(stream, notifications, all.getLast()));
+                        List.of(expectedRevisions, expectedRevisions),
+                        receivedRevisions(stream, notifications, expectedRevisions.getLast()));
             }
         }
     }
@@ -400,18 +419,18 @@ final class SnapshotIT {
     void watchIsCanceledWhenSnapshotIsCompactedPastIt() throws InterruptedException {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
+            Replica isolatedFollower = cluster.followers().getFirst();
             await(leader.put("key", "value"));
-            assertEquals("value", isolated.get("key"));
+            assertEquals("value", isolatedFollower.get("key"));
             Semaphore notifications = new Semaphore(0);
             try (WatchStream stream =
-                    isolated.node.state().watches().open(notifications::release)) {
+                    isolatedFollower.node.state().watches().open(notifications::release)) {
                 stream.create(1, WatchQuery.key(bytes("key"), 0));
-                isolateUntilLogCompacted(cluster, leader, isolated);
-                long compacted = leader.revision();
-                await(leader.node.propose(new Command.Compact(compacted, true)));
+                isolateUntilLogCompacted(cluster, leader, isolatedFollower);
+                long compactRevision = leader.revision();
+                await(leader.node.propose(new Command.Compact(compactRevision, true)));
                 write(leader, "later", 100);
-                cluster.network.rejoin(isolated.id());
+                cluster.network.rejoin(isolatedFollower.id());
                 WatchMessage last = null;
                 while (!(last instanceof WatchMessage.Compacted)) {
                     last = stream.next();
@@ -419,7 +438,7 @@ final class SnapshotIT {
                         notifications.acquire();
                     }
                 }
-                assertEquals(new WatchMessage.Compacted(1, compacted), last);
+                assertEquals(new WatchMessage.Compacted(1, compactRevision), last);
             }
         }
     }
@@ -427,18 +446,19 @@ final class SnapshotIT {
     /** Returns the revisions that each of two watches delivers, up to {@code last}. */
     private static List<List<Long>> receivedRevisions(
             WatchStream stream, Semaphore notifications, long last) {
-        List<List<Long>> seen = List.of(new ArrayList<>(), new ArrayList<>());
-        while (seen.stream().anyMatch(each -> each.isEmpty() || each.getLast() < last)) {
+        List<List<Long>> revisionsByWatch = List.of(new ArrayList<>(), new ArrayList<>());
+        while (revisionsByWatch.stream()
+                .anyMatch(revisions -> revisions.isEmpty() || revisions.getLast() < last)) {
             WatchMessage message = stream.next();
             if (message == null) {
                 notifications.acquireUninterruptibly();
             } else if (message instanceof WatchMessage.Events events) {
                 for (WatchEvent event : events.events()) {
-                    seen.get((int) events.watchId() - 1).add(event.revision());
+                    revisionsByWatch.get((int) events.watchId() - 1).add(event.revision());
                 }
             }
         }
-        return seen;
+        return revisionsByWatch;
     }
 
     private static List<Long> revisions(Replica replica, String from, String to) {
@@ -450,8 +470,8 @@ final class SnapshotIT {
     void leasesFromSnapshotExpireWhenReceiverLeads() {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
-            Replica isolated = cluster.followers().getFirst();
-            cluster.network.isolate(isolated.id());
+            Replica isolatedFollower = cluster.followers().getFirst();
+            cluster.network.isolate(isolatedFollower.id());
             await(leader.node.propose(new Command.LeaseGrant(77, 2)));
             await(leader.node.propose(new Command.LeaseGrant(78, 1000)));
             await(
@@ -460,14 +480,14 @@ final class SnapshotIT {
             await(
                     leader.node.propose(
                             new Command.Put(bytes("long"), bytes("x"), 78, false, false, false)));
-            isolateUntilLogCompacted(cluster, leader, isolated);
-            cluster.network.rejoin(isolated.id());
-            assertEquals("value", isolated.get("key299"));
-            await(leader.node.moveLeader(isolated.id()));
-            assertTrue(await(isolated.node.leaseTimeToLive(78)).isPresent());
-            until(() -> isolated.getLocally("short") == null);
-            assertEquals("x", isolated.get("long"));
-            assertEquals(List.of(78L), isolated.node.leases());
+            isolateUntilLogCompacted(cluster, leader, isolatedFollower);
+            cluster.network.rejoin(isolatedFollower.id());
+            assertEquals("value", isolatedFollower.get("key299"));
+            await(leader.node.moveLeader(isolatedFollower.id()));
+            assertTrue(await(isolatedFollower.node.leaseTimeToLive(78)).isPresent());
+            until(() -> isolatedFollower.getLocally("short") == null);
+            assertEquals("x", isolatedFollower.get("long"));
+            assertEquals(List.of(78L), isolatedFollower.node.leases());
             assertTrue(cluster.hashesMatch());
         }
     }

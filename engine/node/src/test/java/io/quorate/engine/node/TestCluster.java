@@ -66,23 +66,23 @@ public final class TestCluster implements AutoCloseable {
 
     public final TestNetwork network = new TestNetwork();
     public final Map<String, Replica> replicas = new TreeMap<>();
-    private final Map<String, List<String>> initial;
+    private final Map<String, List<String>> initialCluster;
     private final long snapshotCount;
     private final long catchUpEntries;
     private boolean forceNewCluster;
     private volatile boolean ticksStopped;
     private volatile long ticks;
     private final Map<Replica, Runnable> tickCallbacks = new ConcurrentHashMap<>();
-    private final ScheduledExecutorService clock =
+    private final ScheduledExecutorService tickScheduler =
             Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
 
     private TestCluster(
-            Map<String, List<String>> initial, long snapshotCount, long catchUpEntries) {
-        this.initial = initial;
+            Map<String, List<String>> initialCluster, long snapshotCount, long catchUpEntries) {
+        this.initialCluster = initialCluster;
         this.snapshotCount = snapshotCount;
         this.catchUpEntries = catchUpEntries;
         long nanos = TICK.toNanos();
-        clock.scheduleWithFixedDelay(this::tick, nanos, nanos, TimeUnit.NANOSECONDS);
+        tickScheduler.scheduleWithFixedDelay(this::tick, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
     private void tick() {
@@ -94,7 +94,7 @@ public final class TestCluster implements AutoCloseable {
             // status.
             awaitEach(replica -> replica.node.raftStatus());
             awaitEach(replica -> replica.node.raftStatus());
-            awaitEach(replica -> network.delivered(replica.id()));
+            awaitEach(replica -> network.deliveryFuture(replica.id()));
         }
         ticks++;
     }
@@ -102,8 +102,8 @@ public final class TestCluster implements AutoCloseable {
     /** Waits until all members have processed this many more ticks and the resulting messages. */
     void awaitTicks(int count) {
         // One tick may be in progress.
-        long last = ticks + count + 1;
-        until(() -> ticks >= last);
+        long targetTick = ticks + count + 1;
+        until(() -> ticks >= targetTick);
     }
 
     /**
@@ -122,8 +122,8 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** Starts in-memory members a, b, c, ... and waits until they are ready. */
-    public static TestCluster of(int members) {
-        return of(members, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+    public static TestCluster of(int memberCount) {
+        return of(memberCount, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
     }
 
     /**
@@ -131,8 +131,8 @@ public final class TestCluster implements AutoCloseable {
      *
      * @param snapshotCount the number of entries between checkpoints
      */
-    static TestCluster of(int members, long snapshotCount) {
-        TestCluster cluster = unstarted(members, snapshotCount);
+    static TestCluster of(int memberCount, long snapshotCount) {
+        TestCluster cluster = unstarted(memberCount, snapshotCount);
         cluster.startInMemory();
         return cluster;
     }
@@ -142,33 +142,35 @@ public final class TestCluster implements AutoCloseable {
      *
      * @param catchUpEntries the number of entries retained after a checkpoint
      */
-    static TestCluster withCatchUpEntries(int members, long snapshotCount, long catchUpEntries) {
-        TestCluster cluster = unstarted(members, snapshotCount, catchUpEntries);
+    static TestCluster withCatchUpEntries(
+            int memberCount, long snapshotCount, long catchUpEntries) {
+        TestCluster cluster = unstarted(memberCount, snapshotCount, catchUpEntries);
         cluster.startInMemory();
         return cluster;
     }
 
     private void startInMemory() {
-        initial.keySet().forEach(name -> start(name, memory(), null));
+        initialCluster.keySet().forEach(name -> start(name, memory(), null));
         awaitReady();
     }
 
     /** Creates a cluster whose members the caller starts. */
-    public static TestCluster unstarted(int members, long snapshotCount) {
+    public static TestCluster unstarted(int memberCount, long snapshotCount) {
         return unstarted(
-                members,
+                memberCount,
                 snapshotCount,
                 snapshotCount == NodeConfig.DEFAULT_SNAPSHOT_COUNT
                         ? NodeConfig.DEFAULT_CATCH_UP_ENTRIES
                         : 1);
     }
 
-    private static TestCluster unstarted(int members, long snapshotCount, long catchUpEntries) {
-        Map<String, List<String>> initial = new TreeMap<>();
-        for (int i = 0; i < members; i++) {
-            initial.put(String.valueOf((char) ('a' + i)), List.of("http://member:" + (100 + i)));
+    private static TestCluster unstarted(int memberCount, long snapshotCount, long catchUpEntries) {
+        Map<String, List<String>> initialCluster = new TreeMap<>();
+        for (int i = 0; i < memberCount; i++) {
+            initialCluster.put(
+                    String.valueOf((char) ('a' + i)), List.of("http://member:" + (100 + i)));
         }
-        return new TestCluster(initial, snapshotCount, catchUpEntries);
+        return new TestCluster(initialCluster, snapshotCount, catchUpEntries);
     }
 
     /** Stops ticking all members. */
@@ -192,7 +194,7 @@ public final class TestCluster implements AutoCloseable {
     public Replica start(String name, StorageProvider storage, Path directory) {
         return start(
                 name,
-                initial.get(name),
+                initialCluster.get(name),
                 log(storage, directory),
                 state(storage, directory),
                 Optional.empty(),
@@ -201,7 +203,7 @@ public final class TestCluster implements AutoCloseable {
 
     /** Starts an initial member on the given log and state. */
     public Replica start(String name, RaftLog log, StateStore state) {
-        return start(name, initial.get(name), log, state, Optional.empty(), TICK);
+        return start(name, initialCluster.get(name), log, state, Optional.empty(), TICK);
     }
 
     /** Starts an initial member with {@code --force-new-cluster}. */
@@ -227,11 +229,14 @@ public final class TestCluster implements AutoCloseable {
     /**
      * Starts a member that was added at run time on the given log and state.
      *
-     * @param running empty for a restart
+     * @param existingCluster empty for a restart
      */
     Replica startAdded(
-            Member added, RaftLog log, StateStore state, Optional<ExistingCluster> running) {
-        return start("added", added.peerUrls(), log, state, running, TICK);
+            Member added,
+            RaftLog log,
+            StateStore state,
+            Optional<ExistingCluster> existingCluster) {
+        return start("added", added.peerUrls(), log, state, existingCluster, TICK);
     }
 
     public static RaftLog log(StorageProvider storage, Path directory) {
@@ -255,14 +260,14 @@ public final class TestCluster implements AutoCloseable {
 
     /** Starts a member that was added at run time. */
     Replica join(Member added, String name, StorageProvider storage, Path directory) {
-        ExistingCluster running =
+        ExistingCluster existingCluster =
                 new ExistingCluster(leader().node.clusterId(), leader().node.state().members());
         return start(
                 name,
                 added.peerUrls(),
                 log(storage, directory),
                 state(storage, directory),
-                Optional.of(running),
+                Optional.of(existingCluster),
                 directory == null ? TICK : TICK_WITH_FILES);
     }
 
@@ -271,22 +276,22 @@ public final class TestCluster implements AutoCloseable {
             List<String> peerUrls,
             RaftLog log,
             StateStore state,
-            Optional<ExistingCluster> running,
+            Optional<ExistingCluster> existingCluster,
             Duration tick) {
-        Replica replica = new Replica(name, peerUrls, log, state, running, tick);
+        Replica replica = new Replica(name, peerUrls, log, state, existingCluster, tick);
         replicas.put(name, replica);
         return replica;
     }
 
     /** Waits for a leader that a majority follows, and returns it. */
     public Replica leader() {
-        List<Replica> found = new ArrayList<>();
+        List<Replica> leaders = new ArrayList<>();
         until(() -> {
-            found.clear();
-            replicas.values().stream().filter(this::leadsMajority).forEach(found::add);
-            return found.size() == 1;
+            leaders.clear();
+            replicas.values().stream().filter(this::leadsMajority).forEach(leaders::add);
+            return leaders.size() == 1;
         });
-        return found.getFirst();
+        return leaders.getFirst();
     }
 
     /** Waits for a different leader, and returns it. */
@@ -337,8 +342,9 @@ public final class TestCluster implements AutoCloseable {
      * Waits until all members have caught up, and returns whether their key-value hashes are equal.
      */
     public boolean hashesMatch() {
-        long last = leader().node.committedIndex();
-        until(() -> replicas.values().stream().allMatch(r -> r.node.appliedIndex() >= last));
+        long committedIndex = leader().node.committedIndex();
+        until(() ->
+                replicas.values().stream().allMatch(r -> r.node.appliedIndex() >= committedIndex));
         return replicas.values().stream().map(r -> r.node.state().hashKv(0)).distinct().count()
                 == 1;
     }
@@ -346,7 +352,7 @@ public final class TestCluster implements AutoCloseable {
     @Override
     public void close() {
         List.copyOf(replicas.values()).forEach(Replica::close);
-        clock.shutdown();
+        tickScheduler.shutdown();
         network.close();
     }
 
@@ -365,7 +371,7 @@ public final class TestCluster implements AutoCloseable {
                 List<String> peerUrls,
                 RaftLog log,
                 StateStore state,
-                Optional<ExistingCluster> running,
+                Optional<ExistingCluster> existingCluster,
                 Duration tick) {
             this.name = name;
             this.log = log;
@@ -375,7 +381,7 @@ public final class TestCluster implements AutoCloseable {
                             name,
                             List.of("http://client-of-" + name + ":2379"),
                             peerUrls,
-                            initial,
+                            initialCluster,
                             "test",
                             snapshotCount,
                             catchUpEntries,
@@ -390,7 +396,7 @@ public final class TestCluster implements AutoCloseable {
                             Optional.of(network.transportFactory()),
                             false,
                             1,
-                            running,
+                            existingCluster,
                             forceNewCluster,
                             false);
             node =
@@ -494,7 +500,7 @@ public final class TestCluster implements AutoCloseable {
         Member add(String url, boolean learner) {
             Member member =
                     new Member(
-                            MemberIds.joiningMember(List.of(url), System.nanoTime()),
+                            MemberIds.joiningMemberId(List.of(url), System.nanoTime()),
                             "",
                             List.of(url),
                             List.of(),

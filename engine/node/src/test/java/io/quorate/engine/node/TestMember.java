@@ -66,7 +66,7 @@ public final class TestMember implements AutoCloseable {
                 };
         // Each start gets a different wall-clock time, as in production.
         Instant start = Instant.ofEpochMilli(WALL_MILLIS.addAndGet(1000));
-        InstantSource wall = InstantSource.fixed(start);
+        InstantSource wallClock = InstantSource.fixed(start);
         node =
                 Node.start(
                         config,
@@ -77,7 +77,7 @@ public final class TestMember implements AutoCloseable {
                         failure::complete,
                         new NodeRuntime(
                                 () -> nanos.addAndGet(nanosPerClockRead),
-                                wall,
+                                wallClock,
                                 ticker,
                                 RandomGenerator.of("L64X128MixRandom"),
                                 workers));
@@ -100,7 +100,7 @@ public final class TestMember implements AutoCloseable {
                 CONFIG.leaseCheckpoint());
     }
 
-    public static NodeConfig named(
+    public static NodeConfig memberConfig(
             String name, Map<String, List<String>> initialCluster, String token) {
         return new NodeConfig(
                 name,
@@ -119,7 +119,7 @@ public final class TestMember implements AutoCloseable {
     }
 
     /** Waits until the member is ready to serve clients. */
-    public TestMember ready() {
+    public TestMember awaitReady() {
         await(node.ready());
         return this;
     }
@@ -157,7 +157,7 @@ public final class TestMember implements AutoCloseable {
         return found.isEmpty() ? null : found.getFirst();
     }
 
-    public RangeResult all() {
+    public RangeResult getAll() {
         await(node.readBarrier());
         return range(new byte[] {0}, new byte[] {0});
     }

@@ -37,10 +37,10 @@ public final class TestNetwork implements AutoCloseable {
 
     private final Map<Long, CountDownLatch> snapshotLatches = new ConcurrentHashMap<>();
     private final Map<Long, AtomicInteger> snapshotFailures = new ConcurrentHashMap<>();
-    private final Map<Long, AtomicInteger> snapshots = new ConcurrentHashMap<>();
+    private final Map<Long, AtomicInteger> snapshotCounts = new ConcurrentHashMap<>();
     private final Set<Long> isolated = ConcurrentHashMap.newKeySet();
     private final Set<Long> blackholed = ConcurrentHashMap.newKeySet();
-    private final Map<Long, Integer> largest = new ConcurrentHashMap<>();
+    private final Map<Long, Integer> maxMessageBytes = new ConcurrentHashMap<>();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /** Returns the transport factory for a member. */
@@ -68,13 +68,13 @@ public final class TestNetwork implements AutoCloseable {
 
     /** Waits until a member has received all messages sent to it so far. */
     void awaitDelivery(long memberId) {
-        TestMember.await(delivered(memberId));
+        TestMember.await(deliveryFuture(memberId));
     }
 
     /**
      * Returns a future for {@link #awaitDelivery}. It is already complete if the member is closed.
      */
-    CompletableFuture<Void> delivered(long memberId) {
+    CompletableFuture<Void> deliveryFuture(long memberId) {
         Endpoint endpoint = endpoints.get(memberId);
         if (endpoint == null) return CompletableFuture.completedFuture(null);
         try {
@@ -106,7 +106,7 @@ public final class TestNetwork implements AutoCloseable {
 
     /** Returns the size of the largest message sent to a member. */
     int maxMessageBytesTo(long memberId) {
-        return largest.getOrDefault(memberId, 0);
+        return maxMessageBytes.getOrDefault(memberId, 0);
     }
 
     /** Stalls snapshots to a member midway until the latch opens. */
@@ -121,11 +121,11 @@ public final class TestNetwork implements AutoCloseable {
 
     /** Returns the number of snapshot transfers to a member that have started. */
     int snapshotsTo(long memberId) {
-        return snapshots.getOrDefault(memberId, new AtomicInteger()).get();
+        return snapshotCounts.getOrDefault(memberId, new AtomicInteger()).get();
     }
 
     private InputStream withFaults(long to, InputStream in) throws IOException {
-        snapshots.computeIfAbsent(to, id -> new AtomicInteger()).incrementAndGet();
+        snapshotCounts.computeIfAbsent(to, id -> new AtomicInteger()).incrementAndGet();
         CountDownLatch latch = snapshotLatches.get(to);
         AtomicInteger failures = snapshotFailures.get(to);
         boolean failing = failures != null && failures.getAndDecrement() > 0;
@@ -205,7 +205,7 @@ public final class TestNetwork implements AutoCloseable {
             if (blackholed.contains(to)) {
                 return;
             }
-            largest.merge(to, message.length, Math::max);
+            maxMessageBytes.merge(to, message.length, Math::max);
             try {
                 target.inbox.execute(() -> {
                     if (isReachable(id, to)) {

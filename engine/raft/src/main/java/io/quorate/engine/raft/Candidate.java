@@ -101,7 +101,8 @@ final class Candidate implements RoleHandler {
                 raft.tracker.countVotes(false));
         switch (raft.tracker.voteResult()) {
             case WON -> onElectionWon();
-            // A rejected pre-vote may carry a future term, so keep the current one.
+            // The response may carry the future term of a pre-vote, so step down in the current
+            // term.
             case LOST -> raft.becomeFollower(raft.term, Raft.NONE);
             case PENDING -> {}
         }

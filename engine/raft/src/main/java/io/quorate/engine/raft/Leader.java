@@ -189,19 +189,21 @@ final class Leader implements RoleHandler {
      * Returns the entries, with configuration changes that are not allowed now replaced by empty
      * entries.
      */
-    private List<Entry> validateConfChanges(List<Entry> proposed) {
-        var checked = proposed;
-        for (int i = 0; i < proposed.size(); i++) {
-            var entry = proposed.get(i);
+    private List<Entry> validateConfChanges(List<Entry> proposedEntries) {
+        var validatedEntries = proposedEntries;
+        for (int i = 0; i < proposedEntries.size(); i++) {
+            var entry = proposedEntries.get(i);
             if (entry.type() == EntryType.NORMAL) continue;
             if (acceptsConfChange(entry)) {
                 pendingConfIndex = log.lastIndex() + i + 1;
                 continue;
             }
-            if (checked == proposed) checked = new ArrayList<>(proposed);
-            checked.set(i, new Entry(0, 0, EntryType.NORMAL, NO_DATA));
+            if (validatedEntries == proposedEntries) {
+                validatedEntries = new ArrayList<>(proposedEntries);
+            }
+            validatedEntries.set(i, new Entry(0, 0, EntryType.NORMAL, NO_DATA));
         }
-        return checked;
+        return validatedEntries;
     }
 
     private boolean acceptsConfChange(Entry entry) {
@@ -241,8 +243,8 @@ final class Leader implements RoleHandler {
      * Appends to the leader's log. Returns false if the limit on uncommitted bytes would be
      * exceeded.
      */
-    private boolean appendEntries(List<Entry> proposed) {
-        long bytes = Entry.dataBytes(proposed);
+    private boolean appendEntries(List<Entry> proposedEntries) {
+        long bytes = Entry.dataBytes(proposedEntries);
         long limit = raft.config.maxUncommittedBytes();
         // With no uncommitted bytes any size is accepted, or a large proposal could never succeed.
         // Empty entries are always accepted, because the first entry of a term and leave-joint must
@@ -256,9 +258,9 @@ final class Leader implements RoleHandler {
         }
         uncommittedBytes += bytes;
         long index = log.lastIndex();
-        var entries = new ArrayList<Entry>(proposed.size());
-        for (int i = 0; i < proposed.size(); i++) {
-            var entry = proposed.get(i);
+        var entries = new ArrayList<Entry>(proposedEntries.size());
+        for (int i = 0; i < proposedEntries.size(); i++) {
+            var entry = proposedEntries.get(i);
             entries.add(new Entry(raft.term, ++index, entry.type(), entry.data()));
         }
         long last = log.append(entries);
@@ -379,7 +381,7 @@ final class Leader implements RoleHandler {
                 raft.id, m.rejectHint(), m.logTerm(), m.from(), m.index());
         long nextProbe = m.rejectHint();
         if (m.logTerm() > 0) {
-            // The follower's terms up to the hint are at most this one, so skip our entries with
+            // The follower's terms up to the hint are at most m.logTerm(), so skip our entries with
             // higher terms. As the follower does the same, each probe skips at least one whole
             // term.
             nextProbe = log.findConflictByTerm(m.rejectHint(), m.logTerm()).index();
@@ -393,8 +395,9 @@ final class Leader implements RoleHandler {
     private void handleAppendAccepted(Message m, Progress member) {
         boolean advanced = member.maybeUpdate(m.index());
         // A response that repeats the known match index still ends probing.
-        boolean probed = member.match() == m.index() && member.state() == Progress.State.PROBE;
-        if (!advanced && !probed) return;
+        boolean probeSucceeded =
+                member.match() == m.index() && member.state() == Progress.State.PROBE;
+        if (!advanced && !probeSucceeded) return;
         switch (member.state()) {
             case PROBE -> member.becomeReplicate();
             case REPLICATE -> member.inflights().freeUpTo(m.index());
@@ -411,14 +414,14 @@ final class Leader implements RoleHandler {
                 }
             }
         }
-        boolean remote = member.id != raft.id;
+        boolean isRemote = member.id != raft.id;
         if (maybeCommit()) {
             releasePendingReads();
             broadcastCommit();
-        } else if (remote && member.canBumpCommit(log.committed())) {
+        } else if (isRemote && member.canBumpCommit(log.committed())) {
             sendCommit(member);
         }
-        if (!remote) return;
+        if (!isRemote) return;
         // The response may have freed room in the window for several messages.
         while (sendAppend(member, false)) {}
         if (member.id == transferee && member.match() == log.lastIndex()) {
@@ -526,8 +529,9 @@ final class Leader implements RoleHandler {
 
     /**
      * Returns whether a read needs no heartbeat round. A round proves that a majority was still in
-     * this term after the read began. The request proves that for its sender, and the leader knows
-     * it for itself; with up to three voters, these two are a majority.
+     * this term after the read began. A request with the current term proves this for its sender,
+     * and the leader knows its own term. With up to three voters, the sender and the leader form a
+     * majority.
      */
     private boolean isConfirmedBySender(Message request) {
         if (request.logTerm() != raft.term || request.from() == raft.id) return false;

@@ -22,7 +22,10 @@ public final class PeerMessageValidator {
     /** Terms and indexes are below this, so that signed arithmetic on them cannot overflow. */
     private static final long NUMBER_LIMIT = 1L << 62;
 
-    /** Restoring a membership takes more than quadratic time. */
+    /**
+     * Limits the size of a snapshot's configuration, because the time to restore it grows more than
+     * quadratically with the number of members.
+     */
     private static final int MAX_MEMBERS = 1024;
 
     private PeerMessageValidator() {}
@@ -41,7 +44,8 @@ public final class PeerMessageValidator {
                 m,
                 withSnapshot ? "has a snapshot body" : "has no snapshot body");
         require(isMemberId(m.from()), m, "has a reserved sender ID");
-        // These keep their original sender when they are forwarded, and may return to it.
+        // These message types keep their original sender when they are forwarded, so a member may
+        // receive its own message.
         boolean forwardable =
                 type == MessageType.PROP
                         || type == MessageType.READ_INDEX
@@ -61,7 +65,10 @@ public final class PeerMessageValidator {
         }
     }
 
-    /** Entries continue the log at the message's index, with terms that never decrease. */
+    /**
+     * Checks that the entries are consecutive from the message's index, and that their terms never
+     * decrease.
+     */
     private static void checkEntries(Message m) {
         long index = m.index();
         long term = m.logTerm();
@@ -107,7 +114,9 @@ public final class PeerMessageValidator {
         return id != Raft.NONE && !RawNode.isLocalTarget(id);
     }
 
-    /** The bitwise OR of several numbers is in range exactly if each of them is. */
+    /**
+     * Checks the bitwise OR of several numbers, which is in range if and only if each of them is.
+     */
     private static boolean inRange(long numbers) {
         return numbers >= 0 && numbers < NUMBER_LIMIT;
     }

@@ -114,24 +114,30 @@ final class Raft {
                         logger);
         this.roleHandler = new Follower(this);
 
-        var stored = config.storage().initialState();
+        var initialState = config.storage().initialState();
         var last = log.lastEntryId();
-        restoreMembership(stored.conf());
-        term = stored.hardState().term();
-        vote = stored.hardState().vote();
-        log.restart(stored.hardState().commit(), config.applied());
+        restoreMembership(initialState.conf());
+        term = initialState.hardState().term();
+        vote = initialState.hardState().vote();
+        log.restart(initialState.hardState().commit(), config.applied());
         becomeFollower(term, NONE);
         logger.info(
                 "newRaft %x [peers: [%s], term: %d, commit: %d, applied: %d, lastindex: %d,"
                         + " lastterm: %d]",
-                id, peers(), term, log.committed(), log.applied(), last.index(), last.term());
+                id,
+                formatVoterIds(),
+                term,
+                log.committed(),
+                log.applied(),
+                last.index(),
+                last.term());
     }
 
     private ProgressTracker newTracker() {
         return new ProgressTracker(config.maxInflightMessages(), config.maxInflightBytes());
     }
 
-    private String peers() {
+    private String formatVoterIds() {
         var text = tracker.membership().voters().ids().toString();
         return text.substring(1, text.length() - 1).replace(' ', ',');
     }
@@ -245,7 +251,7 @@ final class Raft {
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] rejected %s from %x"
                             + " [logterm: %d, index: %d] at term %d",
-                    voteArguments(m, log.lastEntryId()));
+                    voteLogArguments(m, log.lastEntryId()));
             send(MessageFactory.voteResponse(MessageType.PRE_VOTE_RESP, m.from(), id, term, true));
         } else if (m.type() == MessageType.STORAGE_APPEND_RESP) {
             // Entries written in an older term may be overwritten by a write that is still in
@@ -477,7 +483,7 @@ final class Raft {
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] cast %s for %x"
                             + " [logterm: %d, index: %d] at term %d",
-                    voteArguments(m, last));
+                    voteLogArguments(m, last));
             // Respond with the term of the request; a pre-candidate would ignore a lower one.
             send(MessageFactory.voteResponse(response, m.from(), id, m.term(), false));
             if (!preVote) {
@@ -488,12 +494,12 @@ final class Raft {
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] rejected %s from %x"
                             + " [logterm: %d, index: %d] at term %d",
-                    voteArguments(m, last));
+                    voteLogArguments(m, last));
             send(MessageFactory.voteResponse(response, m.from(), id, term, true));
         }
     }
 
-    private Object[] voteArguments(Message m, EntryId last) {
+    private Object[] voteLogArguments(Message m, EntryId last) {
         return new Object[] {
             id,
             last.term(),

@@ -137,9 +137,9 @@ final class RaftLogView {
      * §5.4.1).
      */
     boolean isUpToDate(EntryId last) {
-        var local = lastEntryId();
-        return last.term() > local.term()
-                || last.term() == local.term() && last.index() >= local.index();
+        var localLast = lastEntryId();
+        return last.term() > localLast.term()
+                || last.term() == localLast.term() && last.index() >= localLast.index();
     }
 
     /**
@@ -196,9 +196,9 @@ final class RaftLogView {
      */
     EntryId findConflictByTerm(long index, long term) {
         for (long i = index; i > 0; i--) {
-            long local = term(i);
-            if (local == UNKNOWN_TERM) return new EntryId(0, i);
-            if (local <= term) return new EntryId(local, i);
+            long localTerm = term(i);
+            if (localTerm == UNKNOWN_TERM) return new EntryId(0, i);
+            if (localTerm <= term) return new EntryId(localTerm, i);
         }
         return new EntryId(0, 0);
     }
@@ -240,7 +240,10 @@ final class RaftLogView {
         }
     }
 
-    /** A committed entry is stable on a quorum, which need not include this member. */
+    /**
+     * Returns the highest index that may be applied. A committed entry is stable on a quorum, but
+     * not necessarily on this member.
+     */
     private long maxAppliable() {
         return applyUnstable ? committed : Math.min(committed, unstable.offset() - 1);
     }
@@ -272,8 +275,8 @@ final class RaftLogView {
 
     /** Returns the latest snapshot. */
     Snapshot snapshot() throws LogStorage.SnapshotPendingException {
-        var received = unstable.snapshot();
-        return received != null ? received : storage.snapshot();
+        var unstableSnapshot = unstable.snapshot();
+        return unstableSnapshot != null ? unstableSnapshot : storage.snapshot();
     }
 
     /** Replaces the whole log with a snapshot. */

@@ -33,12 +33,12 @@ final class ReadOnly {
      */
     record PendingRead(Message request, long index) {}
 
-    private final ArrayDeque<PendingRead> pending = new ArrayDeque<>();
-    private final Map<Long, Long> acknowledged = new HashMap<>();
-    private long confirmed;
+    private final ArrayDeque<PendingRead> pendingReads = new ArrayDeque<>();
+    private final Map<Long, Long> acknowledgedByMember = new HashMap<>();
+    private long confirmedCount;
 
     void add(Message request, long commitIndex) {
-        pending.add(new PendingRead(request, commitIndex));
+        pendingReads.add(new PendingRead(request, commitIndex));
     }
 
     /**
@@ -46,29 +46,29 @@ final class ReadOnly {
      * is pending.
      */
     byte[] heartbeatContext() {
-        if (pending.isEmpty()) return NO_CONTEXT;
+        if (pendingReads.isEmpty()) return NO_CONTEXT;
         var context = new byte[Long.BYTES];
-        LONG.set(context, 0, confirmed + pending.size());
+        LONG.set(context, 0, confirmedCount + pendingReads.size());
         return context;
     }
 
     /** Records a member's response to a heartbeat with the given context. */
-    void acknowledge(long member, byte[] round) {
-        if (round.length != Long.BYTES) return;
+    void acknowledge(long member, byte[] context) {
+        if (context.length != Long.BYTES) return;
         // A response cannot acknowledge reads that were never requested.
-        long number = Math.min((long) LONG.get(round, 0), confirmed + pending.size());
-        acknowledged.merge(member, number, Math::max);
+        long number = Math.min((long) LONG.get(context, 0), confirmedCount + pendingReads.size());
+        acknowledgedByMember.merge(member, number, Math::max);
     }
 
     /** Removes and returns the reads that a quorum of the voters has acknowledged. */
     List<PendingRead> takeConfirmed(JointConfig voters) {
-        if (pending.isEmpty()) return List.of();
-        long upTo = voters.committedIndex(voter -> acknowledged.getOrDefault(voter, 0L));
-        if (upTo <= confirmed) return List.of();
+        if (pendingReads.isEmpty()) return List.of();
+        long upTo = voters.committedIndex(voter -> acknowledgedByMember.getOrDefault(voter, 0L));
+        if (upTo <= confirmedCount) return List.of();
         var reads = new ArrayList<PendingRead>();
-        while (confirmed < upTo && !pending.isEmpty()) {
-            reads.add(pending.poll());
-            confirmed++;
+        while (confirmedCount < upTo && !pendingReads.isEmpty()) {
+            reads.add(pendingReads.poll());
+            confirmedCount++;
         }
         return reads;
     }

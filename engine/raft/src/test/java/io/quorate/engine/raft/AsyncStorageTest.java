@@ -66,7 +66,7 @@ class AsyncStorageTest {
 
     /** Returns the STORAGE_APPLY message of a change that adds learner 4. */
     private Message pendingConfChange() throws Exception {
-        var change = TestGroup.change("l4");
+        var change = TestGroup.parseChange("l4");
         var entry = new Entry(2, 2, change.encoding(), ConfChangeCodec.encode(change));
         node.step(MessageFactory.append(3, 1, 2, new EntryId(1, 1), List.of(entry), 2));
         store(nextMessage(MessageType.STORAGE_APPEND));
@@ -136,15 +136,15 @@ class AsyncStorageTest {
     /** The ABA problem: writes complete in order, but the leader changes in the meantime. */
     @Test
     void rewrittenEntryIsStableOnlyAfterLastWrite() throws Exception {
-        var before = new EntryId(1, 1);
-        var original = List.of(new Entry(2, 2, EntryType.NORMAL, new byte[] {1}));
-        var other = List.of(new Entry(3, 2, EntryType.NORMAL, new byte[] {2}));
-        node.step(MessageFactory.append(3, 1, 2, before, original, 1));
+        var previous = new EntryId(1, 1);
+        var originalEntries = List.of(new Entry(2, 2, EntryType.NORMAL, new byte[] {1}));
+        var conflictingEntries = List.of(new Entry(3, 2, EntryType.NORMAL, new byte[] {2}));
+        node.step(MessageFactory.append(3, 1, 2, previous, originalEntries, 1));
         var first = nextMessage(MessageType.STORAGE_APPEND);
-        node.step(MessageFactory.append(3, 2, 3, before, other, 1));
+        node.step(MessageFactory.append(3, 2, 3, previous, conflictingEntries, 1));
         var second = nextMessage(MessageType.STORAGE_APPEND);
         // The leader of term 2 is re-elected in term 4 and commits its original entry.
-        node.step(MessageFactory.append(3, 1, 4, before, original, 2));
+        node.step(MessageFactory.append(3, 1, 4, previous, originalEntries, 2));
         var third = nextMessage(MessageType.STORAGE_APPEND);
 
         store(first);
@@ -154,7 +154,7 @@ class AsyncStorageTest {
         assertEquals(1, node.raft.log.unstable().size());
         store(third);
         assertEquals(0, node.raft.log.unstable().size());
-        assertEquals(original, nextMessage(MessageType.STORAGE_APPLY).entries());
+        assertEquals(originalEntries, nextMessage(MessageType.STORAGE_APPLY).entries());
     }
 
     @Test

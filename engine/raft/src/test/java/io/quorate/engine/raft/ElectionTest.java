@@ -25,11 +25,11 @@ import java.util.Set;
  */
 class ElectionTest {
     private static TestGroup withPreVote(int voters) {
-        return new TestGroup(voters, config -> TestGroup.with(config, true, true, false));
+        return new TestGroup(voters, config -> TestGroup.withOptions(config, true, true, false));
     }
 
     private static TestGroup withCheckQuorum(int voters) {
-        return new TestGroup(voters, config -> TestGroup.with(config, true, false, false));
+        return new TestGroup(voters, config -> TestGroup.withOptions(config, true, false, false));
     }
 
     @Test

@@ -20,8 +20,9 @@ class MembershipChangeTest {
         return new ConfState(voters, learners, List.of(), List.of(), false);
     }
 
-    private static void change(TestGroup group, long leader, String steps) throws Exception {
-        group.get(leader).node.proposeConfChange(TestGroup.change(steps));
+    private static void proposeAndStabilize(TestGroup group, long leader, String steps)
+            throws Exception {
+        group.get(leader).node.proposeConfChange(TestGroup.parseChange(steps));
         stabilizeWithHeartbeats(group, leader);
     }
 
@@ -40,7 +41,7 @@ class MembershipChangeTest {
         group.get(1).propose("before");
         group.stabilize();
         group.addEmpty(2);
-        change(group, 1, "l2");
+        proposeAndStabilize(group, 1, "l2");
         assertEquals(conf(List.of(1L), List.of(2L)), group.get(2).status().conf());
         assertEquals(List.of("before"), group.get(2).applied);
         // A learner is not part of the quorum, so isolating it delays nothing.
@@ -51,7 +52,7 @@ class MembershipChangeTest {
         group.heal();
         stabilizeWithHeartbeats(group, 1);
 
-        change(group, 1, "v2");
+        proposeAndStabilize(group, 1, "v2");
         assertEquals(conf(List.of(1L, 2L), List.of()), group.get(2).status().conf());
         group.elect(2);
     }
@@ -62,13 +63,13 @@ class MembershipChangeTest {
         group.elect(1);
         group.addEmpty(2);
         group.isolate(2);
-        group.get(1).node.proposeConfChange(TestGroup.change("v2"));
+        group.get(1).node.proposeConfChange(TestGroup.parseChange("v2"));
         group.stabilize();
         assertEquals(List.of(1L, 2L), group.get(1).status().conf().voters());
-        long before = group.get(1).commit();
+        long commitBefore = group.get(1).commit();
         group.get(1).propose("needs both");
         group.stabilize();
-        assertEquals(before, group.get(1).commit());
+        assertEquals(commitBefore, group.get(1).commit());
         group.heal();
         stabilizeWithHeartbeats(group, 1);
         assertEquals(List.of("needs both"), group.get(2).applied);
@@ -79,8 +80,8 @@ class MembershipChangeTest {
         var group = new TestGroup(3);
         group.elect(1);
         group.isolate(1);
-        group.get(1).node.proposeConfChange(TestGroup.change("r2"));
-        group.get(1).node.proposeConfChange(TestGroup.change("r3"));
+        group.get(1).node.proposeConfChange(TestGroup.parseChange("r2"));
+        group.get(1).node.proposeConfChange(TestGroup.parseChange("r3"));
         group.stabilize();
         assertTrue(group.get(1).hasLogged("ignoring conf change"));
         group.heal();
@@ -93,7 +94,7 @@ class MembershipChangeTest {
         var group = new TestGroup(3);
         group.elect(1);
         group.dropIf(m -> m.to() == 3 || m.from() == 3);
-        group.get(1).node.proposeConfChange(TestGroup.change("r3"));
+        group.get(1).node.proposeConfChange(TestGroup.parseChange("r3"));
         group.stabilize();
         group.dropIf(m -> m.to() != 1 && m.to() != 2);
         group.get(1).propose("x");
@@ -107,7 +108,7 @@ class MembershipChangeTest {
         group.elect(1);
         group.addEmpty(4);
         group.addEmpty(5);
-        change(group, 1, "v4 v5 r2 r3");
+        proposeAndStabilize(group, 1, "v4 v5 r2 r3");
         stabilizeWithHeartbeats(group, 1);
         for (long id : List.of(1L, 4L, 5L)) {
             assertEquals(conf(List.of(1L, 4L, 5L), List.of()), group.get(id).status().conf());
@@ -120,7 +121,7 @@ class MembershipChangeTest {
     void autoLeaveResumesAfterFailedTransfer() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
-        group.get(1).node.proposeConfChange(TestGroup.change("l2 l3"));
+        group.get(1).node.proposeConfChange(TestGroup.parseChange("l2 l3"));
         group.dropIf(message -> message.type() == MessageType.TIMEOUT_NOW);
         group.get(1).processReady();
         group.deliverAll();
@@ -139,20 +140,21 @@ class MembershipChangeTest {
         group.elect(1);
         group.addEmpty(4);
         group.addEmpty(5);
-        var explicit = TestGroup.change(ConfChange.Transition.JOINT_EXPLICIT, "v4 v5 r2 r3");
-        group.get(1).node.proposeConfChange(explicit);
+        var explicitJointChange =
+                TestGroup.parseChange(ConfChange.Transition.JOINT_EXPLICIT, "v4 v5 r2 r3");
+        group.get(1).node.proposeConfChange(explicitJointChange);
         stabilizeWithHeartbeats(group, 1);
         assertEquals(List.of(1L, 2L, 3L), group.get(1).status().conf().votersOutgoing());
         group.isolate(2L, 3L);
-        long before = group.get(1).commit();
+        long commitBefore = group.get(1).commit();
         group.get(1).propose("x");
         group.stabilize();
-        assertEquals(before, group.get(1).commit());
+        assertEquals(commitBefore, group.get(1).commit());
         group.heal();
         stabilizeWithHeartbeats(group, 1);
         assertEquals(List.of("x"), group.get(4).applied);
 
-        change(group, 1, "");
+        proposeAndStabilize(group, 1, "");
         assertEquals(conf(List.of(1L, 4L, 5L), List.of()), group.get(4).status().conf());
     }
 
@@ -160,22 +162,22 @@ class MembershipChangeTest {
     void jointConfigRejectsFurtherChanges() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
-        var explicit = TestGroup.change(ConfChange.Transition.JOINT_EXPLICIT, "r3");
-        group.get(1).node.proposeConfChange(explicit);
+        var explicitJointChange = TestGroup.parseChange(ConfChange.Transition.JOINT_EXPLICIT, "r3");
+        group.get(1).node.proposeConfChange(explicitJointChange);
         group.stabilize();
-        change(group, 1, "r2");
+        proposeAndStabilize(group, 1, "r2");
         assertTrue(group.get(1).hasLogged("must transition out of joint config first"));
         assertFalse(group.get(1).status().conf().votersOutgoing().isEmpty());
-        change(group, 1, "");
-        change(group, 1, "");
+        proposeAndStabilize(group, 1, "");
+        proposeAndStabilize(group, 1, "");
         assertTrue(group.get(1).hasLogged("not in joint state; refusing empty conf change"));
     }
 
     @Test
     void removedLeaderStepsDownIfConfigured() throws Exception {
-        var group = new TestGroup(3, config -> TestGroup.with(config, false, false, true));
+        var group = new TestGroup(3, config -> TestGroup.withOptions(config, false, false, true));
         group.elect(1);
-        change(group, 1, "r1");
+        proposeAndStabilize(group, 1, "r1");
         assertEquals(RaftRole.FOLLOWER, group.get(1).role());
         group.elect(2);
         assertEquals(List.of(2L, 3L), group.get(2).status().conf().voters());
@@ -185,7 +187,7 @@ class MembershipChangeTest {
     void removedLeaderWithoutStepDownDropsProposals() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
-        change(group, 1, "r1");
+        proposeAndStabilize(group, 1, "r1");
         assertEquals(RaftRole.LEADER, group.get(1).role());
         assertThrows(ProposalDroppedException.class, () -> group.get(1).propose("x"));
     }
@@ -194,7 +196,7 @@ class MembershipChangeTest {
     void responsesFromRemovedMemberAreDropped() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
-        change(group, 1, "r3");
+        proposeAndStabilize(group, 1, "r3");
         group.deliver(MessageFactory.appendAccepted(1, 3, group.get(1).term(), 1));
         assertTrue(group.get(1).hasLogged("which is not a member"));
     }
@@ -207,7 +209,7 @@ class MembershipChangeTest {
         group.stabilize();
         group.get(1).compact();
         group.addEmpty(2);
-        change(group, 1, "l2");
+        proposeAndStabilize(group, 1, "l2");
         assertEquals(List.of("x"), group.get(2).applied);
         assertEquals(conf(List.of(1L), List.of(2L)), group.get(2).status().conf());
     }
@@ -216,7 +218,7 @@ class MembershipChangeTest {
     void doesNotCampaignWithUnappliedConfChange() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
-        group.get(1).node.proposeConfChange(TestGroup.change("r3"));
+        group.get(1).node.proposeConfChange(TestGroup.parseChange("r3"));
         // Member 2 knows that the change is committed, and has not applied it.
         group.get(1).processReady();
         group.deliverAll();
@@ -245,7 +247,7 @@ class MembershipChangeTest {
         group.elect(1);
         assertThrows(
                 IllegalArgumentException.class,
-                () -> group.get(1).node.applyConfChange(TestGroup.change("r1")));
+                () -> group.get(1).node.applyConfChange(TestGroup.parseChange("r1")));
         assertEquals(List.of(1L), group.get(1).status().conf().voters());
     }
 }

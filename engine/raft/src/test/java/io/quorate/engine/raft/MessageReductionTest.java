@@ -86,7 +86,7 @@ class MessageReductionTest {
 
     private static void assertReadNeedsHeartbeats(TestGroup group, String change, long reader) {
         var leader = group.elect(1);
-        if (!change.isEmpty()) leader.node.applyConfChange(TestGroup.change(change));
+        if (!change.isEmpty()) leader.node.applyConfChange(TestGroup.parseChange(change));
         group.isolate(1, reader);
         group.get(reader).node.readIndex(READ);
         group.stabilize();

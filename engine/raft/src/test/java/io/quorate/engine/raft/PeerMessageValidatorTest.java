@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/** Checks each rule with a message that is otherwise harmless, mostly by its stale term. */
+/**
+ * Tests each validation rule. The messages are otherwise harmless, in most cases because their term
+ * is stale.
+ */
 class PeerMessageValidatorTest {
     private static final byte[] NONE = {};
     private static final ConfState VOTERS = ConfState.ofVoters(List.of(1L, 2L));

@@ -55,15 +55,19 @@ class RaftFuzzTest {
     @FuzzTarget(maxLength = 256, saveGenerated = false)
     void peerMessages(byte[] input) throws ProposalDroppedException {
         List<byte[]> parts = FuzzInputs.split(input);
-        int setup = new Fields(parts.getFirst()).next();
+        int options = new FieldReader(parts.getFirst()).next();
         var group =
-                new TestGroup(3, c -> TestGroup.with(c, (setup & 2) != 0, (setup & 4) != 0, true));
+                new TestGroup(
+                        3,
+                        c ->
+                                TestGroup.withOptions(
+                                        c, (options & 2) != 0, (options & 4) != 0, true));
         group.elect(1).propose("a");
         group.stabilize();
-        TestGroup.Member member = group.get(1 + (setup & 1));
-        if ((setup & 8) != 0) member.compact();
+        TestGroup.Member member = group.get(1 + (options & 1));
+        if ((options & 8) != 0) member.compact();
         for (byte[] part : parts.subList(1, parts.size())) {
-            var fields = new Fields(part);
+            var fields = new FieldReader(part);
             int kind = fields.next() % 32;
             if (kind == TICK) member.expireElectionTimeout();
             if (kind == CAMPAIGN) member.node.campaign();
@@ -124,10 +128,10 @@ class RaftFuzzTest {
     }
 
     /** Reads a message with one byte per field, so that terms and indexes often match the log. */
-    private static final class Fields {
+    private static final class FieldReader {
         private final ByteBuffer in;
 
-        Fields(byte[] part) {
+        FieldReader(byte[] part) {
             in = ByteBuffer.wrap(part);
         }
 

@@ -52,8 +52,8 @@ final class RandomGroup {
          * Log matching: entries with the same index and term are identical and have the same
          * predecessor.
          */
-        void checkLogMatching(Entry entry, long termBefore) {
-            var content = contentOf(entry) + " after term " + termBefore;
+        void checkLogMatching(Entry entry, long previousTerm) {
+            var content = contentOf(entry) + " after term " + previousTerm;
             var first = entries.putIfAbsent(EntryId.of(entry), content);
             if (first != null) assertEquals(first, content, "entry " + EntryId.of(entry));
         }
@@ -97,9 +97,9 @@ final class RandomGroup {
         final ArrayDeque<Message> applies = new ArrayDeque<>();
         // The state at each applied index since the last compaction. A crash may revert to any of
         // them.
-        final NavigableMap<Long, ConfState> states = new TreeMap<>();
+        final NavigableMap<Long, ConfState> confByAppliedIndex = new TreeMap<>();
         // The hard state that would survive a power failure.
-        HardState synced = HardState.EMPTY;
+        HardState syncedHardState = HardState.EMPTY;
         boolean async;
         RawNode node;
         long lastCommit;
@@ -110,11 +110,11 @@ final class RandomGroup {
             if (!conf.voters().isEmpty()) {
                 var snapshot = new Snapshot(1, 1, conf, new byte[0]);
                 disk.applySnapshot(snapshot);
-                synced = new HardState(1, 0, 1);
-                disk.setHardState(synced);
-                states.put(1L, conf);
+                syncedHardState = new HardState(1, 0, 1);
+                disk.setHardState(syncedHardState);
+                confByAppliedIndex.put(1L, conf);
             } else {
-                states.put(0L, ConfState.EMPTY);
+                confByAppliedIndex.put(0L, ConfState.EMPTY);
             }
             start();
         }
@@ -127,12 +127,12 @@ final class RandomGroup {
         }
 
         long applied() {
-            return states.lastKey();
+            return confByAppliedIndex.lastKey();
         }
 
         @Override
         public InitialState initialState() {
-            return new InitialState(disk.hardState(), states.lastEntry().getValue());
+            return new InitialState(disk.hardState(), confByAppliedIndex.lastEntry().getValue());
         }
 
         @Override
@@ -159,7 +159,7 @@ final class RandomGroup {
         @Override
         public Snapshot snapshot() throws SnapshotPendingException {
             if (random.nextInt(4) == 0) throw new SnapshotPendingException();
-            var newest = states.lastEntry();
+            var newest = confByAppliedIndex.lastEntry();
             try {
                 return new Snapshot(
                         newest.getKey(),
@@ -181,7 +181,7 @@ final class RandomGroup {
     private final Map<Long, Long> reads = new HashMap<>();
     private long nextRead;
     private long nextProposal;
-    private IdSet partitioned = IdSet.EMPTY;
+    private IdSet partitionedMembers = IdSet.EMPTY;
     final java.util.Map<String, Integer> counts = new java.util.TreeMap<>();
     // Whether a partition delays messages instead of dropping them.
     private final boolean partitionsDelay;
@@ -190,11 +190,11 @@ final class RandomGroup {
     private final boolean preVote;
     private final int maxInflight;
     private final long maxMessageBytes;
-    private final int[] weights;
+    private final int[] eventWeights;
 
     RandomGroup(Random random) {
         this.random = random;
-        weights = drawWeights();
+        eventWeights = drawWeights();
         checkQuorum = random.nextBoolean();
         preVote = random.nextBoolean();
         maxInflight = 1 + random.nextInt(8);
@@ -235,7 +235,7 @@ final class RandomGroup {
     }
 
     /** Returns the number of indexes that the slowest voter has applied, after {@link #heal}. */
-    int lastAppliedByVoters() {
+    int appliedCountOfSlowestVoter() {
         var conf = leader().node.status().conf();
         long minApplied = Long.MAX_VALUE;
         for (var member : members) {
@@ -297,10 +297,10 @@ final class RandomGroup {
         return drawn;
     }
 
-    private Event draw() {
-        int roll = random.nextInt(Arrays.stream(weights).sum());
+    private Event drawEvent() {
+        int roll = random.nextInt(Arrays.stream(eventWeights).sum());
         for (var event : Event.values()) {
-            roll -= weights[event.ordinal()];
+            roll -= eventWeights[event.ordinal()];
             if (roll < 0) return event;
         }
         throw new AssertionError("weights do not add up");
@@ -309,7 +309,7 @@ final class RandomGroup {
     /** Runs one random event on a random member. */
     void runEvent() {
         var member = members.get(random.nextInt(members.size()));
-        switch (draw()) {
+        switch (drawEvent()) {
             case DELIVER -> deliverOne();
             case PROCESS_READY -> processReady(member);
             case STORE -> store(member);
@@ -334,20 +334,21 @@ final class RandomGroup {
         if (network.isEmpty()) return;
         var message = network.remove(random.nextInt(network.size()));
         boolean crossesPartition =
-                partitioned.contains(message.to()) != partitioned.contains(message.from());
+                partitionedMembers.contains(message.to())
+                        != partitionedMembers.contains(message.from());
         if (crossesPartition && partitionsDelay && network.size() < 300) {
             network.add(message);
             return;
         }
         if (crossesPartition || random.nextInt(100) < lossPercent) {
-            lose(message);
+            drop(message);
             return;
         }
         if (random.nextInt(20) == 0) network.add(message);
         deliver(message);
     }
 
-    private void lose(Message message) {
+    private void drop(Message message) {
         // A transport reports a snapshot that it could not send.
         if (message.type() == MessageType.SNAP) reportSnapshot(message, false);
     }
@@ -438,15 +439,17 @@ final class RandomGroup {
         if (snapshot != null) {
 
             member.disk.applySnapshot(snapshot);
-            member.states.clear();
-            member.states.put(snapshot.index(), snapshot.conf());
+            member.confByAppliedIndex.clear();
+            member.confByAppliedIndex.put(snapshot.index(), snapshot.conf());
         }
         member.disk.append(entries);
         for (var entry : entries) {
-            long before = stableTerm(member, entry.index() - 1);
-            if (before >= 0) checker.checkLogMatching(entry, before);
+            long previousTerm = stableTerm(member, entry.index() - 1);
+            if (previousTerm >= 0) checker.checkLogMatching(entry, previousTerm);
         }
-        if (sync || snapshot != null || !entries.isEmpty()) member.synced = member.disk.hardState();
+        if (sync || snapshot != null || !entries.isEmpty()) {
+            member.syncedHardState = member.disk.hardState();
+        }
     }
 
     private void apply(Member member) {
@@ -462,12 +465,12 @@ final class RandomGroup {
             if (entry.index() <= member.applied()) continue;
             assertEquals(member.applied() + 1, entry.index(), "next to apply at " + member.id);
             assertEquals(entry.term(), stableTerm(member, entry.index()), "applied but not stable");
-            var conf = member.states.lastEntry().getValue();
+            var conf = member.confByAppliedIndex.lastEntry().getValue();
             if (entry.type() != EntryType.NORMAL) {
                 conf = member.node.applyConfChange(ConfChangeCodec.decode(entry));
             }
             checker.checkStateMachineSafety(entry, conf);
-            member.states.put(entry.index(), conf);
+            member.confByAppliedIndex.put(entry.index(), conf);
         }
     }
 
@@ -519,7 +522,7 @@ final class RandomGroup {
     }
 
     private ConfChange leaveJointIfExplicit(ConfState conf) {
-        return conf.autoLeave() ? null : TestGroup.change("");
+        return conf.autoLeave() ? null : TestGroup.parseChange("");
     }
 
     private ConfChange randomChange(ConfState conf) {
@@ -543,10 +546,10 @@ final class RandomGroup {
         long upTo = member.applied() - random.nextInt(5);
         if (upTo < member.disk.firstIndex() || upTo > member.node.status().applied()) return;
         record("compact " + member.id + " to " + upTo);
-        var conf = member.states.floorEntry(upTo).getValue();
+        var conf = member.confByAppliedIndex.floorEntry(upTo).getValue();
         member.disk.createSnapshot(upTo, conf, new byte[0]);
         member.disk.compact(upTo);
-        member.states.headMap(upTo, false).clear();
+        member.confByAppliedIndex.headMap(upTo, false).clear();
     }
 
     /**
@@ -554,10 +557,10 @@ final class RandomGroup {
      * synced one.
      */
     private void crash(Member member) {
-        member.disk.setHardState(member.synced);
+        member.disk.setHardState(member.syncedHardState);
         // The state reverts to an earlier applied index.
-        int lostStates = random.nextInt(member.states.size());
-        for (int i = 0; i < lostStates; i++) member.states.pollLastEntry();
+        int lostStates = random.nextInt(member.confByAppliedIndex.size());
+        for (int i = 0; i < lostStates; i++) member.confByAppliedIndex.pollLastEntry();
         restart(member);
     }
 
@@ -569,13 +572,15 @@ final class RandomGroup {
     }
 
     private void partition() {
-        partitioned = IdSet.EMPTY;
+        partitionedMembers = IdSet.EMPTY;
         if (random.nextInt(3) != 0) return;
-        if (random.nextBoolean()) partitioned = partitioned.with(leaderOr(members.getFirst()).id);
-        for (int i = random.nextInt(3); i > 0; i--) {
-            partitioned = partitioned.with(1 + random.nextInt(MEMBERS));
+        if (random.nextBoolean()) {
+            partitionedMembers = partitionedMembers.with(leaderOr(members.getFirst()).id);
         }
-        record("partition " + partitioned);
+        for (int i = random.nextInt(3); i > 0; i--) {
+            partitionedMembers = partitionedMembers.with(1 + random.nextInt(MEMBERS));
+        }
+        record("partition " + partitionedMembers);
     }
 
     // ---- checks
@@ -603,9 +608,9 @@ final class RandomGroup {
      * rounds.
      */
     void heal() {
-        partitioned = IdSet.EMPTY;
+        partitionedMembers = IdSet.EMPTY;
         lossPercent = 0;
-        long before = nextProposal;
+        long proposalsBeforeHeal = nextProposal;
         for (int round = 0; round < 2_000; round++) {
             for (var member : members) {
                 // Restart a removed leader that has not stepped down, as an operator would.
@@ -616,12 +621,12 @@ final class RandomGroup {
                 stabilize();
             }
             if (isCaughtUp()) {
-                if (nextProposal > before) return;
+                if (nextProposal > proposalsBeforeHeal) return;
                 propose(leader());
                 stabilize();
             }
         }
-        throw new AssertionError("no progress after all faults stopped: " + states());
+        throw new AssertionError("no progress after all faults stopped: " + describeMembers());
     }
 
     private boolean isCaughtUp() {
@@ -669,10 +674,10 @@ final class RandomGroup {
             }
             if (idle) return;
         }
-        throw new AssertionError("the group did not stabilize: " + states());
+        throw new AssertionError("the group did not stabilize: " + describeMembers());
     }
 
-    private String states() {
+    private String describeMembers() {
         var text = new StringBuilder();
         for (var member : members) {
             text.append('\n').append(member.node.status());

@@ -39,7 +39,7 @@ class RandomGroupTest {
         try {
             for (; event < events; event++) simulation.runEvent();
             simulation.heal();
-            assertEquals(simulation.lastAppliedByVoters(), simulation.applied());
+            assertEquals(simulation.appliedCountOfSlowestVoter(), simulation.applied());
         } catch (RuntimeException | AssertionError e) {
             throw new AssertionError(
                     "seed %d, event %d: %s\nreplay with -Dquorate.raft.seed=%d\nlast events:\n%s"

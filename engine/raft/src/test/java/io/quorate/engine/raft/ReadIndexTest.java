@@ -120,7 +120,7 @@ class ReadIndexTest {
         group.elect(1);
         group.get(1).propose("x");
         group.stabilize();
-        long acknowledged = group.get(1).commit();
+        long acknowledgedIndex = group.get(1).commit();
         // Member 2 becomes leader, but its first entry is not replicated.
         group.dropIf(m -> m.type() == MessageType.APP || m.type() == MessageType.HEARTBEAT);
         group.elect(2);
@@ -131,7 +131,7 @@ class ReadIndexTest {
         group.get(2).tick(1);
         group.stabilize();
         assertEquals(List.of("early"), contexts(group.get(2)));
-        assertTrue(group.get(2).reads.getFirst().index() > acknowledged);
+        assertTrue(group.get(2).reads.getFirst().index() > acknowledgedIndex);
     }
 
     @Test
@@ -140,7 +140,7 @@ class ReadIndexTest {
                 new TestGroup(
                         3,
                         config ->
-                                TestGroup.with(
+                                TestGroup.withOptions(
                                         config,
                                         config.maxMessageBytes(),
                                         256,
@@ -159,7 +159,7 @@ class ReadIndexTest {
     void pendingReadsCompleteWhenOneVoterRemains() throws Exception {
         var group = new TestGroup(2);
         group.elect(1);
-        group.get(1).node.proposeConfChange(TestGroup.change("r2"));
+        group.get(1).node.proposeConfChange(TestGroup.parseChange("r2"));
         group.dropIf(message -> message.type() == MessageType.HEARTBEAT);
         read(group.get(1), "r");
         group.stabilize();

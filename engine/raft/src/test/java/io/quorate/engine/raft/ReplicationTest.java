@@ -20,11 +20,11 @@ import java.util.stream.IntStream;
 
 /** Tests log replication (Raft §5.3, §5.4.2), snapshots (§7) and flow control. */
 class ReplicationTest {
-    private static TestGroup smallWindow(long maxMessageBytes, int maxInflight) {
+    private static TestGroup groupWithFlowControl(long maxMessageBytes, int maxInflight) {
         return new TestGroup(
                 3,
                 config ->
-                        TestGroup.with(
+                        TestGroup.withOptions(
                                 config,
                                 maxMessageBytes,
                                 maxInflight,
@@ -65,12 +65,12 @@ class ReplicationTest {
     void minorityCannotCommit() throws Exception {
         var group = new TestGroup(5);
         group.elect(1);
-        long before = group.get(1).commit();
+        long commitBefore = group.get(1).commit();
         group.isolate(1L, 2L);
         group.get(1).propose("x");
         group.stabilize();
-        assertEquals(before, group.get(1).commit());
-        assertEquals(before + 1, group.get(2).storage.lastIndex());
+        assertEquals(commitBefore, group.get(1).commit());
+        assertEquals(commitBefore + 1, group.get(2).storage.lastIndex());
     }
 
     @Test
@@ -81,25 +81,27 @@ class ReplicationTest {
         group.isolate(1, 2);
         group.get(1).propose("old");
         group.stabilize();
-        long old = group.get(1).storage.lastIndex();
+        long oldEntryIndex = group.get(1).storage.lastIndex();
         group.heal();
         // The old entry reaches a majority, but the first entry of the new term is dropped.
         group.dropIf(message -> message.entries().stream().anyMatch(e -> e.data().length == 0));
         var leader = group.elect(2);
-        var entry = leader.storage.entries(old, old + 1, 0);
+        var entry = leader.storage.entries(oldEntryIndex, oldEntryIndex + 1, 0);
         for (long id = 3; id <= 5; id++) {
-            var before = new EntryId(entry.getFirst().term(), old - 1);
-            group.deliver(MessageFactory.append(id, 2, leader.term(), before, entry, old - 1));
+            var previous = new EntryId(entry.getFirst().term(), oldEntryIndex - 1);
+            group.deliver(
+                    MessageFactory.append(
+                            id, 2, leader.term(), previous, entry, oldEntryIndex - 1));
         }
         group.stabilize();
-        assertEquals(old, leader.progress(3).match());
-        assertTrue(leader.commit() < old);
+        assertEquals(oldEntryIndex, leader.progress(3).match());
+        assertTrue(leader.commit() < oldEntryIndex);
         group.heal();
         for (int i = 0; i < 3; i++) {
             leader.tick(1);
             group.stabilize();
         }
-        assertEquals(old + 1, leader.commit());
+        assertEquals(oldEntryIndex + 1, leader.commit());
         assertEquals(List.of("old"), group.get(5).applied);
     }
 
@@ -134,9 +136,9 @@ class ReplicationTest {
         long last = group.get(3).storage.lastIndex();
         // Redeliver an earlier append of the same term.
         long term = group.get(1).term();
-        var late =
+        var delayedAppend =
                 MessageFactory.append(3, 1, term, new EntryId(term, last - 1), List.of(), last - 1);
-        group.deliver(late);
+        group.deliver(delayedAppend);
         group.stabilize();
         assertEquals(last, group.get(3).storage.lastIndex());
         assertEquals(List.of("a"), group.get(3).applied);
@@ -149,16 +151,16 @@ class ReplicationTest {
         group.isolate(1);
         propose(group.get(1), 5);
         group.stabilize();
-        long common = group.get(1).commit();
+        long commonIndex = group.get(1).commit();
         group.elect(2);
         propose(group.get(2), 5);
         group.stabilize();
         // An append that ends where the logs diverge, from a leader with a higher commit index.
-        var end = new EntryId(2, common);
+        var end = new EntryId(2, commonIndex);
         long commit = group.get(2).commit();
         group.heal();
         group.deliver(MessageFactory.append(1, 2, group.get(2).term(), end, List.of(), commit));
-        assertEquals(common, group.get(1).commit());
+        assertEquals(commonIndex, group.get(1).commit());
     }
 
     @Test
@@ -249,7 +251,7 @@ class ReplicationTest {
         storage.setHardState(new HardState(3, 1, 7));
         var group = new TestGroup(1);
         var config = group.get(1).node.raft.config;
-        var broken =
+        var inconsistentConfig =
                 new RaftConfig(
                         1,
                         10,
@@ -268,8 +270,9 @@ class ReplicationTest {
                         false,
                         config.random(),
                         RaftLogger.NONE);
-        var rejected = assertThrows(IllegalStateException.class, () -> new RawNode(broken));
-        assertTrue(rejected.getMessage().contains("do not match"));
+        var thrown =
+                assertThrows(IllegalStateException.class, () -> new RawNode(inconsistentConfig));
+        assertTrue(thrown.getMessage().contains("do not match"));
     }
 
     // ---- flow control
@@ -277,7 +280,7 @@ class ReplicationTest {
     @Test
     @Tag("RA-05")
     void appendsRespectMessageSizeLimit() throws Exception {
-        var group = smallWindow(64, 256);
+        var group = groupWithFlowControl(64, 256);
         group.elect(1);
         group.isolate(3);
         propose(group.get(1), 50);
@@ -294,7 +297,7 @@ class ReplicationTest {
     @Test
     @Tag("RA-05")
     void inflightWindowLimitsUnacknowledgedAppends() throws Exception {
-        var group = smallWindow(0, 4);
+        var group = groupWithFlowControl(0, 4);
         group.elect(1);
         group.dropIf(message -> message.to() == 3);
         propose(group.get(1), 20);
@@ -386,14 +389,15 @@ class ReplicationTest {
         propose(group.get(1), 2);
         group.stabilize();
         group.heal();
-        var before = group.get(3).storage.lastIndex();
+        var lastIndex = group.get(3).storage.lastIndex();
         var conf = group.get(1).status().conf();
         long term = group.get(1).term();
         group.deliver(
-                MessageFactory.snapshot(3, 1, term, new Snapshot(before, term, conf, new byte[0])));
+                MessageFactory.snapshot(
+                        3, 1, term, new Snapshot(lastIndex, term, conf, new byte[0])));
         assertTrue(group.get(3).hasLogged("fast-forwarded commit to snapshot"));
         group.stabilize();
-        assertEquals(before, group.get(3).commit());
+        assertEquals(lastIndex, group.get(3).commit());
         assertFalse(group.get(3).applied.isEmpty());
     }
 
@@ -404,8 +408,8 @@ class ReplicationTest {
         propose(group.get(1), 2);
         group.stabilize();
         var conf = group.get(1).status().conf();
-        var old = new Snapshot(1, 1, conf, new byte[0]);
-        group.deliver(MessageFactory.snapshot(3, 1, group.get(1).term(), old));
+        var staleSnapshot = new Snapshot(1, 1, conf, new byte[0]);
+        group.deliver(MessageFactory.snapshot(3, 1, group.get(1).term(), staleSnapshot));
         group.stabilize();
         assertEquals(payloads(2), group.get(3).applied);
     }

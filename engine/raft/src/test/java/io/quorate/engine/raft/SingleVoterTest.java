@@ -56,7 +56,7 @@ class SingleVoterTest {
     }
 
     /** Takes a Ready and queues its append and apply messages. */
-    private Ready collect() {
+    private Ready takeReady() {
         var ready = node.ready();
         for (var message : ready.messages()) {
             if (message.to() == RawNode.APPEND_THREAD) appends.add(message);
@@ -86,7 +86,7 @@ class SingleVoterTest {
 
     private void runUntilIdle() throws Exception {
         while (node.hasReady() || !appends.isEmpty() || !applies.isEmpty()) {
-            if (node.hasReady()) collect();
+            if (node.hasReady()) takeReady();
             if (!appends.isEmpty()) storeOne();
             if (!applies.isEmpty()) applyOne();
         }
@@ -114,13 +114,13 @@ class SingleVoterTest {
     void bootstrapReturnsInitialConfChangeForApply() throws Exception {
         node.bootstrap(List.of(new BootstrapPeer(1, "member one".getBytes(UTF_8))));
         assertEquals(List.of(1L), node.status().conf().voters());
-        var ready = collect();
+        var ready = takeReady();
         assertEquals(new HardState(1, 0, 1), ready.hardState());
         assertEquals(1, ready.entries().size());
         // Committed, but not yet stable locally.
         assertTrue(ready.committedEntries().isEmpty());
         storeOne();
-        collect();
+        takeReady();
         var change = ConfChangeCodec.decode(applies.peek().entries().getFirst());
         assertEquals(List.of(new ConfChange.Step(ConfChange.Kind.ADD_NODE, 1)), change.steps());
         assertArrayEquals("member one".getBytes(UTF_8), change.context());
@@ -141,17 +141,17 @@ class SingleVoterTest {
     @Tag("T2")
     void proposalCommitsOnlyAfterLocalAppendIsStable() throws Exception {
         becomeLeader();
-        long before = node.status().hardState().commit();
+        long commitBefore = node.status().hardState().commit();
         node.propose("x".getBytes(UTF_8));
-        var ready = collect();
+        var ready = takeReady();
         assertEquals(1, ready.entries().size());
         assertTrue(ready.mustSync());
         assertFalse(node.hasReady());
-        assertEquals(before, node.status().hardState().commit());
+        assertEquals(commitBefore, node.status().hardState().commit());
 
         storeOne();
-        assertEquals(before + 1, node.status().hardState().commit());
-        collect();
+        assertEquals(commitBefore + 1, node.status().hardState().commit());
+        takeReady();
         applyOne();
         assertEquals(List.of("x"), appliedPayloads());
     }
@@ -161,12 +161,12 @@ class SingleVoterTest {
         becomeLeader();
         for (var text : List.of("a", "b", "c")) {
             node.propose(text.getBytes(UTF_8));
-            collect();
+            takeReady();
         }
         assertEquals(3, appends.size());
-        long before = node.status().hardState().commit();
+        long commitBefore = node.status().hardState().commit();
         storeOne();
-        assertEquals(before + 1, node.status().hardState().commit());
+        assertEquals(commitBefore + 1, node.status().hardState().commit());
         runUntilIdle();
         assertEquals(List.of("a", "b", "c"), appliedPayloads());
     }
@@ -176,10 +176,10 @@ class SingleVoterTest {
         node.bootstrap(List.of(new BootstrapPeer(1, new byte[0])));
         runUntilIdle();
         node.campaign();
-        collect();
+        takeReady();
         storeOne();
         assertEquals(RaftRole.CANDIDATE, node.status().softState().role());
-        var ready = collect();
+        var ready = takeReady();
         assertEquals(new HardState(2, 1, 1), ready.hardState());
         storeOne();
         assertEquals(RaftRole.LEADER, node.status().softState().role());
@@ -210,7 +210,7 @@ class SingleVoterTest {
         becomeLeader();
         node.propose("acknowledged".getBytes(UTF_8));
         runUntilIdle();
-        long acknowledged = node.status().hardState().commit();
+        long acknowledgedIndex = node.status().hardState().commit();
         storage.createSnapshot(1, node.status().conf(), new byte[0]);
         // The commit index is not synced, so a crash may lower it.
         var hardState = storage.hardState();
@@ -218,26 +218,26 @@ class SingleVoterTest {
 
         node = newNode(1);
         node.campaign();
-        collect();
+        takeReady();
         storeOne();
-        collect();
+        takeReady();
         storeOne();
         assertEquals(RaftRole.LEADER, node.status().softState().role());
         node.readIndex("early".getBytes(UTF_8));
-        collect();
+        takeReady();
         assertTrue(reads.isEmpty());
 
         runUntilIdle();
         assertEquals(1, reads.size());
         assertArrayEquals("early".getBytes(UTF_8), reads.getFirst().context());
-        assertTrue(reads.getFirst().index() > acknowledged);
+        assertTrue(reads.getFirst().index() > acknowledgedIndex);
     }
 
     @Test
     void singleVoterConfirmsReadsImmediately() throws Exception {
         becomeLeader();
         node.readIndex("r".getBytes(UTF_8));
-        var ready = collect();
+        var ready = takeReady();
         assertEquals(1, ready.readStates().size());
         assertEquals(node.status().hardState().commit(), ready.readStates().getFirst().index());
         assertTrue(ready.messages().isEmpty());
@@ -257,10 +257,10 @@ class SingleVoterTest {
     void readyIsNotModifiedByLaterCalls() throws Exception {
         becomeLeader();
         node.propose("a".getBytes(UTF_8));
-        var first = collect();
+        var first = takeReady();
         node.propose("b".getBytes(UTF_8));
         node.readIndex("r".getBytes(UTF_8));
-        collect();
+        takeReady();
         assertEquals(1, first.entries().size());
         assertEquals(1, first.messages().size());
         assertTrue(first.readStates().isEmpty());
@@ -283,7 +283,7 @@ class SingleVoterTest {
     void advanceThrowsWithAsyncStorageWrites() throws Exception {
         becomeLeader();
         node.propose("a".getBytes(UTF_8));
-        var ready = collect();
+        var ready = takeReady();
         assertThrows(IllegalStateException.class, () -> node.advance(ready));
     }
 }

@@ -52,7 +52,7 @@ final class TestGroup {
         }
 
         private void start() {
-            node = new RawNode(settings.apply(config(id, storage, appliedIndex, logger())));
+            node = new RawNode(configCustomizer.apply(config(id, storage, appliedIndex, logger())));
         }
 
         private RaftLogger logger() {
@@ -110,7 +110,7 @@ final class TestGroup {
             network.addAll(ready.messages());
             reads.addAll(ready.readStates());
             ready.committedEntries().forEach(this::apply);
-            if (!ready.committedEntries().isEmpty()) snapshot();
+            if (!ready.committedEntries().isEmpty()) takeSnapshot();
             node.advance(ready);
             return ready;
         }
@@ -133,7 +133,7 @@ final class TestGroup {
             }
         }
 
-        private void snapshot() {
+        private void takeSnapshot() {
             var data = String.join(",", applied).getBytes(UTF_8);
             storage.createSnapshot(appliedIndex, conf, data);
         }
@@ -149,7 +149,7 @@ final class TestGroup {
     }
 
     private final Map<Long, Member> members = new TreeMap<>();
-    private final UnaryOperator<RaftConfig> settings;
+    private final UnaryOperator<RaftConfig> configCustomizer;
     private final Random random = new Random(1);
     private Predicate<Message> dropFilter = message -> false;
 
@@ -161,12 +161,14 @@ final class TestGroup {
         this(voters, config -> config);
     }
 
-    TestGroup(int voters, UnaryOperator<RaftConfig> settings) {
-        this(ConfState.ofVoters(LongStream.rangeClosed(1, voters).boxed().toList()), settings);
+    TestGroup(int voters, UnaryOperator<RaftConfig> configCustomizer) {
+        this(
+                ConfState.ofVoters(LongStream.rangeClosed(1, voters).boxed().toList()),
+                configCustomizer);
     }
 
-    TestGroup(ConfState conf, UnaryOperator<RaftConfig> settings) {
-        this.settings = settings;
+    TestGroup(ConfState conf, UnaryOperator<RaftConfig> configCustomizer) {
+        this.configCustomizer = configCustomizer;
         conf.voters().forEach(id -> members.put(id, new Member(id, conf)));
         conf.learners().forEach(id -> members.put(id, new Member(id, conf)));
     }
@@ -193,9 +195,9 @@ final class TestGroup {
     }
 
     /** Returns a copy of a configuration with the given options. */
-    static RaftConfig with(
+    static RaftConfig withOptions(
             RaftConfig c, boolean checkQuorum, boolean preVote, boolean stepDownOnRemoval) {
-        return with(
+        return withOptions(
                 c,
                 c.maxMessageBytes(),
                 c.maxInflightMessages(),
@@ -205,7 +207,7 @@ final class TestGroup {
                 c.readMode());
     }
 
-    static RaftConfig with(
+    static RaftConfig withOptions(
             RaftConfig c,
             long maxMessageBytes,
             int maxInflightMessages,
@@ -311,12 +313,13 @@ final class TestGroup {
      * Parses a change such as {@code "v4 r1"}: v adds a voter, l adds a learner, and r removes a
      * member.
      */
-    static ConfChange change(String steps) {
-        return change(ConfChange.Transition.AUTO, steps);
+    static ConfChange parseChange(String steps) {
+        return parseChange(ConfChange.Transition.AUTO, steps);
     }
 
-    static ConfChange change(ConfChange.Transition transition, String steps) {
+    static ConfChange parseChange(ConfChange.Transition transition, String steps) {
         var all = List.of(steps.split(" ")).stream().filter(step -> !step.isEmpty());
-        return new ConfChange(transition, all.map(TranscriptGroup::step).toList(), new byte[0]);
+        return new ConfChange(
+                transition, all.map(TranscriptGroup::parseStep).toList(), new byte[0]);
     }
 }

@@ -90,10 +90,10 @@ public final class Transcript {
             input.append(lines.get(position++)).append('\n');
         }
         position++;
-        boolean doubled = position < lines.size() && lines.get(position).equals(SEPARATOR);
-        if (doubled) position++;
+        boolean doubleSeparator = position < lines.size() && lines.get(position).equals(SEPARATOR);
+        if (doubleSeparator) position++;
         int first = position;
-        while (position < lines.size() && !endsOutput(position, doubled)) position++;
+        while (position < lines.size() && !endsOutput(position, doubleSeparator)) position++;
         var expected = new StringBuilder();
         lines.subList(first, position).forEach(line -> expected.append(line).append('\n'));
         int space = command.indexOf(' ');
@@ -108,44 +108,45 @@ public final class Transcript {
                         expected.toString(),
                         first,
                         position));
-        return doubled ? position + 2 : position;
+        return doubleSeparator ? position + 2 : position;
     }
 
-    private boolean endsOutput(int position, boolean doubled) {
-        if (!doubled) return lines.get(position).isEmpty();
+    private boolean endsOutput(int position, boolean doubleSeparator) {
+        if (!doubleSeparator) return lines.get(position).isEmpty();
         return lines.get(position).equals(SEPARATOR)
                 && position + 1 < lines.size()
                 && lines.get(position + 1).equals(SEPARATOR);
     }
 
-    private static Map<String, List<String>> arguments(String text) {
+    private static Map<String, List<String>> arguments(String argumentText) {
         var arguments = new LinkedHashMap<String, List<String>>();
         int position = 0;
-        while (position < text.length()) {
-            if (text.charAt(position) == ' ') {
+        while (position < argumentText.length()) {
+            if (argumentText.charAt(position) == ' ') {
                 position++;
                 continue;
             }
             int end = position;
             int depth = 0;
-            while (end < text.length() && (depth > 0 || text.charAt(end) != ' ')) {
-                if (text.charAt(end) == '(') depth++;
-                if (text.charAt(end) == ')') depth--;
+            while (end < argumentText.length() && (depth > 0 || argumentText.charAt(end) != ' ')) {
+                if (argumentText.charAt(end) == '(') depth++;
+                if (argumentText.charAt(end) == ')') depth--;
                 end++;
             }
-            var argument = text.substring(position, end);
+            var argument = argumentText.substring(position, end);
             int equals = argument.indexOf('=');
             if (equals < 0) {
                 arguments.put(argument, List.of());
             } else {
-                arguments.put(argument.substring(0, equals), list(argument.substring(equals + 1)));
+                arguments.put(
+                        argument.substring(0, equals), parseValues(argument.substring(equals + 1)));
             }
             position = end;
         }
         return arguments;
     }
 
-    private static List<String> list(String text) {
+    private static List<String> parseValues(String text) {
         if (!text.startsWith("(")) return List.of(text);
         var inner = text.substring(1, text.length() - 1).strip();
         if (inner.isEmpty()) return List.of();
@@ -156,7 +157,7 @@ public final class Transcript {
      * Returns the file's text with the expected outputs replaced by the given ones, in command
      * order.
      */
-    String rewritten(List<String> outputs) {
+    String withOutputs(List<String> outputs) {
         var text = new StringBuilder();
         int position = 0;
         for (int i = 0; i < commands.size(); i++) {

@@ -62,10 +62,10 @@ public final class TranscriptGroup {
     /** Always offers the latest applied state as its snapshot, regardless of log compaction. */
     private static final class SnapshottingStorage implements LogStorage {
         final MemoryLogStorage log = new MemoryLogStorage();
-        Snapshot newest;
+        Snapshot latestSnapshot;
 
         SnapshottingStorage(Snapshot first) {
-            newest = first;
+            latestSnapshot = first;
         }
 
         @Override
@@ -96,7 +96,7 @@ public final class TranscriptGroup {
 
         @Override
         public Snapshot snapshot() {
-            return newest;
+            return latestSnapshot;
         }
     }
 
@@ -108,13 +108,13 @@ public final class TranscriptGroup {
     private final RaftLogger logger =
             new RaftLogger() {
                 @Override
-                public boolean isEnabled(Level line) {
-                    return LEVELS.indexOf(level) <= line.ordinal();
+                public boolean isEnabled(Level messageLevel) {
+                    return LEVELS.indexOf(level) <= messageLevel.ordinal();
                 }
 
                 @Override
-                public void log(Level line, String message) {
-                    print(line + " " + message + "\n");
+                public void log(Level messageLevel, String message) {
+                    print(messageLevel + " " + message + "\n");
                 }
             };
 
@@ -202,11 +202,11 @@ public final class TranscriptGroup {
         return member(command.positional().getFirst());
     }
 
-    private interface Work {
+    private interface MemberAction {
         void run(Member member);
     }
 
-    private void forEachMember(Transcript.Command command, String heading, Work work) {
+    private void forEachMember(Transcript.Command command, String heading, MemberAction work) {
         var ids = command.positional();
         for (var id : ids) {
             if (ids.size() == 1) work.run(member(id));
@@ -273,7 +273,7 @@ public final class TranscriptGroup {
             throws ProposalDroppedException, CommandException {
         var steps = new ArrayList<ConfChange.Step>();
         for (var token : command.input().strip().split(" ")) {
-            if (!token.isEmpty()) steps.add(step(token));
+            if (!token.isEmpty()) steps.add(parseStep(token));
         }
         var transition =
                 switch (command.value("transition", "auto")) {
@@ -288,7 +288,7 @@ public final class TranscriptGroup {
                 .proposeConfChange(new ConfChange(transition, steps, new byte[0], 0, encoding));
     }
 
-    public static ConfChange.Step step(String token) {
+    public static ConfChange.Step parseStep(String token) {
         var kind =
                 switch (token.charAt(0)) {
                     case 'v' -> ConfChange.Kind.ADD_NODE;
@@ -330,7 +330,7 @@ public final class TranscriptGroup {
     /** Applies entries. The state is the concatenation of their data. */
     private static void apply(Member member, List<Entry> entries) {
         for (var entry : entries) {
-            var last = member.storage.newest;
+            var last = member.storage.latestSnapshot;
             var conf = last.conf();
             var update = entry.data();
             if (entry.type() != EntryType.NORMAL) {
@@ -341,7 +341,7 @@ public final class TranscriptGroup {
             var data = new byte[last.data().length + update.length];
             System.arraycopy(last.data(), 0, data, 0, last.data().length);
             System.arraycopy(update, 0, data, last.data().length, update.length);
-            member.storage.newest = new Snapshot(entry.index(), entry.term(), conf, data);
+            member.storage.latestSnapshot = new Snapshot(entry.index(), entry.term(), conf, data);
         }
     }
 
@@ -402,7 +402,7 @@ public final class TranscriptGroup {
         if (handled == 0) print("no messages\n");
     }
 
-    private List<Message> waitingFor(long id, String type, boolean drop) {
+    private List<Message> inFlightTo(long id, String type, boolean drop) {
         return inFlight.stream()
                 .filter(message -> message.to() == id)
                 // Messages to and from local storage are never dropped.
@@ -416,7 +416,7 @@ public final class TranscriptGroup {
     }
 
     private int deliver(long id, String type, boolean drop) {
-        var matching = waitingFor(id, type, drop);
+        var matching = inFlightTo(id, type, drop);
         var rest = new ArrayList<>(inFlight);
         rest.removeAll(matching);
         inFlight = rest;
@@ -440,7 +440,7 @@ public final class TranscriptGroup {
     }
 
     private void stabilize(Transcript.Command command) {
-        var before = level;
+        var previousLevel = level;
         level = command.value("log-level", level).toLowerCase();
         var ids = command.positional().stream().map(Integer::parseInt).toList();
         var memberIds = new ArrayList<Integer>(ids);
@@ -454,14 +454,14 @@ public final class TranscriptGroup {
                 busy = true;
             }
             for (int id : memberIds) {
-                if (waitingFor(id, "", false).isEmpty()) continue;
+                if (inFlightTo(id, "", false).isEmpty()) continue;
                 withHeader(id, "receiving messages", () -> deliver(id, "", false));
                 busy = true;
             }
             for (int id : memberIds) busy |= drainAppends(id);
             for (int id : memberIds) busy |= drainApplies(id);
         }
-        level = before;
+        level = previousLevel;
     }
 
     private boolean drainAppends(int id) {

@@ -64,8 +64,8 @@ class TranscriptTest {
 
     private static Stream<DynamicTest> tests(
             Path directory, Supplier<Interpreter> interpreter, boolean rewrite) {
-        try (var all = Files.list(directory)) {
-            var files = all.filter(file -> file.toString().endsWith(".txt")).sorted().toList();
+        try (var paths = Files.list(directory)) {
+            var files = paths.filter(file -> file.toString().endsWith(".txt")).sorted().toList();
             assertFalse(files.isEmpty(), "no transcripts in " + directory);
             return files.stream().map(file -> test(file, interpreter, rewrite));
         } catch (IOException e) {
@@ -92,6 +92,6 @@ class TranscriptTest {
                     output,
                     () -> file.getFileName() + ":" + command.line() + " " + command.name());
         }
-        if (rewrite) Files.writeString(file, transcript.rewritten(outputs));
+        if (rewrite) Files.writeString(file, transcript.withOutputs(outputs));
     }
 }

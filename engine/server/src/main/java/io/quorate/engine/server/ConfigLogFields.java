@@ -20,9 +20,9 @@ final class ConfigLogFields {
      * Logs the versions and settings needed to diagnose a problem.
      *
      * @param isNew whether the data directory is new
-     * @param cluster the initial membership of a new data directory
+     * @param membership the initial membership of a new data directory
      */
-    static void logStartup(ServerConfig config, boolean isNew, InitialMembership cluster) {
+    static void logStartup(ServerConfig config, boolean isNew, InitialMembership membership) {
         ServerConfig.Raft raft = config.raft();
         ServerConfig.Limits limits = config.limits();
         Map<String, Object> fields =
@@ -67,11 +67,11 @@ final class ConfigLogFields {
         fields.putAll(
                 LogFields.of(
                         "initial-cluster",
-                        isNew ? cluster.toString() : "",
+                        isNew ? membership.toString() : "",
                         "initial-cluster-state",
                         config.bootstrap().existing() ? "existing" : "new",
                         "initial-cluster-token",
-                        cluster.token(),
+                        membership.token(),
                         "discovery",
                         config.bootstrap().discovery(),
                         "max-request-bytes",

@@ -57,7 +57,7 @@ public final class EtcdServer implements AutoCloseable {
         this.lifecycle = component.lifecycle();
         this.peerHttp = component.peerHttp();
         this.network = component.peerNetwork();
-        this.stores = StartException.wrapping(component::stores);
+        this.stores = StartException.wrapConfigErrors(component::stores);
         defragmentIfNeeded();
         this.node = startNode(component);
         this.clients = component.clientListeners();
@@ -113,11 +113,11 @@ public final class EtcdServer implements AutoCloseable {
         ResourceLimits.check(config);
         ServerComponent component = ServerComponent.create(config);
         // Run every step that can reject the configuration before storage is opened, in this order.
-        DataDirectory directory = StartException.wrapping(component::dataDirectory);
+        DataDirectory directory = StartException.wrapConfigErrors(component::dataDirectory);
         component.tls();
         if (config.hostOptions().lockMemory()) MemoryLock.lock();
         checkListenAddresses(config);
-        StartException.wrapping(component::plugins);
+        StartException.wrapConfigErrors(component::plugins);
         component.extensions();
         ConfigLogFields.logStartup(config, directory.isNew(), component.initialMembership());
         component.clusterToJoin();

@@ -17,7 +17,7 @@ public final class StartException extends ConfigException {
     }
 
     /** Runs a start-up step, rethrowing any {@link ConfigException} as a {@code StartException}. */
-    static <T> T wrapping(Supplier<T> step) {
+    static <T> T wrapConfigErrors(Supplier<T> step) {
         try {
             return step.get();
         } catch (ConfigException e) {

@@ -107,11 +107,11 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @Tag("CS-03")
     @Tag("RC-09")
     void interruptedFirstStartIsRepeated() throws Exception {
-        for (String name : List.of("a", "b", "c")) reserve(name);
+        for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         Map<String, List<String>> urls = new TreeMap<>();
         peers.forEach((name, url) -> urls.put(name, List.of(url.text())));
         long clusterId =
-                MemberIds.cluster(
+                MemberIds.clusterId(
                         MemberIds.initialMembers(urls, "t").stream()
                                 .map(io.quorate.engine.state.model.Member::id)
                                 .toList());
@@ -122,9 +122,9 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         put(servers.get(0), "key", "value");
 
-        MemberUrl url = reserve("d");
+        MemberUrl url = reservePeerUrl("d");
         retryChange(() -> addMember(servers.get(0), url.text()));
-        long id = memberAt(url.text(), servers.get(0)).getID();
+        long id = memberWithPeerUrl(url.text(), servers.get(0)).getID();
         writeIdentityOnly(config("d", "d", true, Cluster.DEFAULT), new LogIdentity(clusterId, id));
         EtcdServer joined = start(config("d", "d", true, Cluster.DEFAULT));
         joined.ready().get(60, TimeUnit.SECONDS);
@@ -135,27 +135,28 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @Test
     void interruptedJoinResumesAfterTheMembershipHasChanged() throws Exception {
         EtcdServer first = bootstrap("a").getFirst();
-        MemberUrl url = reserve("b");
+        MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
-        long id = memberAt(url.text(), first).getID();
+        long id = memberWithPeerUrl(url.text(), first).getID();
         // The command line of the first start names a member that has since been removed.
-        reserve("removed");
-        ServerConfig joiner = config("b", "b", true, Cluster.DEFAULT);
-        writeIdentityOnly(joiner, new LogIdentity(first.node().clusterId(), id));
-        start(joiner).ready().get(60, TimeUnit.SECONDS);
+        reservePeerUrl("removed");
+        ServerConfig joinerConfig = config("b", "b", true, Cluster.DEFAULT);
+        writeIdentityOnly(joinerConfig, new LogIdentity(first.node().clusterId(), id));
+        start(joinerConfig).ready().get(60, TimeUnit.SECONDS);
     }
 
     @Test
     void interruptedJoinResumesWhileThePeersAreDown() throws Exception {
         EtcdServer first = bootstrap("a").getFirst();
-        MemberUrl url = reserve("b");
+        MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
         var identity =
-                new LogIdentity(first.node().clusterId(), memberAt(url.text(), first).getID());
+                new LogIdentity(
+                        first.node().clusterId(), memberWithPeerUrl(url.text(), first).getID());
         first.close();
-        ServerConfig joiner = config("b", "b", true, Cluster.DEFAULT);
-        writeIdentityOnly(joiner, identity);
-        EtcdServer joined = start(joiner);
+        ServerConfig joinerConfig = config("b", "b", true, Cluster.DEFAULT);
+        writeIdentityOnly(joinerConfig, identity);
+        EtcdServer joined = start(joinerConfig);
         start(config("a", "a", false, Cluster.DEFAULT));
         joined.ready().get(60, TimeUnit.SECONDS);
     }
@@ -163,25 +164,25 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @Test
     void memberCatchesUpAfterLeaderPeerUrlChanged() throws Exception {
         EtcdServer first = bootstrap("a").getFirst();
-        MemberUrl url = reserve("b");
+        MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
-        ServerConfig learner = config("b", "b", true, Cluster.DEFAULT);
-        try (EtcdServer joined = start(learner)) {
+        ServerConfig learnerConfig = config("b", "b", true, Cluster.DEFAULT);
+        try (EtcdServer joined = start(learnerConfig)) {
             joined.ready().get(60, TimeUnit.SECONDS);
         }
         var update =
                 MemberUpdateRequest.newBuilder()
                         .setID(first.node().memberId())
-                        .addPeerURLs(reserve("a").text())
+                        .addPeerURLs(reservePeerUrl("a").text())
                         .build();
-        retryChange(() -> cluster(first).memberUpdate(update));
+        retryChange(() -> clusterStub(first).memberUpdate(update));
         first.close();
         start(config("a", "a", false, Cluster.DEFAULT)).ready().get(60, TimeUnit.SECONDS);
-        start(learner).ready().get(60, TimeUnit.SECONDS);
+        start(learnerConfig).ready().get(60, TimeUnit.SECONDS);
     }
 
     private static void writeIdentityOnly(ServerConfig config, long clusterId, List<String> urls) {
-        writeIdentityOnly(config, new LogIdentity(clusterId, MemberIds.member(urls, "t")));
+        writeIdentityOnly(config, new LogIdentity(clusterId, MemberIds.memberId(urls, "t")));
     }
 
     private static void writeIdentityOnly(ServerConfig config, LogIdentity identity) {
@@ -259,14 +260,16 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @Tag("EX-07")
     @Tag("RC-09")
     void joinFailsIfPeersAreUnreachableOrMembershipDiffers() throws Exception {
-        reserve("a");
-        reserve("d");
-        String unreachable = startError(config("d", "d", true, Cluster.DEFAULT));
-        assertTrue(unreachable.startsWith("cannot fetch cluster info from peer urls"), unreachable);
+        reservePeerUrl("a");
+        reservePeerUrl("d");
+        String unreachableError = startError(config("d", "d", true, Cluster.DEFAULT));
+        assertTrue(
+                unreachableError.startsWith("cannot fetch cluster info from peer urls"),
+                unreachableError);
         peers.remove("d");
         bootstrap("a");
-        reserve("d");
-        String notAdded = startError(config("d", "d", true, Cluster.DEFAULT));
-        assertTrue(notAdded.endsWith("member count is unequal"), notAdded);
+        reservePeerUrl("d");
+        String notAddedError = startError(config("d", "d", true, Cluster.DEFAULT));
+        assertTrue(notAddedError.endsWith("member count is unequal"), notAddedError);
     }
 }

@@ -58,15 +58,15 @@ final class ClusterMembershipIT extends ClusterTestBase {
     void learnerJoinsIsPromotedAndRemoved() throws Exception {
         EtcdServer first = bootstrap("a").getFirst();
         put(first, "key", "value");
-        MemberUrl url = reserve("b");
+        MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
-        Member added = memberAt(url.text(), first);
+        Member added = memberWithPeerUrl(url.text(), first);
         assertEquals("", added.getName());
         assertRejected(
                 "etcdserver: too many learner members in cluster",
                 Status.Code.FAILED_PRECONDITION,
                 () ->
-                        cluster(first)
+                        clusterStub(first)
                                 .memberAdd(
                                         MemberAddRequest.newBuilder()
                                                 .addPeerURLs("http://127.0.0.1:1")
@@ -77,7 +77,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
         assertTrue(second.node().status().learner());
         assertLearnerRestrictions(second);
         retryChange(() ->
-                cluster(first)
+                clusterStub(first)
                         .memberPromote(
                                 MemberPromoteRequest.newBuilder().setID(added.getID()).build()));
         assertEquals(2, members(first).size());
@@ -86,7 +86,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 "etcdserver: can only promote a learner member",
                 Status.Code.FAILED_PRECONDITION,
                 () ->
-                        cluster(second)
+                        clusterStub(second)
                                 .memberPromote(
                                         MemberPromoteRequest.newBuilder()
                                                 .setID(added.getID())
@@ -95,18 +95,21 @@ final class ClusterMembershipIT extends ClusterTestBase {
         assertEquals("other", get(first, "key"));
         // The removal is accepted only once the two members have been connected for five seconds.
         retryChange(() ->
-                cluster(first)
+                clusterStub(first)
                         .memberRemove(
                                 MemberRemoveRequest.newBuilder().setID(added.getID()).build()));
         second.terminated().get(60, TimeUnit.SECONDS);
         put(first, "key", "alone");
         // Restarted on its old data, the member learns of its removal again and shuts down
         // gracefully.
-        EtcdServer again = start(config("b", "b", true, Cluster.DEFAULT));
-        again.terminated().get(60, TimeUnit.SECONDS);
+        EtcdServer restarted = start(config("b", "b", true, Cluster.DEFAULT));
+        restarted.terminated().get(60, TimeUnit.SECONDS);
     }
 
-    /** A client writes continuously, and a removed member must never rejoin. */
+    /**
+     * Reconfigures the cluster while a client writes continuously. A removed member must never
+     * rejoin.
+     */
     @Test
     @Tag("T15")
     void reconfigurationUnderLoadNeverRestoresRemovedMember() throws Exception {
@@ -121,11 +124,11 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 CompletableFuture.supplyAsync(() -> writeUntil(stopped, kv));
 
         retryChange(() -> addLearner(survivor, "http://127.0.0.1:1"));
-        long id = memberAt("http://127.0.0.1:1", survivor).getID();
-        MemberUrl url = reserve("d");
+        long id = memberWithPeerUrl("http://127.0.0.1:1", survivor).getID();
+        MemberUrl url = reservePeerUrl("d");
         MemberUpdateRequest update =
                 MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(url.text()).build();
-        retryChange(() -> cluster(survivor).memberUpdate(update));
+        retryChange(() -> clusterStub(survivor).memberUpdate(update));
         Member updated = members(survivor).stream().filter(m -> m.getID() == id).findFirst().get();
         assertTrue(updated.getIsLearner());
         assertEquals(List.of(url.text()), updated.getPeerURLsList());
@@ -133,31 +136,31 @@ final class ClusterMembershipIT extends ClusterTestBase {
         assertRejected(
                 LEARNER_NOT_READY,
                 Status.Code.FAILED_PRECONDITION,
-                () -> cluster(survivor).memberPromote(promotion));
+                () -> clusterStub(survivor).memberPromote(promotion));
         EtcdServer joined = start(config("d", "d", true, Cluster.DEFAULT));
         joined.ready().get(60, TimeUnit.SECONDS);
-        retryChange(() -> cluster(survivor).memberPromote(promotion));
+        retryChange(() -> clusterStub(survivor).memberPromote(promotion));
 
-        long removed = leader.node().memberId();
-        MemberRemoveRequest removal = MemberRemoveRequest.newBuilder().setID(removed).build();
-        retryChange(() -> cluster(survivor).memberRemove(removal));
+        long removedId = leader.node().memberId();
+        MemberRemoveRequest removal = MemberRemoveRequest.newBuilder().setID(removedId).build();
+        retryChange(() -> clusterStub(survivor).memberRemove(removal));
         leader.terminated().get(60, TimeUnit.SECONDS);
-        EtcdServer zombie = start(config(name, name, false, Cluster.DEFAULT));
-        zombie.terminated().get(60, TimeUnit.SECONDS);
+        EtcdServer restartedRemovedMember = start(config(name, name, false, Cluster.DEFAULT));
+        restartedRemovedMember.terminated().get(60, TimeUnit.SECONDS);
 
         retryChange(() -> addMember(survivor, peers.get(name).text()));
-        EtcdServer again = start(config(name, "again", true, Cluster.DEFAULT));
-        again.ready().get(60, TimeUnit.SECONDS);
+        EtcdServer replacement = start(config(name, "again", true, Cluster.DEFAULT));
+        replacement.ready().get(60, TimeUnit.SECONDS);
         stopped.set(true);
         int written = writer.get(60, TimeUnit.SECONDS);
 
-        servers.set(leaderIndex, again);
+        servers.set(leaderIndex, replacement);
         servers.add(joined);
         for (EtcdServer server : servers) {
             assertEquals("x", get(server, "w" + (written - 1)));
             List<Member> members = members(server);
             assertEquals(4, members.size());
-            assertTrue(members.stream().noneMatch(m -> m.getIsLearner() || m.getID() == removed));
+            assertTrue(members.stream().noneMatch(m -> m.getIsLearner() || m.getID() == removedId));
         }
         await(() ->
                 servers.stream().map(s -> s.node().state().hashKv(0).hash()).distinct().count()
@@ -223,11 +226,11 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Tag("ER-19")
     void unsafeChangesAreRejectedWithEtcdErrors() throws Exception {
         EtcdServer first = bootstrap("a").getFirst();
-        for (String bad : List.of("127.0.0.1:1", "ftp://a:1", "http://a", "http://a:1/x")) {
+        for (String invalidUrl : List.of("127.0.0.1:1", "ftp://a:1", "http://a", "http://a:1/x")) {
             assertRejected(
                     "etcdserver: given member URLs are invalid",
                     Status.Code.INVALID_ARGUMENT,
-                    () -> addMember(first, bad));
+                    () -> addMember(first, invalidUrl));
         }
         assertRejected(
                 "etcdserver: Peer URLs already exists",
@@ -237,7 +240,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 "etcdserver: member not found",
                 Status.Code.NOT_FOUND,
                 () ->
-                        cluster(first)
+                        clusterStub(first)
                                 .memberUpdate(
                                         MemberUpdateRequest.newBuilder()
                                                 .setID(7)
@@ -260,9 +263,9 @@ final class ClusterMembershipIT extends ClusterTestBase {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         EtcdServer leader = leaderOf(servers);
         EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
-        MemberUrl url = reserve("d");
+        MemberUrl url = reservePeerUrl("d");
         retryChange(() -> addLearner(follower, url.text()));
-        long id = memberAt(url.text(), follower).getID();
+        long id = memberWithPeerUrl(url.text(), follower).getID();
         EtcdServer learner = start(config("d", "d", true, Cluster.DEFAULT));
         learner.ready().get(60, TimeUnit.SECONDS);
         AuthGrpc.AuthBlockingStub auth =
@@ -280,17 +283,17 @@ final class ClusterMembershipIT extends ClusterTestBase {
         assertRejected(
                 "etcdserver: user name is empty",
                 Status.Code.INVALID_ARGUMENT,
-                () -> cluster(follower).memberPromote(promote));
+                () -> clusterStub(follower).memberPromote(promote));
         assertRejected(
                 "etcdserver: permission denied",
                 Status.Code.PERMISSION_DENIED,
-                () -> asUser("somebody", auth, cluster(follower)).memberPromote(promote));
-        retryChange(() -> asUser("root", auth, cluster(follower)).memberPromote(promote));
+                () -> asUser("somebody", auth, clusterStub(follower)).memberPromote(promote));
+        retryChange(() -> asUser("root", auth, clusterStub(follower)).memberPromote(promote));
         await(() -> !learner.node().isLearner());
         assertRejected(
                 "etcdserver: can only promote a learner member",
                 Status.Code.FAILED_PRECONDITION,
-                () -> asUser("root", auth, cluster(follower)).memberPromote(promote));
+                () -> asUser("root", auth, clusterStub(follower)).memberPromote(promote));
     }
 
     private static ClusterGrpc.ClusterBlockingStub asUser(
@@ -316,10 +319,10 @@ final class ClusterMembershipIT extends ClusterTestBase {
         EtcdServer stoppedMember = servers.get(2);
         stoppedMember.close();
         // A stopped member counts as connected until a ping fails.
-        String active =
+        String activePeerSample =
                 "\netcd_network_active_peers{Local=\"%x\",Remote=\"%x\"} 1\n"
                         .formatted(first.node().memberId(), stoppedMember.node().memberId());
-        await(() -> !httpGet(first.clientUrls().getFirst(), "/metrics").contains(active));
+        await(() -> !httpGet(first.clientUrls().getFirst(), "/metrics").contains(activePeerSample));
         assertRejected(
                 "etcdserver: unhealthy cluster",
                 Status.Code.UNAVAILABLE,
@@ -340,12 +343,12 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 () -> addLearner(first, "http://127.0.0.1:2"));
         first.close();
         Cluster twoLearners = new Cluster(transport, Map.of(), true, 2, false, true);
-        EtcdServer again = start(config("a", "a", false, twoLearners));
-        again.ready().get(60, TimeUnit.SECONDS);
-        retryChange(() -> addLearner(again, "http://127.0.0.1:2"));
+        EtcdServer restarted = start(config("a", "a", false, twoLearners));
+        restarted.ready().get(60, TimeUnit.SECONDS);
+        retryChange(() -> addLearner(restarted, "http://127.0.0.1:2"));
         assertRejected(
                 "etcdserver: too many learner members in cluster",
                 Status.Code.FAILED_PRECONDITION,
-                () -> addLearner(again, "http://127.0.0.1:3"));
+                () -> addLearner(restarted, "http://127.0.0.1:3"));
     }
 }

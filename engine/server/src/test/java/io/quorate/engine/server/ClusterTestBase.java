@@ -114,7 +114,7 @@ public abstract class ClusterTestBase {
     }
 
     void addLearner(EtcdServer server, String url) {
-        cluster(server)
+        clusterStub(server)
                 .memberAdd(
                         MemberAddRequest.newBuilder().addPeerURLs(url).setIsLearner(true).build());
     }
@@ -138,11 +138,11 @@ public abstract class ClusterTestBase {
     }
 
     public void addMember(EtcdServer server, String url) {
-        cluster(server).memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build());
+        clusterStub(server).memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build());
     }
 
     public List<EtcdServer> bootstrap(String... names) throws Exception {
-        for (String name : names) if (!peers.containsKey(name)) reserve(name);
+        for (String name : names) if (!peers.containsKey(name)) reservePeerUrl(name);
         List<EtcdServer> servers = new ArrayList<>();
         for (String name : names) servers.add(start(config(name, name, false, Cluster.DEFAULT)));
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
@@ -160,7 +160,7 @@ public abstract class ClusterTestBase {
         return server;
     }
 
-    public MemberUrl reserve(String name) throws IOException {
+    public MemberUrl reservePeerUrl(String name) throws IOException {
         MemberUrl url = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
         peers.put(name, url);
         return url;
@@ -202,16 +202,16 @@ public abstract class ClusterTestBase {
         return channel;
     }
 
-    ClusterGrpc.ClusterBlockingStub cluster(EtcdServer server) {
+    ClusterGrpc.ClusterBlockingStub clusterStub(EtcdServer server) {
         return ClusterGrpc.newBlockingStub(channel(server)).withDeadlineAfter(60, TimeUnit.SECONDS);
     }
 
     List<Member> members(EtcdServer server) {
         MemberListRequest list = MemberListRequest.newBuilder().setLinearizable(true).build();
-        return retryUnavailable(() -> cluster(server).memberList(list)).getMembersList();
+        return retryUnavailable(() -> clusterStub(server).memberList(list)).getMembersList();
     }
 
-    Member memberAt(String url, EtcdServer server) {
+    Member memberWithPeerUrl(String url, EtcdServer server) {
         return members(server).stream()
                 .filter(member -> member.getPeerURLsList().contains(url))
                 .findFirst()

@@ -65,7 +65,7 @@ final class CorruptMemberIT extends ClusterTestBase {
     @Tag("PE-03")
     @Tag("SE-65")
     void periodicCheckRaisesAlarmForDivergedMember() throws Exception {
-        for (String name : List.of("a", "b", "c")) reserve(name);
+        for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         List<EtcdServer> servers = new ArrayList<>();
         CorruptCheck frequent = new CorruptCheck(false, Duration.ofMillis(200), Duration.ZERO);
         for (String name : List.of("a", "b", "c")) {

@@ -48,7 +48,8 @@ import java.util.logging.Logger;
 @Timeout(120)
 class EtcdServerIT {
     private static final List<MemberUrl> ANY_PORT = MemberUrl.parseList("http://127.0.0.1:0");
-    private static final List<MemberUrl> ADVERTISED = MemberUrl.parseList("http://127.0.0.1:2380");
+    private static final List<MemberUrl> ADVERTISED_URLS =
+            MemberUrl.parseList("http://127.0.0.1:2380");
 
     @TempDir Path directory;
 
@@ -146,20 +147,21 @@ class EtcdServerIT {
         EtcdServer server = EtcdServer.start(config("memory", ANY_PORT));
         try (server) {
             server.ready().get(60, TimeUnit.SECONDS);
-            IllegalStateException broken = new IllegalStateException("disk");
-            server.node().fail(broken);
+            IllegalStateException injectedFailure = new IllegalStateException("disk");
+            server.node().fail(injectedFailure);
             Exception failure =
                     assertThrows(
                             Exception.class, () -> server.terminated().get(60, TimeUnit.SECONDS));
-            assertEquals(broken, failure.getCause());
+            assertEquals(injectedFailure, failure.getCause());
         }
     }
 
     @Test
     @Tag("EX-10")
     void addressInUseFailsBeforeAnyWrite() throws IOException {
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-            String address = "127.0.0.1:" + taken.getLocalPort();
+        try (ServerSocket occupiedSocket =
+                new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            String address = "127.0.0.1:" + occupiedSocket.getLocalPort();
             List<MemberUrl> urls = MemberUrl.parseList("http://" + address);
             assertEquals(
                     "listen tcp " + address + ": bind: address already in use",
@@ -221,13 +223,13 @@ class EtcdServerIT {
 
     @Test
     void unusableListenUrlErrorNamesTheCause() {
-        for (String secure : List.of("https://127.0.0.1:0", "unixs:///x")) {
+        for (String tlsUrl : List.of("https://127.0.0.1:0", "unixs:///x")) {
             assertTrue(
-                    startError(config("memory", MemberUrl.parseList(secure)))
+                    startError(config("memory", MemberUrl.parseList(tlsUrl)))
                             .startsWith(
                                     "TLS key/cert (--cert-file, --key-file) must be provided for"
                                             + " client url "
-                                            + secure));
+                                            + tlsUrl));
         }
         Path missingSocket = directory.resolve("nowhere").resolve("socket");
         assertEquals(
@@ -235,8 +237,8 @@ class EtcdServerIT {
                 startError(config("memory", MemberUrl.parseList("unix://" + missingSocket))));
     }
 
-    private ServerConfig config(String plugin, List<MemberUrl> clients) {
-        return config(directory.resolve("data"), plugin, clients);
+    private ServerConfig config(String plugin, List<MemberUrl> clientUrls) {
+        return config(directory.resolve("data"), plugin, clientUrls);
     }
 
     /**
@@ -247,12 +249,12 @@ class EtcdServerIT {
         return config(dataDir, plugin, ANY_PORT);
     }
 
-    private static ServerConfig config(Path dataDir, String plugin, List<MemberUrl> clients) {
+    private static ServerConfig config(Path dataDir, String plugin, List<MemberUrl> clientUrls) {
         return new ServerConfig(
                 "a",
                 dataDir,
                 Optional.empty(),
-                new Addresses(ANY_PORT, clients, List.of(), ADVERTISED, ADVERTISED),
+                new Addresses(ANY_PORT, clientUrls, List.of(), ADVERTISED_URLS, ADVERTISED_URLS),
                 new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
                 Raft.DEFAULT,
                 Limits.DEFAULT,

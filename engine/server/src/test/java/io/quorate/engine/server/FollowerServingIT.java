@@ -53,7 +53,7 @@ final class FollowerServingIT extends ClusterTestBase {
         EtcdServer leader = leaderOf(servers);
         List<EtcdServer> followers = servers.stream().filter(s -> s != leader).toList();
         EtcdServer follower = followers.getFirst();
-        long id = retryUnavailable(() -> lease(follower).leaseGrant(grant(600))).getID();
+        long id = retryUnavailable(() -> leaseStub(follower).leaseGrant(grantRequest(600))).getID();
         put(
                 followers.getLast(),
                 PutRequest.newBuilder()
@@ -62,10 +62,10 @@ final class FollowerServingIT extends ClusterTestBase {
                         .build());
         for (EtcdServer server : servers) {
             assertEquals(600, keepAlive(server, id));
-            LeaseTimeToLiveResponse time = timeToLive(server, id);
-            assertEquals(600, time.getGrantedTTL());
-            assertTrue(time.getTTL() > 0 && time.getTTL() <= 600, time.toString());
-            assertEquals("leased", time.getKeys(0).toStringUtf8());
+            LeaseTimeToLiveResponse response = timeToLive(server, id);
+            assertEquals(600, response.getGrantedTTL());
+            assertTrue(response.getTTL() > 0 && response.getTTL() <= 600, response.toString());
+            assertEquals("leased", response.getKeys(0).toStringUtf8());
             assertEquals(0, keepAlive(server, 77));
             assertEquals(-1, timeToLive(server, 77).getTTL());
         }
@@ -81,7 +81,8 @@ final class FollowerServingIT extends ClusterTestBase {
         List<EtcdServer> servers = bootstrap("a", "b");
         EtcdServer leader = leaderOf(servers);
         EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
-        retryUnavailable(() -> lease(follower).leaseGrant(grant(600).toBuilder().setID(7).build()));
+        retryUnavailable(() ->
+                leaseStub(follower).leaseGrant(grantRequest(600).toBuilder().setID(7).build()));
         // More renewals than a stream allows in flight; only one of the leases exists.
         List<Integer> ids = IntStream.rangeClosed(1, 3000).boxed().toList();
         String body = ids.stream().map(id -> "{\"ID\":" + id + "}").collect(Collectors.joining());
@@ -100,16 +101,16 @@ final class FollowerServingIT extends ClusterTestBase {
         }
     }
 
-    private LeaseGrpc.LeaseBlockingStub lease(EtcdServer server) {
+    private LeaseGrpc.LeaseBlockingStub leaseStub(EtcdServer server) {
         return LeaseGrpc.newBlockingStub(channel(server)).withDeadlineAfter(60, TimeUnit.SECONDS);
     }
 
-    private static LeaseGrantRequest grant(long seconds) {
+    private static LeaseGrantRequest grantRequest(long seconds) {
         return LeaseGrantRequest.newBuilder().setTTL(seconds).build();
     }
 
     private LeaseTimeToLiveResponse timeToLive(EtcdServer server, long id) {
-        return lease(server)
+        return leaseStub(server)
                 .leaseTimeToLive(
                         LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build());
     }
@@ -150,9 +151,9 @@ final class FollowerServingIT extends ClusterTestBase {
         get(follower, "key");
         BlockingQueue<WatchResponse> received = new LinkedBlockingQueue<>();
         var requests = WatchGrpc.newStub(channel(follower)).watch(observerFor(received));
-        requests.onNext(watch("key", 1));
+        requests.onNext(watchRequest("key", 1));
         assertTrue(received.poll(60, TimeUnit.SECONDS).getCreated());
-        assertEquals("before", value(received));
+        assertEquals("before", nextEventValue(received));
         put(leader, "key", "live");
         WatchResponse live = received.poll(60, TimeUnit.SECONDS);
         assertEquals("live", live.getEvents(0).getKv().getValue().toStringUtf8());
@@ -160,17 +161,18 @@ final class FollowerServingIT extends ClusterTestBase {
         // Watches from a past revision are served even without a leader.
         leader.close();
         await(() -> follower.node().leader() == 0);
-        requests.onNext(watch("key", 1));
+        requests.onNext(watchRequest("key", 1));
         assertTrue(received.poll(60, TimeUnit.SECONDS).getCreated());
-        assertEquals("before", value(received));
+        assertEquals("before", nextEventValue(received));
         requests.onCompleted();
     }
 
-    private static String value(BlockingQueue<WatchResponse> received) throws InterruptedException {
+    private static String nextEventValue(BlockingQueue<WatchResponse> received)
+            throws InterruptedException {
         return received.poll(60, TimeUnit.SECONDS).getEvents(0).getKv().getValue().toStringUtf8();
     }
 
-    private static WatchRequest watch(String key, long from) {
+    private static WatchRequest watchRequest(String key, long from) {
         return WatchRequest.newBuilder()
                 .setCreateRequest(
                         WatchCreateRequest.newBuilder()
@@ -210,12 +212,12 @@ final class FollowerServingIT extends ClusterTestBase {
         EtcdServer survivor = servers.get(0);
         MemberUrl url = survivor.clientUrls().getFirst();
         assertEquals("{\"health\":\"true\",\"reason\":\"\"}", httpGet(url, "/health"));
-        String peer = Long.toHexString(servers.get(1).node().memberId());
-        String local = Long.toHexString(survivor.node().memberId());
-        String known = "\netcd_network_known_peers{Local=\"%s\",Remote=\"%s\"} 1\n";
+        String peerId = Long.toHexString(servers.get(1).node().memberId());
+        String localId = Long.toHexString(survivor.node().memberId());
+        String knownPeerSample = "\netcd_network_known_peers{Local=\"%s\",Remote=\"%s\"} 1\n";
         String metrics = httpGet(url, "/metrics");
-        assertTrue(metrics.contains(known.formatted(local, peer)), metrics);
-        assertTrue(metrics.contains(known.formatted(local, local)), metrics);
+        assertTrue(metrics.contains(knownPeerSample.formatted(localId, peerId)), metrics);
+        assertTrue(metrics.contains(knownPeerSample.formatted(localId, localId)), metrics);
 
         for (String sample :
                 List.of(
@@ -223,7 +225,8 @@ final class FollowerServingIT extends ClusterTestBase {
                         "etcd_network_peer_received_bytes_total{From=\"%2$s\"} ",
                         "etcd_network_peer_round_trip_time_seconds_count{To=\"%2$s\"} ",
                         "etcd_network_active_peers{Local=\"%1$s\",Remote=\"%2$s\"} 1\n")) {
-            assertTrue(metrics.contains("\n" + sample.formatted(local, peer)), sample + metrics);
+            assertTrue(
+                    metrics.contains("\n" + sample.formatted(localId, peerId)), sample + metrics);
         }
 
         servers.get(1).close();

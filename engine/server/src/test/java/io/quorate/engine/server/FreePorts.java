@@ -13,8 +13,8 @@ import java.util.concurrent.ThreadLocalRandom;
  * outgoing connection cannot take one while it is unbound.
  */
 public final class FreePorts {
-    private static final int FIRST = 15_000;
-    private static final int END = 32_000;
+    private static final int MIN_PORT = 15_000;
+    private static final int MAX_PORT_EXCLUSIVE = 32_000;
 
     /** Test JVMs run concurrently. Each uses the ports that equal its fork number modulo 8. */
     private static final int FORK = Integer.getInteger("quorate.fork", 1);
@@ -26,7 +26,9 @@ public final class FreePorts {
     /** Returns a free port that this process has not allocated before. */
     public static int next() throws IOException {
         while (true) {
-            int port = 8 * ThreadLocalRandom.current().nextInt(FIRST / 8, END / 8) + FORK % 8;
+            int port =
+                    8 * ThreadLocalRandom.current().nextInt(MIN_PORT / 8, MAX_PORT_EXCLUSIVE / 8)
+                            + FORK % 8;
             if (ALLOCATED.add(port) && isFree(port)) return port;
         }
     }

@@ -66,7 +66,7 @@ public final class LiveMember implements AutoCloseable {
         return maintenance.hashKV(HashKVRequest.getDefaultInstance()).getHash();
     }
 
-    public void save(Path file) throws IOException {
+    public void saveSnapshot(Path file) throws IOException {
         Iterator<SnapshotResponse> stream =
                 maintenance.snapshot(SnapshotRequest.getDefaultInstance());
         try (OutputStream out = Files.newOutputStream(file)) {
@@ -80,7 +80,7 @@ public final class LiveMember implements AutoCloseable {
      * @param form the form to PUT, such as {@code value=1&ttl=9}; empty for a GET
      * @return the response body
      */
-    public String v2(String key, String form) throws IOException {
+    public String v2Request(String key, String form) throws IOException {
         URI url =
                 URI.create(
                         "http://" + server.clientUrls().getFirst().hostPort() + "/v2/keys" + key);

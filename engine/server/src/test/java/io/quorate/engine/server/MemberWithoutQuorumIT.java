@@ -33,14 +33,14 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
     @Test
     @Tag("HT-22")
     void metricsAndHealthAreServedWhileRequestsWait() throws Exception {
-        for (String name : List.of("a", "b", "c")) reserve(name);
-        MemberUrl metrics = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
-        EtcdServer first = start(withMetrics(config("a", "a", false, Cluster.DEFAULT), metrics));
+        for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
+        MemberUrl metricsUrl = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
+        EtcdServer first = start(withMetrics(config("a", "a", false, Cluster.DEFAULT), metricsUrl));
         Future<PutResponse> put = startPut(first);
 
-        assertTrue(httpGet(metrics, "/metrics").contains("etcd_server_has_leader 0"));
-        assertEquals("ok\n", httpGet(metrics, "/livez"));
-        assertEquals(503, status(metrics, "/health"));
+        assertTrue(httpGet(metricsUrl, "/metrics").contains("etcd_server_has_leader 0"));
+        assertEquals("ok\n", httpGet(metricsUrl, "/livez"));
+        assertEquals(503, httpStatus(metricsUrl, "/health"));
         assertFalse(put.isDone());
 
         start(config("b", "b", false, Cluster.DEFAULT));
@@ -49,7 +49,7 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
 
     @Test
     void waitingRequestsFailWhenMemberStops() throws Exception {
-        for (String name : List.of("a", "b", "c")) reserve(name);
+        for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         EtcdServer first = start(config("a", "a", false, Cluster.DEFAULT));
         Future<PutResponse> put = startPut(first);
         first.close();
@@ -61,12 +61,12 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
                 .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build());
     }
 
-    private static int status(MemberUrl url, String path) throws IOException {
+    private static int httpStatus(MemberUrl url, String path) throws IOException {
         return ((HttpURLConnection) URI.create(url.text() + path).toURL().openConnection())
                 .getResponseCode();
     }
 
-    private static ServerConfig withMetrics(ServerConfig config, MemberUrl metrics) {
+    private static ServerConfig withMetrics(ServerConfig config, MemberUrl metricsUrl) {
         Addresses addresses = config.addresses();
         return new ServerConfig(
                 config.name(),
@@ -75,7 +75,7 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
                 new Addresses(
                         addresses.listenPeer(),
                         addresses.listenClient(),
-                        List.of(metrics),
+                        List.of(metricsUrl),
                         addresses.advertisePeer(),
                         addresses.advertiseClient()),
                 config.bootstrap(),

@@ -41,19 +41,21 @@ public final class TestPluginBuilder {
 
     public static TestPluginBuilder storage() {
         return new TestPluginBuilder(STORAGE, "StorageProvider")
-                .with(
+                .withMethod(
                         "public java.util.Set<Part> parts()",
                         "return java.util.Set.of(Part.values());")
-                .with(
+                .withMethod(
                         "public Capabilities capabilities()",
                         "return new Capabilities(1, 1, 1, true, true);")
-                .with("public RaftLog openLog(StorageEnv env)", "throw new AssertionError();")
-                .with("public StateStore openState(StorageEnv env)", "throw new AssertionError();");
+                .withMethod("public RaftLog openLog(StorageEnv env)", "throw new AssertionError();")
+                .withMethod(
+                        "public StateStore openState(StorageEnv env)",
+                        "throw new AssertionError();");
     }
 
     public static TestPluginBuilder transport() {
         return new TestPluginBuilder(TRANSPORT, "TransportProvider")
-                .with(
+                .withMethod(
                         "public Transport open(TransportEnv env, TransportHandler handler)",
                         "throw new AssertionError();");
     }
@@ -61,7 +63,7 @@ public final class TestPluginBuilder {
     /** Returns a discovery plugin that finds only the calling member. */
     public static TestPluginBuilder discovery() {
         return new TestPluginBuilder(DISCOVERY, "DiscoveryProvider")
-                .with(
+                .withMethod(
                         "public InitialCluster discover(DiscoveryEnv env)",
                         "return new InitialCluster(new"
                                 + " java.util.TreeMap<>(java.util.Map.of(env.name(), env.peerUrls())),"
@@ -71,7 +73,7 @@ public final class TestPluginBuilder {
     /** Returns an audit plugin that appends its records to a file. */
     public static TestPluginBuilder audit() {
         return new TestPluginBuilder("io.quorate.spi.audit", "AuditProvider")
-                .with(
+                .withMethod(
                         "public AuditListener open(io.quorate.spi.plugin.Settings settings)",
                         """
                         java.nio.file.Path file = java.nio.file.Path.of(settings.getString("file", ""));
@@ -88,13 +90,13 @@ public final class TestPluginBuilder {
     }
 
     /** Adds a method, or replaces its body. */
-    public TestPluginBuilder with(String method, String body) {
+    public TestPluginBuilder withMethod(String method, String body) {
         bodies.put(method, body);
         return this;
     }
 
     public TestPluginBuilder named(String name) {
-        return with("public String name()", "return \"" + name + "\";");
+        return withMethod("public String name()", "return \"" + name + "\";");
     }
 
     /** Omits the {@code provides} clause from the module descriptor. */
@@ -122,7 +124,7 @@ public final class TestPluginBuilder {
         Path classes = build.resolve("classes");
         compile(classes, module, type);
         Files.createDirectories(plugins.resolve(name));
-        jar(classes, plugins.resolve(name).resolve(name + ".jar"));
+        createJar(classes, plugins.resolve(name).resolve(name + ".jar"));
         delete(build);
     }
 
@@ -157,13 +159,13 @@ public final class TestPluginBuilder {
     /** Copies a module, which may be a jar or a class directory, to a jar. */
     public static void copy(Path module, Path jar) throws IOException {
         if (Files.isDirectory(module)) {
-            jar(module, jar);
+            createJar(module, jar);
         } else {
             Files.copy(module, jar);
         }
     }
 
-    private static void jar(Path classes, Path jar) throws IOException {
+    private static void createJar(Path classes, Path jar) throws IOException {
         try (OutputStream out = Files.newOutputStream(jar);
                 JarOutputStream entries = new JarOutputStream(out);
                 Stream<Path> files = Files.walk(classes)) {

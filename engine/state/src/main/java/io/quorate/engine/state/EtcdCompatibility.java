@@ -43,13 +43,14 @@ public final class EtcdCompatibility {
     }
 
     /**
-     * Returns the command that has the effect which etcd gives to {@code command}. Returns the same
-     * object if there is no difference, which is always the case in native mode. Apply thread only.
+     * Returns a command that has the same effect on this member as {@code command} has on etcd
+     * members. Returns the same object if there is no difference, which is always the case in
+     * native mode. Apply thread only.
      *
      * @param hasWaiter whether a client of this member is waiting for the result
      * @throws UnknownEffectException if the effect on etcd members cannot be determined
      */
-    public Command asApplied(Command command, Caller caller, boolean hasWaiter) {
+    public Command effectiveCommand(Command command, Caller caller, boolean hasWaiter) {
         if (!state.compatibilityMode().isEtcdCompatible()) return command;
         long minTtl = state.compatibilityMode().etcd().orElseThrow().minLeaseTtl();
         return switch (command) {
@@ -115,33 +116,34 @@ public final class EtcdCompatibility {
 
     private boolean hasProposerOnlyReads(Command.Txn txn) {
         return state.etcdReleaseLine().readsOnProposerOnly()
-                && !(reads(txn.success()).isEmpty() && reads(txn.failure()).isEmpty());
+                && !(readOps(txn.success()).isEmpty() && readOps(txn.failure()).isEmpty());
     }
 
     private boolean canRead(Command.Txn txn, Caller caller) {
         try {
             checkReads(txn, caller);
             return true;
-        } catch (EtcdException rejected) {
+        } catch (EtcdException e) {
             return false;
         }
     }
 
     private void checkReads(Command.Txn txn, Caller caller) {
-        var reads = new Command.Txn(txn.compares(), reads(txn.success()), reads(txn.failure()));
-        state.requirePermission(caller, reads);
-        state.checkRevisions(reads);
+        var readOnlyTxn =
+                new Command.Txn(txn.compares(), readOps(txn.success()), readOps(txn.failure()));
+        state.requirePermission(caller, readOnlyTxn);
+        state.checkRevisions(readOnlyTxn);
     }
 
     private static Command.Txn withoutReads(Command.Txn txn) {
-        return new Command.Txn(txn.compares(), writes(txn.success()), writes(txn.failure()));
+        return new Command.Txn(txn.compares(), writeOps(txn.success()), writeOps(txn.failure()));
     }
 
-    private static List<Command.Op> reads(List<Command.Op> ops) {
+    private static List<Command.Op> readOps(List<Command.Op> ops) {
         return ops.stream().filter(op -> op instanceof Command.RangeOp).toList();
     }
 
-    private static List<Command.Op> writes(List<Command.Op> ops) {
+    private static List<Command.Op> writeOps(List<Command.Op> ops) {
         return ops.stream().filter(op -> !(op instanceof Command.RangeOp)).toList();
     }
 
@@ -158,14 +160,16 @@ public final class EtcdCompatibility {
                 || !auth.isUnrestricted(caller)) {
             return false;
         }
-        Permission added = grant.permission().get();
+        Permission granted = grant.permission().get();
         List<Permission> sameKey =
-                permissions.stream().filter(old -> Arrays.equals(old.key(), added.key())).toList();
+                permissions.stream()
+                        .filter(existing -> Arrays.equals(existing.key(), granted.key()))
+                        .toList();
         return sameKey.size() > 1
-                && added.type() != Permission.READWRITE
+                && granted.type() != Permission.READWRITE
                 && sameKey.stream()
-                        .anyMatch(old ->
-                                old.hasRange(added.key(), added.rangeEnd())
-                                        && old.type() != added.type());
+                        .anyMatch(existing ->
+                                existing.hasRange(granted.key(), granted.rangeEnd())
+                                        && existing.type() != granted.type());
     }
 }

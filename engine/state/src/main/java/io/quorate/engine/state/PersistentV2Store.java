@@ -55,11 +55,11 @@ final class PersistentV2Store {
         return store.apply(command, new BatchSink(batch));
     }
 
-    void countClusterChange(WriteBatch batch) {
+    void recordClusterChange(WriteBatch batch) {
         store.recordClusterChange(new BatchSink(batch));
     }
 
-    void restartIfEmpty(WriteBatch batch) {
+    void resetIfEmpty(WriteBatch batch) {
         store.resetIfEmpty(new BatchSink(batch));
     }
 

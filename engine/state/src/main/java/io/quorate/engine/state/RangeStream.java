@@ -15,8 +15,8 @@ import java.util.NoSuchElementException;
  * revision, or at the revision that was current for the first chunk.
  *
  * <p>Each chunk is read on demand and no resources are held in between, so a slow consumer blocks
- * nothing. It gets {@link EtcdError#COMPACTED} if its revision is compacted in the meantime. Not
- * thread-safe.
+ * nothing. The consumer gets {@link EtcdError#COMPACTED} if the read revision is compacted in the
+ * meantime. Not thread-safe.
  */
 public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private static final long INITIAL_CHUNK_LIMIT = 10;
@@ -24,25 +24,25 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     /** Approximate encoded size of a key-value, excluding its key and value. */
     private static final long OVERHEAD_BYTES = 24;
 
-    private final StateMachine machine;
+    private final StateMachine stateMachine;
     private final RangeQuery query;
     private final long targetBytes;
 
     private byte[] nextKey;
     private long readRevision;
     private long headerRevision;
-    private long remaining;
+    private long remainingLimit;
     private long chunkLimit;
     private long count;
     private boolean done;
 
-    RangeStream(StateMachine machine, RangeQuery query, long targetBytes) {
-        this.machine = machine;
+    RangeStream(StateMachine stateMachine, RangeQuery query, long targetBytes) {
+        this.stateMachine = stateMachine;
         this.query = query;
         this.targetBytes = targetBytes;
         nextKey = query.key();
         readRevision = query.revision();
-        remaining = query.limit() <= 0 ? Long.MAX_VALUE : query.limit();
+        remainingLimit = query.limit() <= 0 ? Long.MAX_VALUE : query.limit();
         chunkLimit = INITIAL_CHUNK_LIMIT;
     }
 
@@ -60,23 +60,24 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     public Chunk next() {
         if (done) throw new NoSuchElementException();
         if (query.countOnly()) {
-            RangeResult counted = machine.range(chunkQuery(remaining));
-            pin(counted.revision());
-            return lastChunk(counted, counted.count());
+            RangeResult countResult = stateMachine.range(chunkQuery(remainingLimit));
+            pinRevision(countResult.revision());
+            return lastChunk(countResult, countResult.count());
         }
-        RangeResult result = machine.page(chunkQuery(Math.min(chunkLimit, remaining)));
-        if (headerRevision == 0) pin(result.revision());
+        RangeResult result =
+                stateMachine.readPage(chunkQuery(Math.min(chunkLimit, remainingLimit)));
+        if (headerRevision == 0) pinRevision(result.revision());
         count += result.kvs().size();
-        remaining -= result.kvs().size();
+        remainingLimit -= result.kvs().size();
         if (!result.more()) return lastChunk(result, count);
         byte[] lastKey = result.kvs().getLast().key();
         nextKey = Arrays.copyOf(lastKey, lastKey.length + 1);
-        if (remaining == 0) return lastChunk(result, count + countRemaining());
-        chunkLimit = nextChunkLimit(bytes(result));
+        if (remainingLimit == 0) return lastChunk(result, count + countRemaining());
+        chunkLimit = nextChunkLimit(estimateBytes(result));
         return new Chunk(new RangeResult(0, result.kvs(), false, 0), false);
     }
 
-    private void pin(long revision) {
+    private void pinRevision(long revision) {
         headerRevision = revision;
         if (readRevision <= 0) readRevision = revision;
     }
@@ -108,7 +109,8 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
 
     private long countRemaining() {
         RangeQuery rest = chunkQuery(0);
-        return machine.range(
+        return stateMachine
+                .range(
                         new RangeQuery(
                                 rest.key(),
                                 rest.rangeEnd(),
@@ -135,7 +137,7 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
         return chunkLimit;
     }
 
-    private static long bytes(RangeResult result) {
+    private static long estimateBytes(RangeResult result) {
         long bytes = 0;
         for (KeyValue kv : result.kvs()) {
             bytes += kv.key().length + kv.value().length + OVERHEAD_BYTES;

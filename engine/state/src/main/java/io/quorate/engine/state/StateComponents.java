@@ -36,25 +36,25 @@ record StateComponents(
     static StateComponents load(
             ReadView view, StateStore store, StateOptions options, EventHistory history) {
         MetaStore meta = new MetaStore(view);
-        long compacted = Compactor.lastCompactRevision(meta);
-        IndexLoader recovery = IndexLoader.load(view);
+        long compactRevision = Compactor.lastCompactRevision(meta);
+        IndexLoader indexLoader = IndexLoader.load(view);
         // Compaction may have deleted the record of the newest revision, which must not be reused.
-        long revision = Math.max(recovery.lastRevision(), compacted);
-        LeaseStore leases = LeaseStore.load(view, recovery.index());
+        long revision = Math.max(indexLoader.lastRevision(), compactRevision);
+        LeaseStore leases = LeaseStore.load(view, indexLoader.index());
         history.reset(revision);
         WriteTxn writer =
                 new WriteTxn(
                         store,
-                        recovery.index(),
+                        indexLoader.index(),
                         new RecordCache(options.cacheBytes()),
                         history,
                         leases,
                         revision,
-                        compacted);
+                        compactRevision);
         return new StateComponents(
                 writer,
                 leases,
-                new Compactor(recovery.index(), meta),
+                new Compactor(indexLoader.index(), meta),
                 new Membership(view),
                 new AlarmStore(view),
                 new DowngradeState(view),

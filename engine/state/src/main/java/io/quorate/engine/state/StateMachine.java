@@ -99,10 +99,11 @@ public final class StateMachine implements AutoCloseable {
     private volatile CompatibilityMode compatibilityMode;
 
     /**
-     * The revision passed to {@link Compactor#committed}, now or when the pending commit completes.
-     * Reset to -1 if that commit fails on a full disk, so that the next commit passes it again.
+     * The latest revision passed to {@link Compactor#committed}, or to be passed to it when the
+     * pending commit completes. Reset to -1 if that commit fails on a full disk, so that the next
+     * commit passes the revision again.
      */
-    private volatile long compactionCommitted = -1;
+    private volatile long committedCompactRevision = -1;
 
     private StateMachine(
             StateStore store,
@@ -210,9 +211,9 @@ public final class StateMachine implements AutoCloseable {
             publish(position);
             watches.onPublished();
             return result;
-        } catch (EtcdException rejected) {
+        } catch (EtcdException rejection) {
             skip(position);
-            throw rejected;
+            throw rejection;
         }
     }
 
@@ -238,28 +239,28 @@ public final class StateMachine implements AutoCloseable {
             case Command.LeaseRevoke revoke -> writer.apply(revoke);
             case Command.LeaseCheckpoint checkpoint -> writer.apply(checkpoint);
             case Command.MemberAdd add -> {
-                membership.apply(add, learnersMax(), batch);
-                yield clusterChanged(1);
+                membership.apply(add, maxLearners(), batch);
+                yield recordClusterChange(1);
             }
             case Command.MemberRemove remove -> {
                 membership.apply(remove, batch);
-                yield clusterChanged(2);
+                yield recordClusterChange(2);
             }
             case Command.MemberUpdate update -> {
                 membership.apply(update, batch);
-                yield clusterChanged(1);
+                yield recordClusterChange(1);
             }
             case Command.MemberPromote promote -> {
                 membership.apply(promote, batch);
-                yield clusterChanged(1);
+                yield recordClusterChange(1);
             }
             case Command.MemberAttributes attributes -> {
                 membership.apply(attributes, batch);
-                yield clusterChanged(1);
+                yield recordClusterChange(1);
             }
             case Command.ClusterVersion version -> {
                 membership.apply(version, batch);
-                yield clusterChanged(1);
+                yield recordClusterChange(1);
             }
             case Command.RaiseAlarm(Alarm alarm) -> alarmResult(alarms.raise(alarm, batch));
             case Command.ClearAlarm(Alarm alarm) -> alarmResult(alarms.clear(alarm, batch));
@@ -278,7 +279,8 @@ public final class StateMachine implements AutoCloseable {
         boolean wasEnabled = auth().enabled();
         if (command instanceof AuthCommand.Enable && !wasEnabled && hasV2Accounts()) {
             components.auth().requireRootUser();
-            // Written first: no reader may see auth enabled together with the previous value.
+            // Record the index first, so that no reader sees auth enabled together with the
+            // previously recorded index.
             putMeta(
                     AUTH_ENABLED_AT,
                     ByteBuffer.allocate(Long.BYTES).putLong(v2Store().index()).array());
@@ -313,14 +315,14 @@ public final class StateMachine implements AutoCloseable {
      *
      * @param indexes the number of v2 indexes that the change consumes
      */
-    private Result.Done clusterChanged(int indexes) {
+    private Result.Done recordClusterChange(int indexes) {
         WriteBatch batch = components.writer().batch();
         if (compatibilityMode.isEtcdCompatible() && !etcdReleaseLine().hasV2Store()) {
-            // Snapshots of these etcd versions have no v2 index, so members that counted would
-            // diverge.
-            v2Store.restartIfEmpty(batch);
+            // Snapshots of these etcd versions have no v2 index, so advancing it would make members
+            // that install a snapshot diverge from the others.
+            v2Store.resetIfEmpty(batch);
         } else {
-            for (int i = 0; i < indexes; i++) v2Store.countClusterChange(batch);
+            for (int i = 0; i < indexes; i++) v2Store.recordClusterChange(batch);
         }
         return done();
     }
@@ -329,7 +331,7 @@ public final class StateMachine implements AutoCloseable {
      * Returns the learner limit to enforce at apply time. In native mode the proposer enforces it,
      * so that no local setting affects the outcome of an entry.
      */
-    private int learnersMax() {
+    private int maxLearners() {
         if (!compatibilityMode.isEtcdCompatible()) return Integer.MAX_VALUE;
         return etcdReleaseLine() == EtcdReleaseLine.V3_5
                 ? 1
@@ -397,18 +399,18 @@ public final class StateMachine implements AutoCloseable {
         WriteTxn writer = components.writer();
         Compactor compactor = components.compactor();
         WriteBatch batch = writer.batch();
-        long finished = compactor.finished();
-        CompletableFuture<Void> committed = store.commit(batch, snapshot.applied(), durability);
-        writer.committed();
+        long finishedRevision = compactor.finishedRevision();
+        CompletableFuture<Void> commitFuture = store.commit(batch, snapshot.applied(), durability);
+        writer.onCommitted();
         compactor.committed();
-        if (finished > compactionCommitted) {
-            compactionCommitted = finished;
-            committed.whenComplete((done, thrown) -> {
-                if (thrown == null) compactor.committed(finished);
-                else compactionCommitted = -1;
+        if (finishedRevision > committedCompactRevision) {
+            committedCompactRevision = finishedRevision;
+            commitFuture.whenComplete((done, thrown) -> {
+                if (thrown == null) compactor.committed(finishedRevision);
+                else committedCompactRevision = -1;
             });
         }
-        return committed;
+        return commitFuture;
     }
 
     /** Returns the payload size of the pending batch in bytes. Apply thread only. */
@@ -446,8 +448,9 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /** Reads one page of a range. The count in the result covers only that page. */
-    RangeResult page(RangeQuery query) {
-        return read((index, records) -> new ReadTxn(index, records).page(query), NEVER_CANCELED);
+    RangeResult readPage(RangeQuery query) {
+        return read(
+                (index, records) -> new ReadTxn(index, records).readPage(query), NEVER_CANCELED);
     }
 
     /**
@@ -457,23 +460,23 @@ public final class StateMachine implements AutoCloseable {
      * @throws EtcdException if a revision is compacted or in the future
      * @throws IllegalArgumentException if the transaction is not read-only
      */
-    public Result.Txn txn(Command.Txn readOnly) {
-        if (!RequestValidator.isReadOnly(readOnly)) {
+    public Result.Txn txn(Command.Txn readOnlyTxn) {
+        if (!RequestValidator.isReadOnly(readOnlyTxn)) {
             throw new IllegalArgumentException("a transaction with writes must be proposed");
         }
         return read((index, records) -> {
             ReadTxn readTxn = new ReadTxn(index, records);
-            TxnPlan plan = TxnPlan.choose(readTxn, readOnly);
+            TxnPlan plan = TxnPlan.choose(readTxn, readOnlyTxn);
             plan.check(readTxn, components.leases()::exists);
-            return plan.read(readTxn);
+            return plan.executeReadOnly(readTxn);
         });
     }
 
     /** Throws the errors that {@link #txn} would throw, without reading the ranges. */
-    void checkRevisions(Command.Txn readOnly) {
+    void checkRevisions(Command.Txn readOnlyTxn) {
         read((index, records) -> {
             ReadTxn readTxn = new ReadTxn(index, records);
-            TxnPlan plan = TxnPlan.choose(readTxn, readOnly);
+            TxnPlan plan = TxnPlan.choose(readTxn, readOnlyTxn);
             plan.check(readTxn, components.leases()::exists);
             return plan;
         });
@@ -647,7 +650,7 @@ public final class StateMachine implements AutoCloseable {
      * only.
      */
     public List<Member> membersAfter(List<Command> changes) {
-        return components.membership().membersAfter(changes, learnersMax());
+        return components.membership().membersAfter(changes, maxLearners());
     }
 
     /** Returns whether a member with this ID has been removed. */
@@ -670,8 +673,8 @@ public final class StateMachine implements AutoCloseable {
      *
      * @throws EtcdException if the caller lacks permission
      */
-    public void requirePermission(Caller caller, Command.Txn readOnly) {
-        authorizer(caller).require(readOnly);
+    public void requirePermission(Caller caller, Command.Txn readOnlyTxn) {
+        authorizer(caller).require(readOnlyTxn);
     }
 
     private CommandAuthorizer authorizer(Caller caller) {
@@ -747,7 +750,7 @@ public final class StateMachine implements AutoCloseable {
             if (!CompatibilityMode.load(components.meta()).equals(compatibilityMode)) {
                 putMeta(CompatibilityMode.META_KEY, compatibilityMode.encode());
             }
-            compactionCommitted = -1;
+            committedCompactRevision = -1;
             publish(view.applied());
         }
     }

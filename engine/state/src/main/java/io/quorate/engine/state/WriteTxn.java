@@ -86,15 +86,15 @@ final class WriteTxn {
     }
 
     /** Signals that the store has accepted the batch, and starts a new one. */
-    void committed() {
+    void onCommitted() {
         batch = new WriteBatch();
-        cache.committed();
-        history.committed();
+        cache.onCommitted();
+        history.onCommitted();
     }
 
     Result.Put apply(Command.Put put) {
         try (RecordReader records = newRecordReader()) {
-            TxnPlan.checkPut(readTxn(records), leases::exists, put, List.of());
+            TxnPlan.checkPut(newReadTxn(records), leases::exists, put, List.of());
             Result.Put result = put(put, records);
             endCommand();
             return result;
@@ -111,7 +111,7 @@ final class WriteTxn {
 
     Result.Txn apply(Command.Txn txn) {
         try (RecordReader records = newRecordReader()) {
-            ReadTxn readTxn = readTxn(records);
+            ReadTxn readTxn = newReadTxn(records);
             TxnPlan plan = TxnPlan.choose(readTxn, txn);
             plan.check(readTxn, leases::exists);
             List<Result.OpResult> results = execute(plan, records);
@@ -172,25 +172,25 @@ final class WriteTxn {
 
     /** Returns a read transaction that sees the current command's own writes. */
     @SuppressWarnings("NullAway") // an unpublished snapshot has no position, and reads never use it
-    private ReadTxn readTxn(RecordReader records) {
+    private ReadTxn newReadTxn(RecordReader records) {
         return new ReadTxn(
                 new IndexSnapshot(index.root(), newRevision(), compactRevision, null), records);
     }
 
     private List<Result.OpResult> execute(TxnPlan plan, RecordReader records) {
         List<Result.OpResult> results = new ArrayList<>(plan.ops().size());
-        int nested = 0;
+        int nestedIndex = 0;
         for (Command.Op op : plan.ops()) {
             results.add(
                     switch (op) {
                         case Command.RangeOp(RangeQuery query) ->
-                                new Result.RangeOpResult(readTxn(records).range(query));
+                                new Result.RangeOpResult(newReadTxn(records).range(query));
                         case Command.PutOp(Command.Put put) ->
                                 new Result.PutOpResult(put(put, records));
                         case Command.DeleteRangeOp(Command.DeleteRange delete) ->
                                 new Result.DeleteRangeOpResult(delete(delete, records));
                         case Command.TxnOp ignored ->
-                                executeNested(plan.nested().get(nested++), records);
+                                executeNested(plan.nested().get(nestedIndex++), records);
                         case Command.EmptyOp ignored -> throw TxnPlan.emptyOpException();
                     });
         }
@@ -204,25 +204,25 @@ final class WriteTxn {
     // TxnPlan.checkPut has verified that the key exists if a flag needs it.
     @SuppressWarnings("NullAway")
     private Result.Put put(Command.Put put, RecordReader records) {
-        KeyValue old = null;
+        KeyValue previousKv = null;
         if (put.prevKv() || put.ignoreValue() || put.ignoreLease()) {
-            ReadTxn readTxn = readTxn(records);
+            ReadTxn readTxn = newReadTxn(records);
             IndexEntry previous = readTxn.current(put.key());
-            if (previous != null) old = readTxn.load(previous);
+            if (previous != null) previousKv = readTxn.load(previous);
         }
-        byte[] value = put.ignoreValue() ? old.value() : put.value();
-        long lease = put.ignoreLease() ? old.lease() : put.lease();
+        byte[] value = put.ignoreValue() ? previousKv.value() : put.value();
+        long lease = put.ignoreLease() ? previousKv.lease() : put.lease();
         index.put(put.key(), newest -> newVersion(put.key(), newest, value, lease));
-        return new Result.Put(newRevision(), put.prevKv() ? old : null);
+        return new Result.Put(newRevision(), put.prevKv() ? previousKv : null);
     }
 
     private IndexEntry newVersion(
             byte[] requestKey, @Nullable IndexEntry newest, byte[] value, long lease) {
-        IndexEntry live = newest == null || newest.tombstone() ? null : newest;
+        IndexEntry liveEntry = newest == null || newest.tombstone() ? null : newest;
         byte[] key = newest == null ? requestKey : newest.key;
         long mainRevision = revision + 1;
-        long createRevision = live == null ? mainRevision : live.createRevision();
-        long version = live == null ? 1 : live.version() + 1;
+        long createRevision = liveEntry == null ? mainRevision : liveEntry.createRevision();
+        long version = liveEntry == null ? 1 : liveEntry.version() + 1;
         byte[] record =
                 KeyValueCodec.encode(key, createRevision, mainRevision, version, value, lease);
         leases.reassign(key, newest == null ? 0 : newest.lease(), lease);
@@ -239,7 +239,7 @@ final class WriteTxn {
     }
 
     private Result.DeleteRange delete(Command.DeleteRange delete, RecordReader records) {
-        ReadTxn readTxn = readTxn(records);
+        ReadTxn readTxn = newReadTxn(records);
         List<IndexEntry> entries = readTxn.current(KeyRange.of(delete.key(), delete.rangeEnd()));
         List<KeyValue> previous = List.of();
         if (delete.prevKv()) previous = entries.stream().map(readTxn::load).toList();
@@ -248,7 +248,7 @@ final class WriteTxn {
     }
 
     private void delete(IndexEntry entry) {
-        byte[] record = KeyValueCodec.tombstone(entry.key);
+        byte[] record = KeyValueCodec.encodeTombstone(entry.key);
         leases.reassign(entry.key, entry.lease(), 0);
         index.put(
                 entry.key,

@@ -23,26 +23,26 @@ import java.util.concurrent.atomic.AtomicInteger;
  * changes. It can simulate a full disk and a power loss.
  */
 public final class FakeStateStore implements StateStore {
-    private Map<Keyspace, NavigableMap<byte[], byte[]>> live = new HashMap<>();
-    private Map<Keyspace, NavigableMap<byte[], byte[]>> durable = Map.of();
+    private Map<Keyspace, NavigableMap<byte[], byte[]>> liveData = new HashMap<>();
+    private Map<Keyspace, NavigableMap<byte[], byte[]>> durableData = Map.of();
     private LogPosition applied = LogPosition.NONE;
     private LogPosition durableApplied = LogPosition.NONE;
-    private boolean full;
+    private boolean diskFull;
     private boolean syncsFail;
     private final AtomicInteger openViews = new AtomicInteger();
 
     /** Returns the store as it would be after a power loss, with only the synced commits. */
     synchronized FakeStateStore crash() {
-        FakeStateStore after = new FakeStateStore();
-        after.live = new HashMap<>(durable);
-        after.durable = durable;
-        after.applied = durableApplied;
-        after.durableApplied = durableApplied;
-        return after;
+        FakeStateStore recovered = new FakeStateStore();
+        recovered.liveData = new HashMap<>(durableData);
+        recovered.durableData = durableData;
+        recovered.applied = durableApplied;
+        recovered.durableApplied = durableApplied;
+        return recovered;
     }
 
     public synchronized void failCommits(boolean fail) {
-        full = fail;
+        diskFull = fail;
     }
 
     /** Makes synced commits fail with a full disk after they have become visible. */
@@ -56,7 +56,7 @@ public final class FakeStateStore implements StateStore {
 
     /** Returns the number of records in a keyspace. */
     public synchronized int recordCount(Keyspace keyspace) {
-        return live.getOrDefault(keyspace, new TreeMap<>()).size();
+        return liveData.getOrDefault(keyspace, new TreeMap<>()).size();
     }
 
     @Override
@@ -72,21 +72,21 @@ public final class FakeStateStore implements StateStore {
     @Override
     public synchronized CompletableFuture<Void> commit(
             WriteBatch batch, LogPosition position, Durability durability) {
-        if (full) throw new StorageException.NoSpaceException("simulated full disk", null);
+        if (diskFull) throw new StorageException.NoSpaceException("simulated full disk", null);
         if (position.index() < applied.index()) {
             throw new IllegalArgumentException("the index decreased");
         }
-        Map<Keyspace, NavigableMap<byte[], byte[]>> next = new HashMap<>(live);
-        Map<Keyspace, NavigableMap<byte[], byte[]>> copied = new HashMap<>();
-        for (WriteBatch.Op op : batch.ops()) apply(op, next, copied);
-        live = next;
+        Map<Keyspace, NavigableMap<byte[], byte[]>> next = new HashMap<>(liveData);
+        Map<Keyspace, NavigableMap<byte[], byte[]>> copiedMaps = new HashMap<>();
+        for (WriteBatch.Op op : batch.ops()) apply(op, next, copiedMaps);
+        liveData = next;
         applied = position;
         if (durability == Durability.SYNC && syncsFail) {
             return CompletableFuture.failedFuture(
                     new StorageException.NoSpaceException("simulated full disk", null));
         }
         if (durability == Durability.SYNC) {
-            durable = live;
+            durableData = liveData;
             durableApplied = position;
         }
         return CompletableFuture.completedFuture(null);
@@ -95,21 +95,21 @@ public final class FakeStateStore implements StateStore {
     private static void apply(
             WriteBatch.Op op,
             Map<Keyspace, NavigableMap<byte[], byte[]>> next,
-            Map<Keyspace, NavigableMap<byte[], byte[]>> copied) {
+            Map<Keyspace, NavigableMap<byte[], byte[]>> copiedMaps) {
         switch (op) {
             case WriteBatch.Put(var keyspace, var key, var value) ->
-                    mutableMap(keyspace, next, copied).put(key, value);
+                    mutableMap(keyspace, next, copiedMaps).put(key, value);
             case WriteBatch.Delete(var keyspace, var key) ->
-                    mutableMap(keyspace, next, copied).remove(key);
-            case WriteBatch.Clear(var keyspace) -> mutableMap(keyspace, next, copied).clear();
+                    mutableMap(keyspace, next, copiedMaps).remove(key);
+            case WriteBatch.Clear(var keyspace) -> mutableMap(keyspace, next, copiedMaps).clear();
         }
     }
 
     private static NavigableMap<byte[], byte[]> mutableMap(
             Keyspace keyspace,
             Map<Keyspace, NavigableMap<byte[], byte[]>> next,
-            Map<Keyspace, NavigableMap<byte[], byte[]>> copied) {
-        return copied.computeIfAbsent(
+            Map<Keyspace, NavigableMap<byte[], byte[]>> copiedMaps) {
+        return copiedMaps.computeIfAbsent(
                 keyspace,
                 k -> {
                     NavigableMap<byte[], byte[]> copy = new TreeMap<>(Arrays::compareUnsigned);
@@ -122,7 +122,7 @@ public final class FakeStateStore implements StateStore {
     @Override
     public synchronized ReadView view() {
         openViews.incrementAndGet();
-        return new View(live, applied);
+        return new View(liveData, applied);
     }
 
     @Override

@@ -31,7 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /**
- * Model-based test: runs random commands and reads against both the state machine and an {@link
+ * Model-based test: runs random commands and reads against both the state machine and a {@link
  * ReferenceModel}, and compares every result. Commits, crashes and compaction steps occur at random
  * points.
  *
@@ -42,7 +42,7 @@ class ModelTest {
     private static final int STEPS = Integer.getInteger("quorate.state.steps", 2000);
     private static final int RUNS = 2;
 
-    private final ExecutorService background = Executors.newSingleThreadExecutor();
+    private final ExecutorService backgroundExecutor = Executors.newSingleThreadExecutor();
 
     @TempDir Path directory;
 
@@ -59,7 +59,7 @@ class ModelTest {
 
     @AfterEach
     void stop() {
-        background.shutdown();
+        backgroundExecutor.shutdown();
     }
 
     @ParameterizedTest
@@ -91,7 +91,7 @@ class ModelTest {
         model = new ReferenceModel();
         requests = new RandomRequests(random);
         log.clear();
-        store = backend.open(runDirectory, background);
+        store = backend.open(runDirectory, backgroundExecutor);
         open();
         for (int step = 0; step < STEPS; step++) step();
         commit(Durability.SYNC);
@@ -144,7 +144,9 @@ class ModelTest {
         assertEquals(model.leases(), leases);
         for (Lease lease : leases) {
             assertSameOutcome(
-                    model.keys(lease.id()), state.leaseKeys(lease.id()), () -> "keys of " + lease);
+                    model.leaseKeys(lease.id()),
+                    state.leaseKeys(lease.id()),
+                    () -> "keys of " + lease);
         }
     }
 
@@ -177,7 +179,7 @@ class ModelTest {
      */
     private void crash() {
         state.close();
-        store = backend.crash(store, runDirectory, background);
+        store = backend.crash(store, runDirectory, backgroundExecutor);
         open();
         for (long index = store.applied().index() + 1; index <= log.size(); index++) {
             LogPosition position = new LogPosition(index, 1);

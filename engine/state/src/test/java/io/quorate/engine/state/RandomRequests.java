@@ -21,27 +21,27 @@ final class RandomRequests {
     /** Returns a command that passes the validation before a proposal. */
     Command command(ReferenceModel model) {
         int roll = random.nextInt(100);
-        if (roll < 44) return checkedPut();
+        if (roll < 44) return validPut();
         if (roll < 54) return delete();
-        if (roll < 86) return checkedTxn(model);
+        if (roll < 86) return validTxn(model);
         if (roll < 96) return leaseCommand();
         return new Command.Compact(compactRevision(model), false);
     }
 
     private Command leaseCommand() {
         return switch (random.nextInt(5)) {
-            case 0, 1 -> new Command.LeaseGrant(lease(), ttl());
+            case 0, 1 -> new Command.LeaseGrant(leaseId(), ttl());
             case 2 ->
                     new Command.LeaseCheckpoint(
                             List.of(
-                                    new Command.Checkpoint(lease(), random.nextInt(9)),
-                                    new Command.Checkpoint(lease(), 5)));
-            default -> new Command.LeaseRevoke(lease());
+                                    new Command.Checkpoint(leaseId(), random.nextInt(9)),
+                                    new Command.Checkpoint(leaseId(), 5)));
+            default -> new Command.LeaseRevoke(leaseId());
         };
     }
 
     /** Returns one of a few lease IDs, or 0. */
-    private long lease() {
+    private long leaseId() {
         long[] ids = {1, 2, Long.MAX_VALUE, -4, 3, 0};
         return ids[random.nextInt(ids.length)];
     }
@@ -57,7 +57,7 @@ final class RandomRequests {
         return model.revision() - random.nextInt(20);
     }
 
-    private Command.Put checkedPut() {
+    private Command.Put validPut() {
         while (true) {
             Command.Put put = put();
             try {
@@ -69,7 +69,7 @@ final class RandomRequests {
         }
     }
 
-    private Command.Txn checkedTxn(ReferenceModel model) {
+    private Command.Txn validTxn(ReferenceModel model) {
         while (true) {
             Command.Txn txn = txn(model, 2);
             try {
@@ -84,7 +84,7 @@ final class RandomRequests {
     RangeQuery query(ReferenceModel model) {
         return new RangeQuery(
                 key(),
-                end(),
+                rangeEnd(),
                 random.nextInt(3) == 0 ? random.nextInt(12) - 1 : 0,
                 random.nextBoolean() ? revision(model) : 0,
                 random.nextBoolean()
@@ -126,7 +126,7 @@ final class RandomRequests {
         return key;
     }
 
-    private byte[] end() {
+    private byte[] rangeEnd() {
         return switch (random.nextInt(6)) {
             case 0, 1 -> new byte[0];
             case 2 -> new byte[] {0};
@@ -141,14 +141,14 @@ final class RandomRequests {
         return new Command.Put(
                 key(),
                 ignoreValue && random.nextInt(10) > 0 ? new byte[0] : value,
-                random.nextInt(3) == 0 ? lease() : 0,
+                random.nextInt(3) == 0 ? leaseId() : 0,
                 random.nextInt(3) == 0,
                 ignoreValue,
                 random.nextInt(8) == 0);
     }
 
     private Command.DeleteRange delete() {
-        byte[] end = random.nextInt(3) == 0 ? end() : new byte[0];
+        byte[] end = random.nextInt(3) == 0 ? rangeEnd() : new byte[0];
         return new Command.DeleteRange(key(), end, random.nextInt(3) == 0);
     }
 
@@ -182,7 +182,7 @@ final class RandomRequests {
         random.nextBytes(value);
         return new Command.Compare(
                 key(),
-                random.nextInt(3) == 0 ? end() : new byte[0],
+                random.nextInt(3) == 0 ? rangeEnd() : new byte[0],
                 target,
                 Command.Relation.values()[random.nextInt(4)],
                 random.nextInt(3) == 0 ? 0 : number,

@@ -27,13 +27,13 @@ import java.util.NoSuchElementException;
 
 /** Tests chunked range reads. */
 class RangeStreamTest {
-    private static final int KEYS = 100;
+    private static final int KEY_COUNT = 100;
 
     private final StateMachineFixture fixture = new StateMachineFixture();
 
     @BeforeEach
-    void fill() {
-        for (int i = 0; i < KEYS; i++) fixture.put("k%03d".formatted(i), "x".repeat(100));
+    void putKeys() {
+        for (int i = 0; i < KEY_COUNT; i++) fixture.put("k%03d".formatted(i), "x".repeat(100));
     }
 
     @AfterEach
@@ -41,7 +41,7 @@ class RangeStreamTest {
         fixture.close();
     }
 
-    private List<RangeStream.Chunk> read(Requests.QueryBuilder query, long targetBytes) {
+    private List<RangeStream.Chunk> readChunks(Requests.QueryBuilder query, long targetBytes) {
         List<RangeStream.Chunk> chunks = new ArrayList<>();
         fixture.state.rangeStream(query.build(), targetBytes).forEachRemaining(chunks::add);
         return chunks;
@@ -55,18 +55,19 @@ class RangeStreamTest {
     @Tag("KV-25")
     @Tag("KV-26")
     void chunkSizeStartsAtTenAndAdaptsToTarget() {
-        assertEquals(List.of(10, 20, 40, 30), sizes(read(all(), 1 << 20)));
-        // The target holds about 19 of these keys, so a limit of 20 is close enough to stay.
-        assertEquals(List.of(10, 20, 20, 20, 20, 10), sizes(read(all(), 2600)));
-        List<Integer> tiny = sizes(read(all(), 1));
-        assertEquals(List.of(10, 5, 2, 1, 1), tiny.subList(0, 5));
-        assertEquals(KEYS, tiny.stream().mapToInt(Integer::intValue).sum());
+        assertEquals(List.of(10, 20, 40, 30), sizes(readChunks(all(), 1 << 20)));
+        // The target size holds about 19 of these keys, so a chunk limit of 20 is close enough and
+        // is not adjusted further.
+        assertEquals(List.of(10, 20, 20, 20, 20, 10), sizes(readChunks(all(), 2600)));
+        List<Integer> tinyTargetSizes = sizes(readChunks(all(), 1));
+        assertEquals(List.of(10, 5, 2, 1, 1), tinyTargetSizes.subList(0, 5));
+        assertEquals(KEY_COUNT, tinyTargetSizes.stream().mapToInt(Integer::intValue).sum());
     }
 
     @Test
     @Tag("KV-27")
     void onlyLastChunkHasRevisionAndCount() {
-        List<RangeStream.Chunk> chunks = read(all(), 1 << 20);
+        List<RangeStream.Chunk> chunks = readChunks(all(), 1 << 20);
         for (RangeStream.Chunk chunk : chunks.subList(0, 3)) {
             assertFalse(chunk.last());
             assertEquals(0, chunk.result().revision());
@@ -74,20 +75,20 @@ class RangeStreamTest {
             assertFalse(chunk.result().more());
         }
         assertTrue(chunks.getLast().last());
-        assertEquals(KEYS + 1, chunks.getLast().result().revision());
-        assertEquals(KEYS, chunks.getLast().result().count());
+        assertEquals(KEY_COUNT + 1, chunks.getLast().result().revision());
+        assertEquals(KEY_COUNT, chunks.getLast().result().count());
         assertFalse(chunks.getLast().result().more());
     }
 
     @Test
     @Tag("KV-27")
     void limitDoesNotAffectCount() {
-        List<RangeStream.Chunk> chunks = read(range("k010", "k090").limit(25), 1 << 20);
+        List<RangeStream.Chunk> chunks = readChunks(range("k010", "k090").limit(25), 1 << 20);
         assertEquals(List.of(10, 15), sizes(chunks));
         assertTrue(chunks.getLast().result().more());
         assertEquals(80, chunks.getLast().result().count());
-        assertEquals(List.of(3), sizes(read(all().limit(3), 1 << 20)));
-        assertFalse(read(all().limit(KEYS), 1 << 20).getLast().result().more());
+        assertEquals(List.of(3), sizes(readChunks(all().limit(3), 1 << 20)));
+        assertFalse(readChunks(all().limit(KEY_COUNT), 1 << 20).getLast().result().more());
     }
 
     @Test
@@ -100,8 +101,8 @@ class RangeStreamTest {
         RangeStream.Chunk chunk = stream.next();
         assertEquals("k010", text(chunk.result().kvs().getFirst().key()));
         while (!chunk.last()) chunk = stream.next();
-        assertEquals(KEYS + 1, chunk.result().revision());
-        assertEquals(KEYS, chunk.result().count());
+        assertEquals(KEY_COUNT + 1, chunk.result().revision());
+        assertEquals(KEY_COUNT, chunk.result().count());
         assertFalse(stream.hasNext());
         assertThrows(NoSuchElementException.class, stream::next);
     }
@@ -111,7 +112,7 @@ class RangeStreamTest {
         RangeStream stream = fixture.state.rangeStream(all().build(), 1 << 20);
         stream.next();
         fixture.put("k", "1");
-        fixture.compact(KEYS + 2);
+        fixture.compact(KEY_COUNT + 2);
         EtcdException exception = assertThrows(EtcdException.class, stream::next);
         assertEquals(EtcdError.COMPACTED, exception.error());
     }
@@ -119,18 +120,18 @@ class RangeStreamTest {
     @Test
     @Tag("KV-30")
     void countOnlyReturnsOneChunk() {
-        List<RangeStream.Chunk> chunks = read(all().countOnly(), 1 << 20);
+        List<RangeStream.Chunk> chunks = readChunks(all().countOnly(), 1 << 20);
         assertEquals(1, chunks.size());
-        assertEquals(KEYS, chunks.getFirst().result().count());
-        assertEquals(KEYS + 1, chunks.getFirst().result().revision());
+        assertEquals(KEY_COUNT, chunks.getFirst().result().count());
+        assertEquals(KEY_COUNT + 1, chunks.getFirst().result().revision());
     }
 
     @Test
     void emptyRangeReturnsOneChunk() {
-        List<RangeStream.Chunk> chunks = read(range("x", "y"), 1 << 20);
+        List<RangeStream.Chunk> chunks = readChunks(range("x", "y"), 1 << 20);
         assertEquals(1, chunks.size());
         assertTrue(chunks.getFirst().last());
-        assertEquals(KEYS + 1, chunks.getFirst().result().revision());
+        assertEquals(KEY_COUNT + 1, chunks.getFirst().result().revision());
     }
 
     @Test
@@ -138,15 +139,15 @@ class RangeStreamTest {
     void rejectsCustomSortAndRevisionFilters() {
         assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.MOD, Order.ASCEND));
         assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.KEY, Order.DESCEND));
-        assertRejected(EtcdError.STREAM_FILTERS, all().mod(1, 0));
+        assertRejected(EtcdError.STREAM_FILTERS, all().modRevisionBetween(1, 0));
         assertRejected(EtcdError.KEY_NOT_PROVIDED, range("", "\0"));
         RequestValidator.checkStream(all().sort(SortTarget.KEY, Order.ASCEND).build());
     }
 
     private static void assertRejected(EtcdError error, Requests.QueryBuilder query) {
-        var rejected =
+        var exception =
                 assertThrows(
                         EtcdException.class, () -> RequestValidator.checkStream(query.build()));
-        assertEquals(error, rejected.error());
+        assertEquals(error, exception.error());
     }
 }

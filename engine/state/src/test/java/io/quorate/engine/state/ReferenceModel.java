@@ -38,19 +38,19 @@ final class ReferenceModel {
 
     private long revision = 1;
     private long compactRevision = -1;
-    private int sub;
+    private int subRevision;
 
     private record StoredRecord(
             byte[] key,
-            long main,
-            int sub,
+            long mainRevision,
+            int subRevision,
             boolean tombstone,
-            long created,
+            long createRevision,
             long version,
             byte[] value,
             long lease) {
         KeyValue kv() {
-            return new KeyValue(key, created, main, version, value, lease);
+            return new KeyValue(key, createRevision, mainRevision, version, value, lease);
         }
     }
 
@@ -67,7 +67,7 @@ final class ReferenceModel {
     }
 
     Result apply(Command command) {
-        sub = 0;
+        subRevision = 0;
         Result result =
                 switch (command) {
                     case Command.Put put -> {
@@ -93,18 +93,18 @@ final class ReferenceModel {
                     case AuthCommand ignored -> throw new AssertionError();
                 };
         revision = currentRevision();
-        sub = 0;
+        subRevision = 0;
         return result;
     }
 
     private long currentRevision() {
-        return sub == 0 ? revision : revision + 1;
+        return subRevision == 0 ? revision : revision + 1;
     }
 
     private TreeMap<byte[], StoredRecord> visible(byte[] key, byte[] end, long atRevision) {
         TreeMap<byte[], StoredRecord> visible = new TreeMap<>(Arrays::compareUnsigned);
         for (StoredRecord entry : records) {
-            if (entry.main > atRevision || !inRange(entry.key, key, end)) continue;
+            if (entry.mainRevision > atRevision || !inRange(entry.key, key, end)) continue;
             if (entry.tombstone) visible.remove(entry.key);
             else visible.put(entry.key, entry);
         }
@@ -122,13 +122,14 @@ final class ReferenceModel {
         if (query.revision() > currentRevision()) throw EtcdError.FUTURE_REVISION.exception();
         long atRevision = query.revision() <= 0 ? currentRevision() : query.revision();
         if (atRevision < compactRevision) throw EtcdError.COMPACTED.exception();
-        Collection<StoredRecord> found =
+        Collection<StoredRecord> visibleRecords =
                 visible(query.key(), query.rangeEnd(), atRevision).values();
-        long count = found.size();
+        long count = visibleRecords.size();
         if (query.countOnly()) return new RangeResult(currentRevision(), List.of(), false, count);
-        List<KeyValue> kvs = new ArrayList<>(found.stream().map(StoredRecord::kv).toList());
+        List<KeyValue> kvs =
+                new ArrayList<>(visibleRecords.stream().map(StoredRecord::kv).toList());
         if (limitsBeforeSort(query)) kvs = kvs.subList(0, (int) Math.min(count, query.limit() + 1));
-        kvs.removeIf(kv -> !passes(kv, query));
+        kvs.removeIf(kv -> !passesFilters(kv, query));
         kvs.sort(comparator(query));
         boolean more = query.limit() > 0 && kvs.size() > query.limit();
         if (more) kvs = kvs.subList(0, (int) query.limit());
@@ -140,7 +141,7 @@ final class ReferenceModel {
         return query.limit() > 0 && query.hasDefaultOrder() && !query.hasRevisionFilters();
     }
 
-    private static boolean passes(KeyValue kv, RangeQuery query) {
+    private static boolean passesFilters(KeyValue kv, RangeQuery query) {
         if (query.maxModRevision() != 0 && kv.modRevision() > query.maxModRevision()) return false;
         if (query.minModRevision() != 0 && kv.modRevision() < query.minModRevision()) return false;
         if (query.maxCreateRevision() != 0 && kv.createRevision() > query.maxCreateRevision()) {
@@ -181,7 +182,7 @@ final class ReferenceModel {
 
     private Result revoke(long id) {
         if (leases.remove(id) == null) throw EtcdError.LEASE_NOT_FOUND.exception();
-        for (byte[] key : keys(id)) delete(new Command.DeleteRange(key, new byte[0], false));
+        for (byte[] key : leaseKeys(id)) delete(new Command.DeleteRange(key, new byte[0], false));
         return new Result.Done(currentRevision());
     }
 
@@ -198,7 +199,7 @@ final class ReferenceModel {
         return List.copyOf(leases.values());
     }
 
-    List<byte[]> keys(long id) {
+    List<byte[]> leaseKeys(long id) {
         return visible(new byte[] {0}, new byte[] {0}, currentRevision()).values().stream()
                 .filter(entry -> entry.lease == id)
                 .map(StoredRecord::key)
@@ -220,12 +221,20 @@ final class ReferenceModel {
     private Result.Put put(Command.Put put) {
         StoredRecord old = visible(put.key(), new byte[0], currentRevision()).get(put.key());
         byte[] value = put.ignoreValue() ? old.value : put.value();
-        long main = revision + 1;
-        long created = old == null ? main : old.created;
+        long mainRevision = revision + 1;
+        long createRevision = old == null ? mainRevision : old.createRevision;
         long version = old == null ? 1 : old.version + 1;
         long lease = put.ignoreLease() ? old.lease : put.lease();
         records.add(
-                new StoredRecord(put.key(), main, sub++, false, created, version, value, lease));
+                new StoredRecord(
+                        put.key(),
+                        mainRevision,
+                        subRevision++,
+                        false,
+                        createRevision,
+                        version,
+                        value,
+                        lease));
         return new Result.Put(currentRevision(), put.prevKv() && old != null ? old.kv() : null);
     }
 
@@ -234,7 +243,8 @@ final class ReferenceModel {
                 List.copyOf(visible(delete.key(), delete.rangeEnd(), currentRevision()).values());
         for (StoredRecord entry : deleted) {
             records.add(
-                    new StoredRecord(entry.key, revision + 1, sub++, true, 0, 0, new byte[0], 0));
+                    new StoredRecord(
+                            entry.key, revision + 1, subRevision++, true, 0, 0, new byte[0], 0));
         }
         List<KeyValue> previous =
                 delete.prevKv() ? deleted.stream().map(StoredRecord::kv).toList() : List.of();
@@ -242,23 +252,24 @@ final class ReferenceModel {
     }
 
     private Result.Txn txn(Command.Txn txn) {
-        List<Boolean> path = new ArrayList<>();
-        choose(txn, path);
-        check(txn, new ArrayList<>(path), new ArrayList<>());
-        Result.Txn result = run(txn, path);
+        List<Boolean> branchChoices = new ArrayList<>();
+        chooseBranches(txn, branchChoices);
+        check(txn, new ArrayList<>(branchChoices), new ArrayList<>());
+        Result.Txn result = run(txn, branchChoices);
         return new Result.Txn(currentRevision(), result.succeeded(), result.results());
     }
 
-    private void choose(Command.Txn txn, List<Boolean> path) {
+    private void chooseBranches(Command.Txn txn, List<Boolean> branchChoices) {
         boolean success = txn.compares().stream().allMatch(this::evaluate);
-        path.add(success);
+        branchChoices.add(success);
         for (Command.Op op : success ? txn.success() : txn.failure()) {
-            if (op instanceof Command.TxnOp(var inner)) choose(inner, path);
+            if (op instanceof Command.TxnOp(var inner)) chooseBranches(inner, branchChoices);
         }
     }
 
-    private void check(Command.Txn txn, List<Boolean> path, List<Command.DeleteRange> deletes) {
-        for (Command.Op op : path.removeFirst() ? txn.success() : txn.failure()) {
+    private void check(
+            Command.Txn txn, List<Boolean> branchChoices, List<Command.DeleteRange> deletes) {
+        for (Command.Op op : branchChoices.removeFirst() ? txn.success() : txn.failure()) {
             switch (op) {
                 case Command.RangeOp(var query) -> {
                     if (query.revision() == 0) continue;
@@ -267,14 +278,14 @@ final class ReferenceModel {
                 }
                 case Command.PutOp(var put) -> checkPut(put, deletes);
                 case Command.DeleteRangeOp(var delete) -> deletes.add(delete);
-                case Command.TxnOp(var inner) -> check(inner, path, deletes);
+                case Command.TxnOp(var inner) -> check(inner, branchChoices, deletes);
                 case Command.EmptyOp() -> throw new AssertionError();
             }
         }
     }
 
-    private Result.Txn run(Command.Txn txn, List<Boolean> path) {
-        boolean success = path.removeFirst();
+    private Result.Txn run(Command.Txn txn, List<Boolean> branchChoices) {
+        boolean success = branchChoices.removeFirst();
         List<Result.OpResult> results = new ArrayList<>();
         for (Command.Op op : success ? txn.success() : txn.failure()) {
             results.add(
@@ -283,7 +294,8 @@ final class ReferenceModel {
                         case Command.PutOp(var put) -> new Result.PutOpResult(put(put));
                         case Command.DeleteRangeOp(var delete) ->
                                 new Result.DeleteRangeOpResult(delete(delete));
-                        case Command.TxnOp(var inner) -> new Result.TxnOpResult(run(inner, path));
+                        case Command.TxnOp(var inner) ->
+                                new Result.TxnOpResult(run(inner, branchChoices));
                         case Command.EmptyOp() -> throw new AssertionError();
                     });
         }
@@ -291,21 +303,21 @@ final class ReferenceModel {
     }
 
     private boolean evaluate(Command.Compare compare) {
-        Collection<StoredRecord> found =
+        Collection<StoredRecord> visibleRecords =
                 visible(compare.key(), compare.rangeEnd(), revision).values();
-        if (found.isEmpty()) {
+        if (visibleRecords.isEmpty()) {
             return compare.target() != Command.Target.VALUE
                     && evaluate(compare, new StoredRecord(null, 0, 0, true, 0, 0, null, 0));
         }
-        return found.stream().allMatch(entry -> evaluate(compare, entry));
+        return visibleRecords.stream().allMatch(entry -> evaluate(compare, entry));
     }
 
     private static boolean evaluate(Command.Compare compare, StoredRecord entry) {
         int comparison =
                 switch (compare.target()) {
                     case VERSION -> Long.compare(entry.version, compare.number());
-                    case CREATE -> Long.compare(entry.created, compare.number());
-                    case MOD -> Long.compare(entry.main, compare.number());
+                    case CREATE -> Long.compare(entry.createRevision, compare.number());
+                    case MOD -> Long.compare(entry.mainRevision, compare.number());
                     case LEASE -> Long.compare(entry.lease, compare.number());
                     case VALUE -> Arrays.compareUnsigned(entry.value, compare.value());
                 };
@@ -320,19 +332,19 @@ final class ReferenceModel {
     private Result.Compact compact(long atRevision) {
         if (atRevision <= compactRevision) throw EtcdError.COMPACTED.exception();
         if (atRevision > revision) throw EtcdError.FUTURE_REVISION.exception();
-        Set<StoredRecord> newest = newest(atRevision);
-        newest.removeIf(entry -> entry.tombstone && entry.main < atRevision);
+        Set<StoredRecord> newest = newestRecords(atRevision);
+        newest.removeIf(entry -> entry.tombstone && entry.mainRevision < atRevision);
         compactionHashes.put(atRevision, hash(atRevision, newest));
         compactRevision = atRevision;
-        records.removeIf(entry -> entry.main <= atRevision && !newest.contains(entry));
+        records.removeIf(entry -> entry.mainRevision <= atRevision && !newest.contains(entry));
         return new Result.Compact(revision);
     }
 
     /** Returns the newest record of each key at or before a revision. */
-    private Set<StoredRecord> newest(long atRevision) {
+    private Set<StoredRecord> newestRecords(long atRevision) {
         TreeMap<byte[], StoredRecord> newest = new TreeMap<>(Arrays::compareUnsigned);
         for (StoredRecord entry : records) {
-            if (entry.main <= atRevision) newest.put(entry.key, entry);
+            if (entry.mainRevision <= atRevision) newest.put(entry.key, entry);
         }
         return new HashSet<>(newest.values());
     }
@@ -343,9 +355,9 @@ final class ReferenceModel {
             throw EtcdError.COMPACTED.exception();
         }
         long atRevision = requestedRevision == 0 ? revision : requestedRevision;
-        Set<StoredRecord> keep = newest(atRevision);
-        keep.removeIf(entry -> entry.tombstone);
-        return hash(atRevision, keep);
+        Set<StoredRecord> keptRecords = newestRecords(atRevision);
+        keptRecords.removeIf(entry -> entry.tombstone);
+        return hash(atRevision, keptRecords);
     }
 
     /** Returns the hash that was computed by the compaction to this revision. */
@@ -354,25 +366,28 @@ final class ReferenceModel {
         return new KvHash(cached.hash(), cached.compactRevision(), atRevision, revision);
     }
 
-    private KvHash hash(long atRevision, Set<StoredRecord> keep) {
-        ByteArrayOutputStream hashed = new ByteArrayOutputStream();
-        hashed.writeBytes("key".getBytes(StandardCharsets.UTF_8));
+    private KvHash hash(long atRevision, Set<StoredRecord> keptRecords) {
+        ByteArrayOutputStream hashInput = new ByteArrayOutputStream();
+        hashInput.writeBytes("key".getBytes(StandardCharsets.UTF_8));
         for (StoredRecord entry : records) {
-            if (entry.main > atRevision) continue;
-            if (entry.main <= compactRevision && !keep.isEmpty() && !keep.contains(entry)) continue;
-            if (entry.main == compactRevision && entry.tombstone) continue;
-            hashed.writeBytes(RevisionKey.of(entry.main, entry.sub, entry.tombstone));
-            hashed.writeBytes(
+            if (entry.mainRevision > atRevision) continue;
+            if (entry.mainRevision <= compactRevision
+                    && !keptRecords.isEmpty()
+                    && !keptRecords.contains(entry)) continue;
+            if (entry.mainRevision == compactRevision && entry.tombstone) continue;
+            hashInput.writeBytes(
+                    RevisionKey.of(entry.mainRevision, entry.subRevision, entry.tombstone));
+            hashInput.writeBytes(
                     KeyValueCodec.encode(
                             entry.key,
-                            entry.created,
-                            entry.tombstone ? 0 : entry.main,
+                            entry.createRevision,
+                            entry.tombstone ? 0 : entry.mainRevision,
                             entry.version,
                             entry.value,
                             entry.lease));
         }
         CRC32C crc = new CRC32C();
-        crc.update(hashed.toByteArray());
+        crc.update(hashInput.toByteArray());
         return new KvHash((int) crc.getValue(), compactRevision, atRevision, revision);
     }
 }

@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Concise factory methods for requests in tests. */
 public final class Requests {
-    public static final byte[] NONE = new byte[0];
+    public static final byte[] EMPTY = new byte[0];
     public static final byte[] TO_END = {0};
 
     private Requests() {}
@@ -26,7 +26,7 @@ public final class Requests {
     }
 
     public static Command.DeleteRange delete(String key) {
-        return new Command.DeleteRange(bytes(key), NONE, false);
+        return new Command.DeleteRange(bytes(key), EMPTY, false);
     }
 
     public static Command.DeleteRange delete(String key, String end) {
@@ -60,13 +60,13 @@ public final class Requests {
 
     public static Command.Compare compare(
             String key, Command.Target target, Command.Relation relation, long number) {
-        return new Command.Compare(bytes(key), NONE, target, relation, number, NONE);
+        return new Command.Compare(bytes(key), EMPTY, target, relation, number, EMPTY);
     }
 
     public static Command.Compare compareValue(
             String key, Command.Relation relation, String value) {
         return new Command.Compare(
-                bytes(key), NONE, Command.Target.VALUE, relation, 0, bytes(value));
+                bytes(key), EMPTY, Command.Target.VALUE, relation, 0, bytes(value));
     }
 
     public static QueryBuilder get(String key) {
@@ -83,15 +83,15 @@ public final class Requests {
 
     /** A builder for {@link RangeQuery}. */
     public static final class QueryBuilder {
-        private byte[] key = NONE;
-        private byte[] end = NONE;
+        private byte[] key = EMPTY;
+        private byte[] end = EMPTY;
         private long limit;
         private long revision;
         private RangeQuery.Order order = RangeQuery.Order.NONE;
         private RangeQuery.SortTarget target = RangeQuery.SortTarget.KEY;
         private boolean keysOnly;
         private boolean countOnly;
-        private final long[] bounds = new long[4];
+        private final long[] revisionBounds = new long[4];
 
         public QueryBuilder key(String text) {
             key = bytes(text);
@@ -108,7 +108,7 @@ public final class Requests {
             return this;
         }
 
-        public QueryBuilder at(long requestedRevision) {
+        public QueryBuilder atRevision(long requestedRevision) {
             revision = requestedRevision;
             return this;
         }
@@ -129,22 +129,32 @@ public final class Requests {
             return this;
         }
 
-        public QueryBuilder mod(long min, long max) {
-            bounds[0] = min;
-            bounds[1] = max;
+        public QueryBuilder modRevisionBetween(long min, long max) {
+            revisionBounds[0] = min;
+            revisionBounds[1] = max;
             return this;
         }
 
-        public QueryBuilder create(long min, long max) {
-            bounds[2] = min;
-            bounds[3] = max;
+        public QueryBuilder createRevisionBetween(long min, long max) {
+            revisionBounds[2] = min;
+            revisionBounds[3] = max;
             return this;
         }
 
         public RangeQuery build() {
             return new RangeQuery(
-                    key, end, limit, revision, order, target, keysOnly, countOnly, bounds[0],
-                    bounds[1], bounds[2], bounds[3]);
+                    key,
+                    end,
+                    limit,
+                    revision,
+                    order,
+                    target,
+                    keysOnly,
+                    countOnly,
+                    revisionBounds[0],
+                    revisionBounds[1],
+                    revisionBounds[2],
+                    revisionBounds[3]);
         }
     }
 }

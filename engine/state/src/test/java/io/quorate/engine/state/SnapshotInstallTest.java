@@ -59,7 +59,7 @@ import java.util.concurrent.TimeoutException;
 class SnapshotInstallTest {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
     private static final int ROUNDS = Integer.getInteger("quorate.state.replacements", 40);
-    private static final int KEYS = 10;
+    private static final int KEY_COUNT = 10;
 
     /** Caching is disabled, so that readers always use the store. */
     private static final StateOptions NO_CACHE = new StateOptions(0, 0);
@@ -84,11 +84,15 @@ class SnapshotInstallTest {
                 List<Future<?>> tasks = new ArrayList<>();
                 for (int i = 0; i < 2; i++) {
                     Random random = new Random(SEED + i);
-                    tasks.add(threads.submit((Callable<Void>) () -> read(follower, random)));
+                    tasks.add(
+                            threads.submit(
+                                    (Callable<Void>) () -> readUntilFinished(follower, random)));
                 }
-                tasks.add(threads.submit((Callable<Void>) () -> watch(stream, available)));
+                tasks.add(
+                        threads.submit(
+                                (Callable<Void>) () -> watchUntilFinished(stream, available)));
                 try {
-                    write(leader, follower, leaderStore, new Random(SEED));
+                    writeAndInstallSnapshots(leader, follower, leaderStore, new Random(SEED));
                 } finally {
                     finished = true;
                     available.release();
@@ -104,24 +108,24 @@ class SnapshotInstallTest {
         return Files.createDirectories(directory.resolve(name));
     }
 
-    private static void write(
+    private static void writeAndInstallSnapshots(
             StateMachine leader, StateMachine follower, StateStore leaderStore, Random random) {
         long index = 0;
         for (int round = 0; round < ROUNDS; round++) {
             long lastSharedIndex = index + 1 + random.nextInt(20);
             while (index < lastSharedIndex) {
-                Command command = command(++index, leader, random);
+                Command command = randomCommand(++index, leader, random);
                 LogPosition position = new LogPosition(index, 1);
                 leader.apply(command, position);
                 follower.apply(command, position);
                 if (random.nextInt(3) == 0) follower.commit(Durability.LAZY).join();
-                compactSteps(follower, random);
+                maybeCompactStep(follower, random);
             }
             // The follower misses some commands, and may have uncommitted changes.
             long lastMissedIndex = index + 1 + random.nextInt(30);
             while (index < lastMissedIndex) {
-                leader.apply(command(++index, leader, random), new LogPosition(index, 1));
-                compactSteps(leader, random);
+                leader.apply(randomCommand(++index, leader, random), new LogPosition(index, 1));
+                maybeCompactStep(leader, random);
             }
             leader.commit(Durability.LAZY).join();
             installSnapshot(leaderStore, follower);
@@ -130,14 +134,14 @@ class SnapshotInstallTest {
         }
     }
 
-    private static void compactSteps(StateMachine state, Random random) {
+    private static void maybeCompactStep(StateMachine state, Random random) {
         if (state.isCompactionPending() && random.nextBoolean()) {
             state.compactStep(1 + random.nextInt(30));
             state.commit(Durability.LAZY).join();
         }
     }
 
-    private static Command command(long index, StateMachine state, Random random) {
+    private static Command randomCommand(long index, StateMachine state, Random random) {
         if (random.nextInt(15) == 0) {
             long to = state.revision() - random.nextInt(20);
             if (to > state.compactRevision() && to > 0) return Requests.compact(to);
@@ -146,7 +150,7 @@ class SnapshotInstallTest {
         List<Command.Op> puts = new ArrayList<>();
         // The revision that this command creates.
         String value = String.valueOf(state.revision() + 1);
-        for (int i = 0; i < KEYS; i++) puts.add(op(put("k" + i, value)));
+        for (int i = 0; i < KEY_COUNT; i++) puts.add(op(put("k" + i, value)));
         return txn(List.of(), puts, List.of());
     }
 
@@ -162,12 +166,12 @@ class SnapshotInstallTest {
         }
     }
 
-    private Void read(StateMachine state, Random random) {
-        long last = 0;
+    private Void readUntilFinished(StateMachine state, Random random) {
+        long lastRevision = 0;
         while (!finished) {
             long currentRevision = state.revision();
-            assertTrue(currentRevision >= last, "the revision decreased");
-            last = currentRevision;
+            assertTrue(currentRevision >= lastRevision, "the revision decreased");
+            lastRevision = currentRevision;
             long requestedRevision =
                     random.nextBoolean() ? 0 : Math.max(1, currentRevision - random.nextInt(30));
             try {
@@ -181,11 +185,11 @@ class SnapshotInstallTest {
         return null;
     }
 
-    private static void readAll(StateMachine state, long requestedRevision, long before) {
-        RangeResult result = state.range(range("k", "l").at(requestedRevision).build());
-        assertTrue(result.revision() >= before);
+    private static void readAll(StateMachine state, long requestedRevision, long minRevision) {
+        RangeResult result = state.range(range("k", "l").atRevision(requestedRevision).build());
+        assertTrue(result.revision() >= minRevision);
         if (result.kvs().isEmpty()) return;
-        assertEquals(KEYS, result.kvs().size());
+        assertEquals(KEY_COUNT, result.kvs().size());
         for (KeyValue kv : result.kvs()) {
             assertEquals(String.valueOf(kv.modRevision()), text(kv.value()));
             assertEquals(result.kvs().getFirst().modRevision(), kv.modRevision());
@@ -193,11 +197,11 @@ class SnapshotInstallTest {
     }
 
     /** Verifies that every uncompacted revision arrives exactly once, with its previous values. */
-    private Void watch(WatchStream stream, Semaphore available)
+    private Void watchUntilFinished(WatchStream stream, Semaphore available)
             throws InterruptedException, TimeoutException {
         // Revision 1 is the empty store.
-        long next = 2;
-        create(stream, next);
+        long nextRevision = 2;
+        createWatch(stream, nextRevision);
         while (true) {
             WatchMessage message = stream.next();
             if (message == null) {
@@ -205,38 +209,40 @@ class SnapshotInstallTest {
                 if (!available.tryAcquire(1, TimeUnit.MINUTES)) {
                     throw new TimeoutException("no watch message arrived");
                 }
-            } else if (message instanceof WatchMessage.Compacted(long id, long compacted)) {
-                assertTrue(compacted >= next, "compacted to " + compacted + " before " + next);
-                next = compacted;
-                create(stream, next);
+            } else if (message instanceof WatchMessage.Compacted(long id, long compactRevision)) {
+                assertTrue(
+                        compactRevision >= nextRevision,
+                        "compacted to " + compactRevision + " before " + nextRevision);
+                nextRevision = compactRevision;
+                createWatch(stream, nextRevision);
             } else if (message instanceof WatchMessage.Events events) {
                 for (int i = 0; i < events.events().size(); i++) {
                     WatchEvent event = events.events().get(i);
-                    if (i % KEYS == 0) assertEquals(next, event.revision());
-                    checkEvent(event, i % KEYS);
-                    next = event.revision() + 1;
+                    if (i % KEY_COUNT == 0) assertEquals(nextRevision, event.revision());
+                    checkEvent(event, i % KEY_COUNT);
+                    nextRevision = event.revision() + 1;
                 }
             }
         }
     }
 
-    private static void create(WatchStream stream, long from) {
+    private static void createWatch(WatchStream stream, long from) {
         stream.create(
                 0, new WatchQuery(bytes("k"), bytes("l"), from, false, false, true, false, false));
     }
 
     private static void checkEvent(WatchEvent event, int key) {
-        KeyValue current = event.decoded();
+        KeyValue current = event.decodedKeyValue();
         assertEquals("k" + key, text(current.key()));
         assertEquals(String.valueOf(event.revision()), text(current.value()));
         byte[] record = event.previousKeyValue();
         if (event.isCreate()) {
             assertEquals(null, record);
         } else if (record != null) {
-            KeyValue before = KeyValueCodec.decode(record);
-            assertArrayEquals(current.key(), before.key());
-            assertEquals(String.valueOf(before.modRevision()), text(before.value()));
-            assertEquals(current.version() - 1, before.version());
+            KeyValue previous = KeyValueCodec.decode(record);
+            assertArrayEquals(current.key(), previous.key());
+            assertEquals(String.valueOf(previous.modRevision()), text(previous.value()));
+            assertEquals(current.version() - 1, previous.version());
         }
     }
 
@@ -252,16 +258,16 @@ class SnapshotInstallTest {
                 leader.apply(put, new LogPosition(i, 1));
             }
             RangeStream stream = follower.rangeStream(range("key", "kez").build(), 100);
-            List<String> seen = new ArrayList<>();
-            stream.next().result().kvs().forEach(kv -> seen.add(text(kv.value())));
+            List<String> seenValues = new ArrayList<>();
+            stream.next().result().kvs().forEach(kv -> seenValues.add(text(kv.value())));
             for (int i = 1; i <= 40; i++) {
                 leader.apply(put("key%02d".formatted(i), "new"), new LogPosition(40 + i, 1));
             }
             leader.commit(Durability.SYNC).join();
             installSnapshot(leaderStore, follower);
             stream.forEachRemaining(
-                    chunk -> chunk.result().kvs().forEach(kv -> seen.add(text(kv.value()))));
-            assertEquals(Collections.nCopies(40, "old"), seen);
+                    chunk -> chunk.result().kvs().forEach(kv -> seenValues.add(text(kv.value()))));
+            assertEquals(Collections.nCopies(40, "old"), seenValues);
         }
     }
 }

@@ -15,7 +15,7 @@ import io.quorate.spi.storage.StateStore.Durability;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A state machine on a fake store, which assigns log positions automatically. */
+/** A state machine on a fake store. The fixture assigns log positions automatically. */
 public final class StateMachineFixture implements AutoCloseable {
     public FakeStateStore store = new FakeStateStore();
     public StateMachine state = StateMachine.open(store);
@@ -58,7 +58,7 @@ public final class StateMachineFixture implements AutoCloseable {
 
     /** Returns all keys at a revision as space-separated {@code key=value} pairs. */
     public String content(long revision) {
-        return range(Requests.all().at(revision)).kvs().stream()
+        return range(Requests.all().atRevision(revision)).kvs().stream()
                 .map(kv -> Requests.text(kv.key()) + "=" + Requests.text(kv.value()))
                 .collect(Collectors.joining(" "));
     }
@@ -95,17 +95,17 @@ public final class StateMachineFixture implements AutoCloseable {
         long revision = state.revision();
         List<String> before = List.of(content(0), String.valueOf(state.compactRevision()));
         LogPosition position = nextPosition();
-        EtcdException rejected =
+        EtcdException exception =
                 assertThrows(EtcdException.class, () -> state.apply(command, position));
-        assertEquals(error, rejected.error());
+        assertEquals(error, exception.error());
         assertEquals(position, state.applied());
         assertEquals(revision, state.revision());
         assertEquals(before, List.of(content(0), String.valueOf(state.compactRevision())));
     }
 
     public void assertRejected(EtcdError error, Requests.QueryBuilder query) {
-        EtcdException rejected = assertThrows(EtcdException.class, () -> range(query));
-        assertEquals(error, rejected.error());
+        EtcdException exception = assertThrows(EtcdException.class, () -> range(query));
+        assertEquals(error, exception.error());
     }
 
     @Override

@@ -64,7 +64,7 @@ final class NodeTree {
     /**
      * Adds or replaces a node, and creates missing parent directories.
      *
-     * @param path must not lead through a file
+     * @param path the path of the node; all of its existing ancestors must be directories
      * @param index the index of the event
      */
     void put(String path, V2Node node, long index, V2RecordSink sink) {
@@ -85,18 +85,18 @@ final class NodeTree {
         }
         ancestors.add(current);
         names.add(path.substring(path.lastIndexOf('/') + 1));
-        V2Node old = current.children().get(names.getLast());
-        if (old != null) {
-            unregister(path, old);
+        V2Node oldNode = current.children().get(names.getLast());
+        if (oldNode != null) {
+            unregister(path, oldNode);
         }
         register(path, node, sink);
         copyPath(ancestors, names, node);
     }
 
     private V2Node.Directory newDirectory(String path, long index, V2RecordSink sink) {
-        var created = new V2Node.Directory(ChildMap.EMPTY, 0, index, index);
-        register(path, created, sink);
-        return created;
+        var directory = new V2Node.Directory(ChildMap.EMPTY, 0, index, index);
+        register(path, directory, sink);
+        return directory;
     }
 
     /**
@@ -131,14 +131,14 @@ final class NodeTree {
             List<V2Node.Directory> ancestors, List<String> names, @Nullable V2Node node) {
         V2Node child = node;
         for (int i = ancestors.size() - 1; i >= 0; i--) {
-            ChildMap old = ancestors.get(i).children();
+            ChildMap oldChildren = ancestors.get(i).children();
             child =
                     ancestors
                             .get(i)
                             .withChildren(
                                     child == null
-                                            ? old.without(names.get(i))
-                                            : old.with(names.get(i), child));
+                                            ? oldChildren.without(names.get(i))
+                                            : oldChildren.with(names.get(i), child));
         }
         root = (V2Node.Directory) Objects.requireNonNull(child);
     }

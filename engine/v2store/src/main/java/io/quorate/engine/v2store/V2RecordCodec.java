@@ -29,7 +29,8 @@ final class V2RecordCodec {
     private static final int EVENT_BYTES = 2 + 3 * Long.BYTES + 3 * Integer.BYTES;
 
     /**
-     * Longer paths are hashed, because storage plugins need to support only keys of limited size.
+     * The maximum length of a path that is used as a key. Longer paths are hashed, because storage
+     * plugins limit the key size.
      */
     private static final int MAX_PATH_KEY_BYTES = 1000;
 
@@ -90,18 +91,19 @@ final class V2RecordCodec {
             ByteBuffer in = ByteBuffer.wrap(record);
             byte kind = in.get();
             long expires = in.getLong();
-            long modified = in.getLong();
-            long created = in.getLong();
-            String path = string(in, in.getInt());
-            String value = string(in, in.remaining());
+            long modifiedIndex = in.getLong();
+            long createdIndex = in.getLong();
+            String path = decodeString(in, in.getInt());
+            String value = decodeString(in, in.remaining());
             V2Node node =
                     switch (kind) {
-                        case FILE -> new V2Node.File(value, expires, modified, created);
+                        case FILE -> new V2Node.File(value, expires, modifiedIndex, createdIndex);
                         case DIRECTORY ->
-                                new V2Node.Directory(ChildMap.EMPTY, expires, modified, created);
+                                new V2Node.Directory(
+                                        ChildMap.EMPTY, expires, modifiedIndex, createdIndex);
                         default -> throw new IllegalArgumentException("unknown node kind " + kind);
                     };
-            return new NodeRecord(path.isEmpty() ? string(key) : path, node);
+            return new NodeRecord(path.isEmpty() ? decodeString(key) : path, node);
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("truncated node record", e);
         }
@@ -152,7 +154,7 @@ final class V2RecordCodec {
             long time = in.getLong();
             long index = in.getLong();
             long nodesHash = in.getLong();
-            String path = string(in, in.getInt());
+            String path = decodeString(in, in.getInt());
             V2Node current = embeddedNode(in);
             V2Node previous = embeddedNode(in);
             return new EventRecord(
@@ -164,7 +166,7 @@ final class V2RecordCodec {
     }
 
     private static @Nullable V2Node embeddedNode(ByteBuffer in) {
-        byte[] record = bytes(in, in.getInt());
+        byte[] record = readBytes(in, in.getInt());
         return record.length == 0 ? null : decodeNode(new byte[0], record).node();
     }
 
@@ -185,15 +187,15 @@ final class V2RecordCodec {
         return string.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static String string(ByteBuffer in, int length) {
-        return string(bytes(in, length));
+    private static String decodeString(ByteBuffer in, int length) {
+        return decodeString(readBytes(in, length));
     }
 
-    private static String string(byte[] bytes) {
+    private static String decodeString(byte[] bytes) {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
-    private static byte[] bytes(ByteBuffer in, int length) {
+    private static byte[] readBytes(ByteBuffer in, int length) {
         if (length < 0 || length > in.remaining()) {
             throw new BufferUnderflowException();
         }

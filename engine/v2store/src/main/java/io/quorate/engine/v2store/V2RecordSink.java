@@ -8,17 +8,17 @@ public interface V2RecordSink {
     /** A sink for a store that is not persisted. */
     V2RecordSink DISCARD =
             new V2RecordSink() {
-                /** Adds or replaces a record. */
                 @Override
                 public void put(Table table, byte[] key, byte[] record) {}
 
-                /** Deletes a record. */
                 @Override
                 public void delete(Table table, byte[] key) {}
             };
 
+    /** Adds or replaces a record. */
     void put(Table table, byte[] key, byte[] record);
 
+    /** Deletes a record. */
     void delete(Table table, byte[] key);
 
     /** A set of records of one kind. Keys are unique within a table and have at most 1 KiB. */

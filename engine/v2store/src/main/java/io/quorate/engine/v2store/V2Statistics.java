@@ -38,7 +38,7 @@ public final class V2Statistics {
         return Objects.requireNonNull(outcomes.get(operation));
     }
 
-    void countExpired(int nodes) {
+    void recordExpired(int nodes) {
         expired.add(nodes);
     }
 

@@ -30,14 +30,15 @@ public final class V2Store {
     /** The root of the users and roles, which are stored in the format of the v2 auth API. */
     public static final String AUTH_ROOT = "/2";
 
-    private static final Set<String> READ_ONLY = Set.of(V2Path.ROOT, "/0", KEYS_ROOT);
+    private static final Set<String> READ_ONLY_PATHS = Set.of(V2Path.ROOT, "/0", KEYS_ROOT);
 
     /**
-     * The year 2000. An earlier expiry time comes from a wrong clock, and is treated as no expiry.
+     * The start of the year 2000. An earlier expiry time comes from a wrong clock, and is treated
+     * as no expiry.
      */
     private static final long MIN_EXPIRY_NANOS = 946_684_800_000_000_000L;
 
-    private final V2WatchHub events = new V2WatchHub();
+    private final V2WatchHub watchHub = new V2WatchHub();
     private final V2Statistics statistics = new V2Statistics();
     private NodeTree nodes = new NodeTree();
     private volatile Snapshot snapshot;
@@ -68,11 +69,11 @@ public final class V2Store {
      */
     public void replace(V2StoreLoader loader) {
         V2StoreLoader.LoadedState loaded = loader.load();
-        synchronized (events) {
+        synchronized (watchHub) {
             nodes = loaded.nodes();
             snapshot = new Snapshot(nodes.root(), loaded.index());
             nextExpiry = nodes.nextExpiry();
-            events.replace(loaded.index(), loaded.events());
+            watchHub.replace(loaded.index(), loaded.events());
         }
     }
 
@@ -96,7 +97,7 @@ public final class V2Store {
 
     /** Returns the number of registered watchers. */
     public int watcherCount() {
-        return events.watcherCount();
+        return watchHub.watcherCount();
     }
 
     /** Looks up a node. If it does not exist, the error names the first missing path segment. */
@@ -152,7 +153,7 @@ public final class V2Store {
      */
     public V2WatchResult watch(
             String path, boolean recursive, boolean stream, long sinceIndex, Runnable listener) {
-        return events.watch(V2Path.clean(path), recursive, stream, sinceIndex, listener);
+        return watchHub.watch(V2Path.clean(path), recursive, stream, sinceIndex, listener);
     }
 
     /**
@@ -179,7 +180,7 @@ public final class V2Store {
      * event is not in the history.
      */
     public OptionalLong hash(long index) {
-        return events.hash(index);
+        return watchHub.hash(index);
     }
 
     /**
@@ -268,7 +269,7 @@ public final class V2Store {
                 V2Path.ROOT,
                 nodes.root(),
                 (path, node) -> {
-                    if (!READ_ONLY.contains(path)) {
+                    if (!READ_ONLY_PATHS.contains(path)) {
                         byte[] record = V2RecordCodec.encode(path, node);
                         sink.put(V2RecordSink.Table.NODES, V2RecordCodec.key(path), record);
                     }
@@ -286,7 +287,7 @@ public final class V2Store {
                 }
             }
         }
-        if (READ_ONLY.contains(path)) {
+        if (READ_ONLY_PATHS.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
         }
         if (previous instanceof V2Node.Directory) {
@@ -302,7 +303,7 @@ public final class V2Store {
         if (create.inOrder()) {
             path = V2Path.child(path, "%020d".formatted(index() + 1));
         }
-        if (READ_ONLY.contains(path)) {
+        if (READ_ONLY_PATHS.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
         }
         return switch (find(path)) {
@@ -326,7 +327,7 @@ public final class V2Store {
 
     private V2Result update(V2Command.Update update, V2RecordSink sink) {
         String path = V2Path.clean(update.path());
-        if (READ_ONLY.contains(path)) {
+        if (READ_ONLY_PATHS.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
         }
         if (!(find(path) instanceof Found(var found, var node, var index))) {
@@ -359,10 +360,10 @@ public final class V2Store {
 
     private V2Result compareAndSwap(V2Command.CompareAndSwap swap, V2RecordSink sink) {
         String path = V2Path.clean(swap.path());
-        if (READ_ONLY.contains(path)) {
+        if (READ_ONLY_PATHS.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
         }
-        return switch (compare(path, swap.precondition())) {
+        return switch (checkPrecondition(path, swap.precondition())) {
             case Found(var found, var node, var index) ->
                     put(
                             Action.COMPARE_AND_SWAP,
@@ -377,7 +378,7 @@ public final class V2Store {
     }
 
     /** Returns the file at a path if it meets the precondition, and the error otherwise. */
-    private Lookup compare(String path, V2Command.Precondition expected) {
+    private Lookup checkPrecondition(String path, V2Command.Precondition expected) {
         Lookup result = find(path);
         if (!(result instanceof Found found)) {
             return result;
@@ -403,7 +404,7 @@ public final class V2Store {
 
     private V2Result delete(V2Command.Delete delete, V2RecordSink sink) {
         String path = V2Path.clean(delete.path());
-        if (READ_ONLY.contains(path)) {
+        if (READ_ONLY_PATHS.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
         }
         if (!(find(path) instanceof Found(var found, var node, var index))) {
@@ -422,7 +423,7 @@ public final class V2Store {
 
     private V2Result delete(V2Command.CompareAndDelete delete, V2RecordSink sink) {
         String path = V2Path.clean(delete.path());
-        return switch (compare(path, delete.precondition())) {
+        return switch (checkPrecondition(path, delete.precondition())) {
             case Found(var found, var node, var index) ->
                     remove(Action.COMPARE_AND_DELETE, path, node, delete.time(), sink);
             case Rejection rejection -> rejection;
@@ -439,7 +440,7 @@ public final class V2Store {
             }
             expired++;
         }
-        statistics.countExpired(expired);
+        statistics.recordExpired(expired);
         return new Expired(expired, index());
     }
 
@@ -482,16 +483,16 @@ public final class V2Store {
                 V2RecordSink.Table.EVENTS,
                 V2RecordCodec.key(event.index()),
                 V2RecordCodec.encode(event, nodes.hash()));
-        synchronized (events) {
+        synchronized (watchHub) {
             snapshot = new Snapshot(nodes.root(), event.index());
             nextExpiry = nodes.nextExpiry();
-            events.add(event, nodes.hash(), removed);
+            watchHub.add(event, nodes.hash(), removed);
         }
         return event;
     }
 
     /** Ends all watches. */
     public void close() {
-        events.close();
+        watchHub.close();
     }
 }

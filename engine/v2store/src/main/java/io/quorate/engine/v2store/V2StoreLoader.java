@@ -57,9 +57,9 @@ public final class V2StoreLoader {
         if (events.getLast().nodesHash() != nodes.hash()) {
             throw new IllegalArgumentException("the nodes do not match the hash in the last event");
         }
-        long last = events.getLast().event().index();
+        long lastEventIndex = events.getLast().event().index();
         events.removeIf(record -> record.event().path().equals(INDEX_MARKER_PATH));
-        return new LoadedState(nodes, last, List.copyOf(events));
+        return new LoadedState(nodes, lastEventIndex, List.copyOf(events));
     }
 
     /** The loaded content of a store. */

@@ -103,8 +103,8 @@ final class V2WatchHub {
     private void notifyDescendants(V2StoreEvent event, V2Node.Directory removed) {
         String path = event.path();
         // '0' follows '/' in ASCII, so this range contains exactly the descendant paths.
-        var below = watchers.subMap(path + "/", path + "0");
-        for (String watchedPath : List.copyOf(below.keySet())) {
+        var descendantWatchers = watchers.subMap(path + "/", path + "0");
+        for (String watchedPath : List.copyOf(descendantWatchers.keySet())) {
             if (V2Store.find(removed, watchedPath.substring(path.length()), 0)
                     instanceof V2Result.Found) {
                 notifyWatchers(watchedPath, event, watcher -> true);
@@ -114,11 +114,11 @@ final class V2WatchHub {
 
     private void notifyWatchers(
             String watchedPath, V2StoreEvent event, Predicate<V2Watcher> filter) {
-        Set<V2Watcher> registered = watchers.get(watchedPath);
-        if (registered == null) {
+        Set<V2Watcher> pathWatchers = watchers.get(watchedPath);
+        if (pathWatchers == null) {
             return;
         }
-        registered.removeIf(watcher -> {
+        pathWatchers.removeIf(watcher -> {
             boolean matches =
                     Long.compareUnsigned(event.index(), watcher.sinceIndex) >= 0
                             && filter.test(watcher);
@@ -126,7 +126,7 @@ final class V2WatchHub {
             watcherCount -= finished ? 1 : 0;
             return finished;
         });
-        if (registered.isEmpty()) {
+        if (pathWatchers.isEmpty()) {
             watchers.remove(watchedPath);
         }
     }
@@ -163,14 +163,14 @@ final class V2WatchHub {
     private boolean replay(V2Watcher watcher, long from) {
         for (long index = from; Long.compareUnsigned(index, lastIndex) <= 0; index++) {
             V2StoreEvent event = history[slot(index)];
-            if (!event.silent() && matchesHistoric(event, watcher) && !watcher.replay(event)) {
+            if (!event.silent() && matchesHistoryEvent(event, watcher) && !watcher.replay(event)) {
                 return false;
             }
         }
         return true;
     }
 
-    private static boolean matchesHistoric(V2StoreEvent event, V2Watcher watcher) {
+    private static boolean matchesHistoryEvent(V2StoreEvent event, V2Watcher watcher) {
         String path = event.path();
         boolean removedDirectory =
                 (event.action() == V2StoreEvent.Action.DELETE
@@ -182,10 +182,10 @@ final class V2WatchHub {
     }
 
     synchronized void remove(V2Watcher watcher) {
-        Set<V2Watcher> registered = watchers.get(watcher.path);
-        if (registered != null && registered.remove(watcher)) {
+        Set<V2Watcher> pathWatchers = watchers.get(watcher.path);
+        if (pathWatchers != null && pathWatchers.remove(watcher)) {
             watcherCount--;
-            if (registered.isEmpty()) {
+            if (pathWatchers.isEmpty()) {
                 watchers.remove(watcher.path);
             }
         }
@@ -208,8 +208,8 @@ final class V2WatchHub {
         lastIndex = index;
         firstIndex = records.isEmpty() ? index + 1 : records.getFirst().event().index();
         records.forEach(record -> addToHistory(record.event(), record.nodesHash()));
-        for (Set<V2Watcher> registered : List.copyOf(watchers.values())) {
-            for (V2Watcher watcher : new ArrayList<>(registered)) {
+        for (Set<V2Watcher> pathWatchers : List.copyOf(watchers.values())) {
+            for (V2Watcher watcher : new ArrayList<>(pathWatchers)) {
                 catchUp(watcher, previousIndex + 1);
             }
         }
@@ -230,7 +230,7 @@ final class V2WatchHub {
 
     /** Ends all watchers. */
     synchronized void close() {
-        watchers.values().forEach(registered -> registered.forEach(V2Watcher::end));
+        watchers.values().forEach(pathWatchers -> pathWatchers.forEach(V2Watcher::end));
         watchers.clear();
         watcherCount = 0;
     }

@@ -15,7 +15,9 @@ import java.util.Queue;
  * </pre>
  */
 public final class V2Watcher implements V2WatchResult, AutoCloseable {
-    /** A streaming watcher whose consumer falls further behind is ended. */
+    /**
+     * The queue limit. A streaming watcher is ended if its consumer falls further behind than this.
+     */
     private static final int MAX_QUEUED_EVENTS = 100;
 
     private final V2WatchHub hub;

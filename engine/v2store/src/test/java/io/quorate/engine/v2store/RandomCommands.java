@@ -25,13 +25,13 @@ final class RandomCommands {
      *
      * @param index the current store index; time advances by 100 ms per index
      */
-    static V2Command next(Random random, long index, long start) {
-        long time = start + index * SECOND / 10;
+    static V2Command next(Random random, long index, long startTime) {
+        long time = startTime + index * SECOND / 10;
         long expires = random.nextInt(3) > 0 ? 0 : time + random.nextInt(60) * SECOND;
-        String path = path(random);
+        String path = randomPath(random);
         String value = "" + random.nextInt(4);
         boolean flag = random.nextInt(4) == 0;
-        var expected =
+        var precondition =
                 new Precondition(
                         random.nextBoolean() ? value : "",
                         random.nextInt(3) == 0 ? index - random.nextInt(20) : 0);
@@ -40,14 +40,14 @@ final class RandomCommands {
             case 4 -> new Create(path, value, flag, false, expires, time);
             case 5 -> new Create(path, value, flag, true, expires, time);
             case 6 -> new Update(path, flag ? "" : value, expires, flag, time);
-            case 7, 8 -> new CompareAndSwap(path, expected, value, expires, flag, time);
+            case 7, 8 -> new CompareAndSwap(path, precondition, value, expires, flag, time);
             case 9 -> new Delete(path, random.nextBoolean(), flag, time);
-            case 10 -> new CompareAndDelete(path, expected, time);
+            case 10 -> new CompareAndDelete(path, precondition, time);
             default -> new Expire(time);
         };
     }
 
-    private static String path(Random random) {
+    private static String randomPath(Random random) {
         StringBuilder path = new StringBuilder(V2Store.KEYS_ROOT);
         for (int depth = random.nextInt(4); depth >= 0; depth--) {
             path.append('/').append(NAMES.get(random.nextInt(NAMES.size())));

@@ -13,27 +13,30 @@ final class ResultFormat {
 
     private ResultFormat() {}
 
-    static String result(V2Result result) {
+    static String format(V2Result result) {
         return switch (result) {
-            case V2StoreEvent event -> event(event);
-            case V2Result.Found(var path, var node, var index) -> path + node(node, NOW);
+            case V2StoreEvent event -> formatEvent(event);
+            case V2Result.Found(var path, var node, var index) -> path + formatNode(node, NOW);
             case V2Result.Expired(var nodes, var index) -> "expired " + nodes + " @" + index;
             case V2Result.Rejection(var error, var cause, var index) ->
                     error.code() + " " + cause + " @" + index;
         };
     }
 
-    private static String event(V2StoreEvent event) {
+    private static String formatEvent(V2StoreEvent event) {
         String current =
-                event.node() == null ? " gone @" + event.index() : node(event.node(), event.time());
-        String before =
+                event.node() == null
+                        ? " gone @" + event.index()
+                        : formatNode(event.node(), event.time());
+        String previous =
                 event.previous() == null
                         ? ""
-                        : " was " + node(event.previous(), event.time()).replaceFirst("^=", "");
-        return event.action().wireName() + " " + event.path() + current + before;
+                        : " was "
+                                + formatNode(event.previous(), event.time()).replaceFirst("^=", "");
+        return event.action().wireName() + " " + event.path() + current + previous;
     }
 
-    private static String node(V2Node node, long time) {
+    private static String formatNode(V2Node node, long time) {
         String ttl = node.expires() == 0 ? "" : " +" + (node.expires() - time) / 1_000_000_000;
         String content = node instanceof V2Node.File file ? "=" + file.value() : "/";
         return content + " @" + node.modifiedIndex() + "," + node.createdIndex() + ttl;
@@ -43,7 +46,8 @@ final class ResultFormat {
     static List<String> allNodes(V2Store store) {
         List<String> nodes = new ArrayList<>();
         var keys = (V2Result.Found) store.get(V2Store.KEYS_ROOT);
-        NodeTree.walk(keys.path(), keys.node(), (path, node) -> nodes.add(path + node(node, NOW)));
+        NodeTree.walk(
+                keys.path(), keys.node(), (path, node) -> nodes.add(path + formatNode(node, NOW)));
         return nodes;
     }
 }

@@ -33,7 +33,7 @@ class V2StoreTest {
     }
 
     private String applyAndFormat(V2Command command) {
-        return ResultFormat.result(apply(command));
+        return ResultFormat.format(apply(command));
     }
 
     private static Set set(String path, String value) {
@@ -58,7 +58,7 @@ class V2StoreTest {
     void setCreatesParentsAndReplacesFile() {
         assertEquals("set /1/a/b=x @1,1", applyAndFormat(set("/1/a/b", "x")));
         assertEquals("set /1/a/b=y @2,2 was x @1,1", applyAndFormat(set("/1/a/b", "y")));
-        assertEquals("/1/a/ @1,1", ResultFormat.result(store.get("/1/a")));
+        assertEquals("/1/a/ @1,1", ResultFormat.format(store.get("/1/a")));
         assertEquals("102 /1/a @2", applyAndFormat(set("/1/a", "z")));
         assertEquals("104 /1/a/b @2", applyAndFormat(set("/1/a/b/c", "z")));
         assertEquals("107 / @2", applyAndFormat(set("/1", "z")));
@@ -70,8 +70,8 @@ class V2StoreTest {
     @Tag("V2-11")
     void errorNamesFirstMissingSegment() {
         apply(set("/1/a/b", "x"));
-        assertEquals("100 /1/a/c @1", ResultFormat.result(store.get("/1/a/c/d")));
-        assertEquals("104 /1/a/b @1", ResultFormat.result(store.get("/1/a/b/d")));
+        assertEquals("100 /1/a/c @1", ResultFormat.format(store.get("/1/a/c/d")));
+        assertEquals("104 /1/a/b @1", ResultFormat.format(store.get("/1/a/b/d")));
     }
 
     @Test
@@ -108,17 +108,17 @@ class V2StoreTest {
         assertEquals(
                 "update /1/d/ @1,1 +30 was / @1,1",
                 applyAndFormat(new Update("/1/d", "", NOW + 30 * SECOND, false, NOW)));
-        assertEquals("/1/d/ @1,1 +30", ResultFormat.result(store.get("/1/d")));
-        assertEquals("/1/d/a=x @1,1", ResultFormat.result(store.get("/1/d/a")));
+        assertEquals("/1/d/ @1,1 +30", ResultFormat.format(store.get("/1/d")));
+        assertEquals("/1/d/a=x @1,1", ResultFormat.format(store.get("/1/d/a")));
     }
 
     @Test
     @Tag("V2-22")
     void refreshKeepsValueAndDoesNotNotifyWatchers() {
         apply(set("/1/a", "x", 100));
-        V2Watcher watch = watch("/1/a", false, false, 0);
+        V2Watcher watcher = watch("/1/a", false, false, 0);
         assertEquals("update /1/a=x @2,1 +50 was x @1,1 +100", applyAndFormat(refresh("/1/a", 50)));
-        assertEquals("", pollFormatted(watch));
+        assertEquals("", pollFormatted(watcher));
         assertEquals("", pollFormatted(watch("/1/a", false, false, 2)));
         assertEquals("100 /1/b @2", applyAndFormat(new Set("/1/b", "", false, NOW + 1, true, NOW)));
     }
@@ -129,18 +129,22 @@ class V2StoreTest {
     void compareAndSwapChecksValueAndIndex() {
         apply(set("/1/a", "1"));
         assertEquals(
-                "compareAndSwap /1/a=2 @2,1 was 1 @1,1", applyAndFormat(swap("/1/a", "1", 0, "2")));
-        assertEquals("101 [3 != 2] @2", applyAndFormat(swap("/1/a", "3", 0, "9")));
-        assertEquals("101 [7 != 2] [1 != 2] @2", applyAndFormat(swap("/1/a", "7", 1, "9")));
-        assertEquals("101 [1 != 2] @2", applyAndFormat(swap("/1/a", "2", 1, "9")));
+                "compareAndSwap /1/a=2 @2,1 was 1 @1,1",
+                applyAndFormat(compareAndSwap("/1/a", "1", 0, "2")));
+        assertEquals("101 [3 != 2] @2", applyAndFormat(compareAndSwap("/1/a", "3", 0, "9")));
         assertEquals(
-                "compareAndSwap /1/a=3 @3,1 was 2 @2,1", applyAndFormat(swap("/1/a", "2", 2, "3")));
-        assertEquals("100 /1/b @3", applyAndFormat(swap("/1/b", "2", 2, "3")));
+                "101 [7 != 2] [1 != 2] @2", applyAndFormat(compareAndSwap("/1/a", "7", 1, "9")));
+        assertEquals("101 [1 != 2] @2", applyAndFormat(compareAndSwap("/1/a", "2", 1, "9")));
+        assertEquals(
+                "compareAndSwap /1/a=3 @3,1 was 2 @2,1",
+                applyAndFormat(compareAndSwap("/1/a", "2", 2, "3")));
+        assertEquals("100 /1/b @3", applyAndFormat(compareAndSwap("/1/b", "2", 2, "3")));
         apply(directory("/1/d"));
-        assertEquals("102 /1/d @4", applyAndFormat(swap("/1/d", "2", 0, "3")));
+        assertEquals("102 /1/d @4", applyAndFormat(compareAndSwap("/1/d", "2", 0, "3")));
     }
 
-    private static CompareAndSwap swap(String path, String value, long index, String newValue) {
+    private static CompareAndSwap compareAndSwap(
+            String path, String value, long index, String newValue) {
         return new CompareAndSwap(path, new Precondition(value, index), newValue, 0, false, NOW);
     }
 
@@ -159,7 +163,7 @@ class V2StoreTest {
         assertEquals(
                 "delete /1/d gone @4 was / @1,1",
                 applyAndFormat(new Delete("/1/d", false, true, NOW)));
-        assertEquals("100 /1/d @4", ResultFormat.result(store.get("/1/d/b")));
+        assertEquals("100 /1/d @4", ResultFormat.format(store.get("/1/d/b")));
         assertEquals("107 / @4", applyAndFormat(new Delete("/1", true, true, NOW)));
         apply(set("/1/a", "1"));
         assertEquals(
@@ -180,9 +184,9 @@ class V2StoreTest {
         apply(set("/1/d/a", "x", 7));
         apply(new Update("/1/d", "", NOW + 6 * SECOND, false, NOW));
         assertEquals(NOW + 5 * SECOND, store.nextExpiry());
-        V2Watcher watch = watch("/1/d/a", false, false, 0);
+        V2Watcher watcher = watch("/1/d/a", false, false, 0);
         assertEquals("expired 2 @6", applyAndFormat(new Expire(NOW + 10 * SECOND)));
-        assertEquals("expire /1/d gone @6 was / @3,3 +-4", pollFormatted(watch));
+        assertEquals("expire /1/d gone @6 was / @3,3 +-4", pollFormatted(watcher));
         assertEquals("expired 0 @6", applyAndFormat(new Expire(NOW + 10 * SECOND)));
         assertEquals(NOW + 20 * SECOND, store.nextExpiry());
     }
@@ -199,17 +203,17 @@ class V2StoreTest {
                 pollFormatted(watch("/1/a", false, false, 101)));
         assertEquals(
                 "401 the requested history has been cleared [101/100] @1100",
-                ResultFormat.result(
+                ResultFormat.format(
                         (V2Result.Rejection) store.watch("/1/a", false, false, 100, () -> {})));
         V2Watcher stream = watch("/1/a", false, true, 850);
         apply(set("/1/a", "new"));
         assertEquals(
                 List.of("900", "1000", "1100", "new"),
                 drain(stream).stream().map(V2StoreTest::value).toList());
-        V2Watcher later = watch("/1/a", false, false, 1103);
+        V2Watcher futureIndexWatcher = watch("/1/a", false, false, 1103);
         apply(set("/1/a", "too early"));
         apply(set("/1/a", "now"));
-        assertEquals("now", value(later.poll().orElseThrow()));
+        assertEquals("now", value(futureIndexWatcher.poll().orElseThrow()));
     }
 
     private static String value(V2StoreEvent event) {
@@ -220,30 +224,30 @@ class V2StoreTest {
     @Tag("V2-31")
     @Tag("V2-34")
     void recursiveWatchSkipsHiddenNodes() {
-        V2Watcher onAncestor = watch("/1", true, true, 0);
-        V2Watcher onDirectory = watch("/1/d", false, false, 0);
-        V2Watcher hidden = watch("/1/d/_h", true, false, 0);
-        V2Watcher onChild = watch("/1/d/a", false, false, 0);
-        V2Watcher missing = watch("/1/d/none", false, false, 0);
+        V2Watcher ancestorWatcher = watch("/1", true, true, 0);
+        V2Watcher directoryWatcher = watch("/1/d", false, false, 0);
+        V2Watcher hiddenNodeWatcher = watch("/1/d/_h", true, false, 0);
+        V2Watcher childWatcher = watch("/1/d/a", false, false, 0);
+        V2Watcher missingNodeWatcher = watch("/1/d/none", false, false, 0);
         apply(set("/1/d/a", "x"));
         apply(set("/1/d/_h/a", "x"));
-        assertEquals("set /1/d/a=x @1,1", pollFormatted(onAncestor));
-        assertEquals("set /1/d/_h/a=x @2,2", pollFormatted(hidden));
-        assertEquals("", pollFormatted(onDirectory));
-        assertEquals("set /1/d/a=x @1,1", pollFormatted(onChild));
-        onChild = watch("/1/d/a", false, false, 0);
-        V2Watcher streamOnDirectory = watch("/1/d", true, true, 0);
+        assertEquals("set /1/d/a=x @1,1", pollFormatted(ancestorWatcher));
+        assertEquals("set /1/d/_h/a=x @2,2", pollFormatted(hiddenNodeWatcher));
+        assertEquals("", pollFormatted(directoryWatcher));
+        assertEquals("set /1/d/a=x @1,1", pollFormatted(childWatcher));
+        childWatcher = watch("/1/d/a", false, false, 0);
+        V2Watcher streamingDirectoryWatcher = watch("/1/d", true, true, 0);
         apply(new Delete("/1/d", false, true, NOW));
         String deleteEvent = "delete /1/d gone @3 was / @1,1";
-        assertEquals(deleteEvent, pollFormatted(onChild));
-        assertEquals(deleteEvent, pollFormatted(onDirectory));
-        assertEquals("", pollFormatted(missing));
+        assertEquals(deleteEvent, pollFormatted(childWatcher));
+        assertEquals(deleteEvent, pollFormatted(directoryWatcher));
+        assertEquals("", pollFormatted(missingNodeWatcher));
         assertEquals(
                 List.of(deleteEvent),
-                drain(onAncestor).stream().map(ResultFormat::result).toList());
+                drain(ancestorWatcher).stream().map(ResultFormat::format).toList());
         assertEquals(
                 List.of(deleteEvent, deleteEvent),
-                drain(streamOnDirectory).stream().map(ResultFormat::result).toList());
+                drain(streamingDirectoryWatcher).stream().map(ResultFormat::format).toList());
     }
 
     @Test
@@ -296,13 +300,13 @@ class V2StoreTest {
 
     @Test
     void supportsPathsLongerThanStorageKeyLimit() {
-        String deep = "/1" + "/deep".repeat(500);
-        apply(set(deep + "/a", "x"));
+        String deepPath = "/1" + "/deep".repeat(500);
+        apply(set(deepPath + "/a", "x"));
         assertTrue(
                 records.table(V2RecordSink.Table.NODES).keySet().stream()
                         .allMatch(key -> key.length <= 1000));
         V2Store reloaded = new V2Store(records.loader());
-        assertEquals(store.get(deep + "/a"), reloaded.get(deep + "/a"));
+        assertEquals(store.get(deepPath + "/a"), reloaded.get(deepPath + "/a"));
         apply(new Delete("/1/deep", false, true, NOW));
         assertTrue(records.table(V2RecordSink.Table.NODES).isEmpty());
     }
@@ -330,13 +334,13 @@ class V2StoreTest {
         return (V2Watcher) store.watch(path, recursive, stream, since, () -> {});
     }
 
-    private static String pollFormatted(V2Watcher watch) {
-        return watch.poll().map(ResultFormat::result).orElse("");
+    private static String pollFormatted(V2Watcher watcher) {
+        return watcher.poll().map(ResultFormat::format).orElse("");
     }
 
-    private static List<V2StoreEvent> drain(V2Watcher watch) {
+    private static List<V2StoreEvent> drain(V2Watcher watcher) {
         List<V2StoreEvent> events = new ArrayList<>();
-        for (var next = watch.poll(); next.isPresent(); next = watch.poll()) {
+        for (var next = watcher.poll(); next.isPresent(); next = watcher.poll()) {
             events.add(next.get());
         }
         return events;

@@ -21,22 +21,25 @@ final class KeySuggestions {
 
     /** Computes the optimal string alignment distance (restricted Damerau-Levenshtein). */
     private static int distance(String left, String right) {
-        int[][] edits = new int[left.length() + 1][right.length() + 1];
-        for (int i = 0; i <= left.length(); i++) edits[i][0] = i;
-        for (int j = 0; j <= right.length(); j++) edits[0][j] = j;
+        int[][] distances = new int[left.length() + 1][right.length() + 1];
+        for (int i = 0; i <= left.length(); i++) distances[i][0] = i;
+        for (int j = 0; j <= right.length(); j++) distances[0][j] = j;
         for (int i = 1; i <= left.length(); i++) {
             for (int j = 1; j <= right.length(); j++) {
                 boolean same = left.charAt(i - 1) == right.charAt(j - 1);
-                int change = Math.min(edits[i - 1][j], edits[i][j - 1]) + 1;
-                edits[i][j] = Math.min(change, edits[i - 1][j - 1] + (same ? 0 : 1));
-                boolean swapped =
+                int insertOrDeleteCost = Math.min(distances[i - 1][j], distances[i][j - 1]) + 1;
+                distances[i][j] =
+                        Math.min(insertOrDeleteCost, distances[i - 1][j - 1] + (same ? 0 : 1));
+                boolean transposed =
                         i > 1
                                 && j > 1
                                 && left.charAt(i - 1) == right.charAt(j - 2)
                                 && left.charAt(i - 2) == right.charAt(j - 1);
-                if (swapped) edits[i][j] = Math.min(edits[i][j], edits[i - 2][j - 2] + 1);
+                if (transposed) {
+                    distances[i][j] = Math.min(distances[i][j], distances[i - 2][j - 2] + 1);
+                }
             }
         }
-        return edits[left.length()][right.length()];
+        return distances[left.length()][right.length()];
     }
 }

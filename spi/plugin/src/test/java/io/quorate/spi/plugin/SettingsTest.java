@@ -27,14 +27,15 @@ class SettingsTest {
 
     @Test
     void absentSettingsReturnDefaults() {
-        Settings empty = new Settings("x", Map.of());
-        assertEquals("t", empty.getString("a", "t"));
-        assertEquals(3, empty.getLong("a", 3, 0, 9));
-        assertEquals(4096, empty.getByteSize("a", 4096, 0, 9000));
-        assertEquals(true, empty.getBoolean("a", true));
-        assertEquals(Sync.ALWAYS, empty.getEnum("a", Sync.ALWAYS));
-        Duration second = Duration.ofSeconds(1);
-        assertEquals(second, empty.getDuration("a", second, Duration.ZERO, second));
+        Settings emptySettings = new Settings("x", Map.of());
+        assertEquals("t", emptySettings.getString("a", "t"));
+        assertEquals(3, emptySettings.getLong("a", 3, 0, 9));
+        assertEquals(4096, emptySettings.getByteSize("a", 4096, 0, 9000));
+        assertEquals(true, emptySettings.getBoolean("a", true));
+        assertEquals(Sync.ALWAYS, emptySettings.getEnum("a", Sync.ALWAYS));
+        Duration oneSecond = Duration.ofSeconds(1);
+        assertEquals(
+                oneSecond, emptySettings.getDuration("a", oneSecond, Duration.ZERO, oneSecond));
     }
 
     @Test

@@ -107,8 +107,8 @@ public final class NioFileIo implements FileIo {
      */
     private static long usableSpace(Path path) {
         File file = path.toFile();
-        long free = file.getUsableSpace();
-        return free > 0 || file.getTotalSpace() > 0 ? free : Long.MAX_VALUE;
+        long freeBytes = file.getUsableSpace();
+        return freeBytes > 0 || file.getTotalSpace() > 0 ? freeBytes : Long.MAX_VALUE;
     }
 
     /** Acquires an operating system lock on the file, creating the file if necessary. */
@@ -145,11 +145,11 @@ public final class NioFileIo implements FileIo {
      */
     private static IOException translate(IOException e) {
         String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
-        boolean full =
+        boolean isDiskFull =
                 message.contains("no space left")
                         || message.contains("quota exceeded")
                         || message.contains("not enough space");
-        return full ? new DiskFullException(String.valueOf(e.getMessage()), e) : e;
+        return isDiskFull ? new DiskFullException(String.valueOf(e.getMessage()), e) : e;
     }
 
     /**
@@ -236,14 +236,14 @@ public final class NioFileIo implements FileIo {
         }
 
         /**
-         * Fails early if the space cannot suffice, instead of filling the disk and starving smaller
-         * writes.
+         * Fails early if there is not enough free space, instead of filling the disk and making
+         * smaller writes fail.
          */
         private void requireSpace(long bytes) throws DiskFullException {
-            long free = usableSpace(path);
-            if (free >= bytes) return;
+            long freeBytes = usableSpace(path);
+            if (freeBytes >= bytes) return;
             throw new DiskFullException(
-                    path + " needs " + bytes + " bytes, but only " + free + " are free", null);
+                    path + " needs " + bytes + " bytes, but only " + freeBytes + " are free", null);
         }
 
         @Override

@@ -11,10 +11,6 @@ import java.util.List;
  */
 @Stable(since = "1.0")
 public final class WriteBatch {
-    /**
-     * Returns the operations in the order in which they were added. The caller must not modify the
-     * list.
-     */
     private final List<Op> ops = new ArrayList<>();
 
     private long bytes;
@@ -39,6 +35,10 @@ public final class WriteBatch {
         ops.add(new Clear(keyspace));
     }
 
+    /**
+     * Returns the operations in the order in which they were added. The caller must not modify the
+     * list.
+     */
     public List<Op> ops() {
         return ops;
     }

@@ -43,8 +43,8 @@ class ByteTreeTest {
 
     @Test
     void randomOperationsMatchTreeMap() {
-        long start = Long.getLong("storage.seed", new Random().nextLong() >>> 16);
-        for (long seed = start; seed < start + SEEDS; seed++) {
+        long firstSeed = Long.getLong("storage.seed", new Random().nextLong() >>> 16);
+        for (long seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
             try {
                 runRandomOperations(new Random(seed));
             } catch (AssertionError | RuntimeException e) {
@@ -101,14 +101,14 @@ class ByteTreeTest {
             for (long j = i; j < i + 100; j++) editor.put(key(j), j);
             tree = editor.build();
         }
-        ByteTree<Long> full = tree;
+        ByteTree<Long> fullTree = tree;
         ByteTree.Editor<Long> editor = tree.edit();
         for (long i = 0; i < 19_990; i++) assertEquals(i, editor.remove(key(i)));
-        ByteTree<Long> remaining = editor.build();
-        assertEquals(10, remaining.size());
-        assertNull(remaining.get(key(5)));
-        assertEquals(19_995L, remaining.get(key(19_995)));
-        assertEquals(20_000, full.size());
-        assertEquals(5L, full.get(key(5)));
+        ByteTree<Long> remainingTree = editor.build();
+        assertEquals(10, remainingTree.size());
+        assertNull(remainingTree.get(key(5)));
+        assertEquals(19_995L, remainingTree.get(key(19_995)));
+        assertEquals(20_000, fullTree.size());
+        assertEquals(5L, fullTree.get(key(5)));
     }
 }

@@ -20,16 +20,17 @@ class ForwardingTest {
 
     @Test
     void forwardsEveryRaftLogMethod() throws ReflectiveOperationException {
-        assertForwardsAllMethods(RaftLog.class, new ForwardingRaftLog(recorder(RaftLog.class)) {});
+        assertForwardsAllMethods(
+                RaftLog.class, new ForwardingRaftLog(recordingProxy(RaftLog.class)) {});
     }
 
     @Test
     void forwardsEveryStateStoreMethod() throws ReflectiveOperationException {
         assertForwardsAllMethods(
-                StateStore.class, new ForwardingStateStore(recorder(StateStore.class)) {});
+                StateStore.class, new ForwardingStateStore(recordingProxy(StateStore.class)) {});
     }
 
-    private <T> T recorder(Class<T> type) {
+    private <T> T recordingProxy(Class<T> type) {
         return type.cast(
                 Proxy.newProxyInstance(
                         type.getClassLoader(),

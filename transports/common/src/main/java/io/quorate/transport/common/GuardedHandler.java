@@ -27,7 +27,8 @@ public final class GuardedHandler implements TransportHandler, AutoCloseable {
     public Optional<RejectionReason> admit(Peer from) {
         lock.readLock().lock();
         try {
-            // A stopping member must not reject peers.
+            // A stopping member must not reject peers, so accept the connection without consulting
+            // the handler.
             return closed ? Optional.empty() : handler.admit(from);
         } finally {
             lock.readLock().unlock();
@@ -44,7 +45,10 @@ public final class GuardedHandler implements TransportHandler, AutoCloseable {
         invokeIfOpen(() -> handler.onMessages(from, messages));
     }
 
-    /** Not awaited by {@link #close}; the stream fails when the connections are closed. */
+    /**
+     * Delegates even while closing. {@link #close} does not wait for this call, because the
+     * snapshot stream fails once the connections are closed.
+     */
     @Override
     public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
         handler.onSnapshot(from, header, body);

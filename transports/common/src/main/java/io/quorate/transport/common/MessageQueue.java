@@ -18,7 +18,7 @@ public final class MessageQueue {
     private final long maxBytes;
     private final int maxMessages;
     private long bytes;
-    private boolean open = true;
+    private boolean accepting = true;
     private boolean closed;
     private boolean wakeupRequested;
 
@@ -34,7 +34,7 @@ public final class MessageQueue {
             boolean full =
                     messages.size() >= maxMessages
                             || bytes + message.length > maxBytes && !messages.isEmpty();
-            if (!open || full) return false;
+            if (!accepting || full) return false;
             messages.add(message);
             bytes += message.length;
             notEmpty.signal();
@@ -76,7 +76,7 @@ public final class MessageQueue {
         }
     }
 
-    /** Interrupts the current or the next wait for a message. */
+    /** Makes the current or the next wait for a message return early. */
     public void wakeup() {
         lock.lock();
         try {
@@ -103,7 +103,7 @@ public final class MessageQueue {
     public int suspend() {
         lock.lock();
         try {
-            open = false;
+            accepting = false;
             int dropped = messages.size();
             messages.clear();
             bytes = 0;
@@ -116,7 +116,7 @@ public final class MessageQueue {
     public void resume() {
         lock.lock();
         try {
-            open = !closed;
+            accepting = !closed;
         } finally {
             lock.unlock();
         }
@@ -126,7 +126,7 @@ public final class MessageQueue {
     public void close() {
         lock.lock();
         try {
-            open = false;
+            accepting = false;
             closed = true;
             messages.clear();
             bytes = 0;

@@ -21,7 +21,7 @@ public final class PeerListeners implements AutoCloseable {
 
     private final TransportEnv env;
     private final TransportSettings settings;
-    private final List<ServerSocket> servers = new ArrayList<>();
+    private final List<ServerSocket> serverSockets = new ArrayList<>();
     private final List<Thread> acceptThreads = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
 
@@ -46,19 +46,19 @@ public final class PeerListeners implements AutoCloseable {
         this.settings = settings;
         try {
             for (InetSocketAddress address : env.listenAddresses()) {
-                servers.add(bind(address, env.reusePort()));
+                serverSockets.add(bind(address, env.reusePort()));
             }
-            for (String url : env.unixListenUrls()) servers.add(UnixServerSocket.bindTo(url));
+            for (String url : env.unixListenUrls()) serverSockets.add(UnixServerSocket.bindTo(url));
         } catch (TransportException e) {
-            servers.forEach(PeerListeners::closeQuietly);
+            serverSockets.forEach(PeerListeners::closeQuietly);
             throw e;
         }
     }
 
     /** Starts accepting connections. Must be called once. */
     public void accept(Acceptor acceptor) {
-        for (int i = 0; i < servers.size(); i++) {
-            ServerSocket server = servers.get(i);
+        for (int i = 0; i < serverSockets.size(); i++) {
+            ServerSocket server = serverSockets.get(i);
             boolean secure =
                     server instanceof UnixServerSocket unix ? unix.secure() : env.secure(i);
             acceptThreads.add(
@@ -98,7 +98,7 @@ public final class PeerListeners implements AutoCloseable {
 
     /** Returns the bound TCP addresses, with their actual ports. */
     public List<InetSocketAddress> addresses() {
-        return servers.stream()
+        return serverSockets.stream()
                 .filter(server -> !(server instanceof UnixServerSocket))
                 .map(server -> (InetSocketAddress) server.getLocalSocketAddress())
                 .toList();
@@ -108,12 +108,12 @@ public final class PeerListeners implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        servers.forEach(PeerListeners::closeQuietly);
+        serverSockets.forEach(PeerListeners::closeQuietly);
         // An address is released only when no thread is blocked in accept().
-        acceptThreads.forEach(PeerListeners::join);
+        acceptThreads.forEach(PeerListeners::joinUninterruptibly);
     }
 
-    private static void join(Thread thread) {
+    private static void joinUninterruptibly(Thread thread) {
         boolean interrupted = false;
         while (thread.isAlive()) {
             try {

@@ -31,9 +31,9 @@ public final class PeerTls {
      * Performs the client handshake if the URL uses TLS; otherwise returns the socket unchanged.
      */
     public static Socket connect(
-            TransportEnv env, Socket raw, MemberUrl url, List<String> protocols)
+            TransportEnv env, Socket rawSocket, MemberUrl url, List<String> protocols)
             throws IOException {
-        if (!url.isSecure()) return raw;
+        if (!url.isSecure()) return rawSocket;
         String host = url.serverName();
         if (env.tls().isEmpty()) {
             throw new IOException(
@@ -47,7 +47,7 @@ public final class PeerTls {
                                 .get()
                                 .client()
                                 .getSocketFactory()
-                                .createSocket(raw, host, url.port(), true);
+                                .createSocket(rawSocket, host, url.port(), true);
         SSLParameters parameters = env.tls().get().clientParameters();
         if (parameters.getServerNames() == null && !url.isUnixSocket()) {
             parameters.setServerNames(ServerNames.of(host));
@@ -84,25 +84,26 @@ public final class PeerTls {
     }
 
     /** Performs the server handshake, and logs a warning if it fails. */
-    public static Socket accept(TransportEnv env, Socket raw, String... protocols)
+    public static Socket accept(TransportEnv env, Socket rawSocket, String... protocols)
             throws IOException {
         TransportTls tls = env.tls().orElseThrow();
-        SSLSocketFactory sockets = tls.server().getSocketFactory();
+        SSLSocketFactory socketFactory = tls.server().getSocketFactory();
         SSLParameters parameters = tls.serverParameters();
         parameters.setApplicationProtocols(protocols);
         byte[] clientHello = {};
         try {
-            clientHello = ServerNames.readFirstRecord(raw.getInputStream());
+            clientHello = ServerNames.readFirstRecord(rawSocket.getInputStream());
             SSLSocket tlsSocket =
                     (SSLSocket)
-                            sockets.createSocket(raw, new ByteArrayInputStream(clientHello), true);
+                            socketFactory.createSocket(
+                                    rawSocket, new ByteArrayInputStream(clientHello), true);
             tlsSocket.setSSLParameters(parameters);
             tlsSocket.startHandshake();
             return tlsSocket;
         } catch (IOException e) {
             // The fields match etcd's log message.
             Map<String, Object> fields = new LinkedHashMap<>();
-            fields.put("remote-addr", remoteAddress(raw));
+            fields.put("remote-addr", remoteAddress(rawSocket));
             fields.put("server-name", ServerNames.fromClientHello(ByteBuffer.wrap(clientHello)));
             fields.put("error", String.valueOf(e.getMessage()));
             LOG.log(WARNING, "rejected connection on peer endpoint", fields);
@@ -111,7 +112,7 @@ public final class PeerTls {
     }
 
     /** Formats the remote address as Go does. */
-    private static String remoteAddress(Socket raw) {
-        return MemberUrl.hostPort(raw.getInetAddress().getHostAddress(), raw.getPort());
+    private static String remoteAddress(Socket rawSocket) {
+        return MemberUrl.hostPort(rawSocket.getInetAddress().getHostAddress(), rawSocket.getPort());
     }
 }

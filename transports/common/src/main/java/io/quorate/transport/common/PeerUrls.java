@@ -19,56 +19,60 @@ import java.util.function.BiConsumer;
 public final class PeerUrls {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
 
-    /** Keeps a handshake far below the limits of the frame and of HTTP headers. */
+    /**
+     * The maximum total length of the advertised URLs. It keeps a handshake far below the size
+     * limits of a frame and of HTTP headers.
+     */
     private static final int MAX_ADVERTISED_CHARS = 2000;
 
     private PeerUrls() {}
 
     /** Returns the valid URLs in their original order; possibly none. */
-    public static List<MemberUrl> valid(Peer peer) {
+    public static List<MemberUrl> validUrls(Peer peer) {
         return parse(peer, true, (url, error) -> {});
     }
 
     /**
-     * Returns the URLs to dial, and logs a warning for each other one.
+     * Returns the URLs that can be dialed, and logs a warning for each URL that is skipped.
      *
      * @param unixSockets whether the transport can dial Unix domain sockets
      */
-    public static List<MemberUrl> dialable(Peer peer, boolean unixSockets) {
+    public static List<MemberUrl> dialableUrls(Peer peer, boolean unixSockets) {
         if (peer.urls().isEmpty()) warn(peer, "", "the member has no peer URL");
         return parse(peer, unixSockets, (url, error) -> warn(peer, url, error));
     }
 
     /** Returns the URLs that a member sends in a handshake: valid ones, of bounded total length. */
-    public static List<String> advertised(Peer self) {
-        List<String> texts = new ArrayList<>();
+    public static List<String> advertisedUrls(Peer self) {
+        List<String> advertisedUrls = new ArrayList<>();
         int length = 0;
-        for (MemberUrl url : valid(self)) {
-            // A URL has at least six characters, so fewer than 256 fit.
+        for (MemberUrl url : validUrls(self)) {
+            // A URL has at least six characters, so fewer than 256 fit, and the handshake can
+            // encode their count in one byte.
             int urlLength = url.text().length() + 2;
             // A comma would split the URL in the header of etcd's protocol.
             if (length + urlLength > MAX_ADVERTISED_CHARS || url.text().contains(",")) continue;
             length += urlLength;
-            texts.add(url.text());
+            advertisedUrls.add(url.text());
         }
-        return texts;
+        return advertisedUrls;
     }
 
     /** Returns the failure of an attempt to reach a peer that has no URL to dial. */
-    public static IOException noneDialable() {
+    public static IOException noDialableUrlException() {
         return new IOException("the member has no usable peer URL");
     }
 
     private static List<MemberUrl> parse(
-            Peer peer, boolean unixSockets, BiConsumer<String, String> skipped) {
+            Peer peer, boolean unixSockets, BiConsumer<String, String> onSkipped) {
         List<MemberUrl> urls = new ArrayList<>();
         for (String text : peer.urls()) {
             try {
                 MemberUrl url = MemberUrl.parse(text);
                 if (unixSockets || !url.isUnixSocket()) urls.add(url);
-                else skipped.accept(text, "this transport does not support Unix domain sockets");
+                else onSkipped.accept(text, "this transport does not support Unix domain sockets");
             } catch (InvalidValueException e) {
-                skipped.accept(text, e.getMessage());
+                onSkipped.accept(text, e.getMessage());
             }
         }
         return List.copyOf(urls);

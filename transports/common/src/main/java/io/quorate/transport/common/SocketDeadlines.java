@@ -24,10 +24,10 @@ public final class SocketDeadlines implements AutoCloseable {
     /** Closes {@code target} after a timeout, unless the returned handle is closed first. */
     public Handle closeAfter(Closeable target, Duration timeout) {
         try {
-            Future<?> scheduled =
+            Future<?> closeTask =
                     timer.schedule(
                             () -> closeQuietly(target), timeout.toNanos(), TimeUnit.NANOSECONDS);
-            return () -> scheduled.cancel(false);
+            return () -> closeTask.cancel(false);
         } catch (RejectedExecutionException e) {
             // The transport is shutting down, so close the target now.
             closeQuietly(target);
@@ -43,9 +43,9 @@ public final class SocketDeadlines implements AutoCloseable {
         long nanos = period.toNanos();
         Runnable asyncTask = () -> Thread.ofVirtual().start(task);
         try {
-            Future<?> running =
+            Future<?> periodicTask =
                     timer.scheduleAtFixedRate(asyncTask, nanos, nanos, TimeUnit.NANOSECONDS);
-            return () -> running.cancel(false);
+            return () -> periodicTask.cancel(false);
         } catch (RejectedExecutionException e) {
             return () -> {};
         }

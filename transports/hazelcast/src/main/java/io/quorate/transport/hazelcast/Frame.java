@@ -53,7 +53,7 @@ record Frame(long to, Kind kind, ByteBuffer content) {
         return StandardCharsets.UTF_8.decode(content).toString();
     }
 
-    static byte[] closed(long to) {
+    static byte[] closedFrame(long to) {
         return header(to, Kind.CLOSED, 0).array();
     }
 
@@ -62,11 +62,11 @@ record Frame(long to, Kind kind, ByteBuffer content) {
         return header(to, kind, content.length).put(content).array();
     }
 
-    static byte[] read(long to, int count) {
+    static byte[] creditFrame(long to, int count) {
         return header(to, Kind.READ, Integer.BYTES).putInt(count).array();
     }
 
-    static byte[] data(long to, int sequence, byte[] bytes, int offset, int length) {
+    static byte[] dataFrame(long to, int sequence, byte[] bytes, int offset, int length) {
         return header(to, Kind.DATA, Integer.BYTES + length)
                 .putInt(sequence)
                 .put(bytes, offset, length)

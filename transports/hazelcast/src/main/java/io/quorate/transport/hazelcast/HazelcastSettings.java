@@ -39,10 +39,10 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
                             + " hazelcast.members=10.0.0.1:5701,10.0.0.2:5701,10.0.0.3:5701 for all"
                             + " members");
         }
-        List<String> all = Stream.of(members.strip().split("\\s*,\\s*")).toList();
-        all.forEach(HazelcastSettings::parse);
+        List<String> memberAddresses = Stream.of(members.strip().split("\\s*,\\s*")).toList();
+        memberAddresses.forEach(HazelcastSettings::parse);
         parse(listen);
-        return new HazelcastSettings(listen, all, name);
+        return new HazelcastSettings(listen, memberAddresses, name);
     }
 
     private static MemberUrl parse(String address) {
@@ -62,7 +62,7 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
     /**
      * Starts Hazelcast. This takes several seconds, and longer if the other members are not up yet.
      *
-     * @throws TransportException if it fails to start
+     * @throws TransportException if Hazelcast fails to start
      */
     HazelcastInstance start() {
         try {

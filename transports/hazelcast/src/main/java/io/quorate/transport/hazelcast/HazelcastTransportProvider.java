@@ -22,7 +22,7 @@ public final class HazelcastTransportProvider implements TransportProvider {
     static final String NAME = "hazelcast";
 
     /** The error message for {@code https} peer URLs. */
-    static final String NO_TLS =
+    static final String NO_TLS_MESSAGE =
             "the transport \"hazelcast\" cannot encrypt: Hazelcast's free edition has no TLS; use"
                     + " http in all peer URLs on a trusted network, or --transport=tcp";
 
@@ -49,8 +49,8 @@ public final class HazelcastTransportProvider implements TransportProvider {
     @Override
     public Transport open(TransportEnv env, TransportHandler handler) {
         rejectTls(env);
-        // Both readers share one Settings object, which finally rejects the keys that neither has
-        // read.
+        // The Hazelcast settings and the common transport settings are read from one Settings
+        // object, so that it rejects only the keys that neither declares.
         Settings settings = env.settings();
         HazelcastInstance member = HazelcastSettings.of(settings).start();
         return open(env, settings, handler, member, member::shutdown);
@@ -72,7 +72,7 @@ public final class HazelcastTransportProvider implements TransportProvider {
         try {
             rejectTls(env);
             FramedTransport transport =
-                    FramedTransport.open(env, settings, handler, new TopicCarrier(network));
+                    FramedTransport.open(env, settings, handler, new TopicPipeFactory(network));
             network.accept(addresses(env, transport), transport::accept);
             return transport;
         } catch (RuntimeException e) {
@@ -84,8 +84,9 @@ public final class HazelcastTransportProvider implements TransportProvider {
     private static void rejectTls(TransportEnv env) {
         boolean listensWithTls =
                 IntStream.range(0, env.listenAddresses().size()).anyMatch(env::secure);
-        if (listensWithTls || PeerUrls.valid(env.self()).stream().anyMatch(MemberUrl::isSecure)) {
-            throw new TransportException(NO_TLS, null);
+        if (listensWithTls
+                || PeerUrls.validUrls(env.self()).stream().anyMatch(MemberUrl::isSecure)) {
+            throw new TransportException(NO_TLS_MESSAGE, null);
         }
     }
 
@@ -95,7 +96,7 @@ public final class HazelcastTransportProvider implements TransportProvider {
      */
     private static Set<String> addresses(TransportEnv env, Transport transport) {
         Set<String> addresses = new TreeSet<>();
-        for (MemberUrl url : PeerUrls.valid(env.self())) {
+        for (MemberUrl url : PeerUrls.validUrls(env.self())) {
             if (url.isUnixSocket()) continue;
             addresses.add(TopicNetwork.address(url.host(), url.port()));
         }

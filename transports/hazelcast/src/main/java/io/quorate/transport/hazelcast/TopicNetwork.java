@@ -51,7 +51,7 @@ final class TopicNetwork implements AutoCloseable {
         this.onClose = onClose;
         this.membershipListenerId =
                 hazelcast.getCluster().addMembershipListener(new MemberRemovalListener());
-        listen(privateTopic, message -> handle(message, socket -> {}));
+        subscribe(privateTopic, message -> handle(message, socket -> {}));
     }
 
     /** Returns the canonical form of an address, which both sides use in the topic name. */
@@ -68,11 +68,11 @@ final class TopicNetwork implements AutoCloseable {
     /** Starts accepting connections to these addresses. */
     void accept(Collection<String> addresses, Consumer<Socket> acceptor) {
         for (String address : addresses) {
-            listen("quorate/" + address, message -> handle(message, acceptor));
+            subscribe("quorate/" + address, message -> handle(message, acceptor));
         }
     }
 
-    private void listen(String name, Consumer<Message<byte[]>> listener) {
+    private void subscribe(String name, Consumer<Message<byte[]>> listener) {
         ITopic<byte[]> topic = hazelcast.getTopic(name);
         subscriptions.put(topic, topic.addMessageListener(listener::accept));
     }
@@ -85,7 +85,7 @@ final class TopicNetwork implements AutoCloseable {
         return id;
     }
 
-    void forget(long id) {
+    void unregister(long id) {
         sockets.remove(id);
     }
 
@@ -108,19 +108,20 @@ final class TopicNetwork implements AutoCloseable {
             Frame frame = Frame.parse(message.getMessageObject());
             TopicSocket socket = sockets.get(frame.to());
             if (frame.kind() == Frame.Kind.OPEN) {
-                opened(frame, message.getPublishingMember(), acceptor);
+                acceptConnection(frame, message.getPublishingMember(), acceptor);
             } else if (socket != null) {
                 socket.handle(frame, message.getPublishingMember());
             } else if (frame.kind() == Frame.Kind.OPENED) {
                 // The connect attempt has been abandoned.
-                publish(frame.text(), Frame.closed(-frame.to()));
+                publish(frame.text(), Frame.closedFrame(-frame.to()));
             }
         } catch (IOException e) {
             LOG.log(WARNING, "ignored a frame from " + message.getPublishingMember() + ": " + e);
         }
     }
 
-    private void opened(Frame frame, Member from, Consumer<Socket> acceptor) throws IOException {
+    private void acceptConnection(Frame frame, Member from, Consumer<Socket> acceptor)
+            throws IOException {
         String replyTopic = frame.text();
         TopicSocket socket = new TopicSocket(this, frame.to(), replyTopic, from);
         sockets.put(frame.to(), socket);
@@ -132,8 +133,8 @@ final class TopicNetwork implements AutoCloseable {
     @Override
     public void close() {
         if (closed.getAndSet(true)) return;
-        List<TopicSocket> open = new ArrayList<>(sockets.values());
-        open.forEach(TopicSocket::close);
+        List<TopicSocket> openSockets = new ArrayList<>(sockets.values());
+        openSockets.forEach(TopicSocket::close);
         try {
             subscriptions.forEach(ITopic::removeMessageListener);
             hazelcast.getCluster().removeMembershipListener(membershipListenerId);

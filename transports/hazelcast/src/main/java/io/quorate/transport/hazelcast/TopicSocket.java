@@ -35,15 +35,15 @@ final class TopicSocket extends Socket {
     private static final int FRAME_BYTES = 128 << 10;
 
     private final TopicNetwork network;
-    private final InputStream in = new In();
-    private final OutputStream out = new Out();
+    private final InputStream in = new SocketInputStream();
+    private final OutputStream out = new SocketOutputStream();
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition changed = lock.newCondition();
+    private final Condition stateChanged = lock.newCondition();
     private final Deque<ByteBuffer> receiveBuffer = new ArrayDeque<>();
     private long id;
-    private @Nullable String topic;
+    private @Nullable String peerTopic;
     private @Nullable UUID peerUuid;
-    private @Nullable SocketAddress remote;
+    private @Nullable SocketAddress remoteAddress;
     private int timeoutMillis;
     private int nextSendSequence;
     private int nextReceiveSequence;
@@ -61,14 +61,14 @@ final class TopicSocket extends Socket {
     /**
      * Creates an accepted socket.
      *
-     * @param topic the topic of the other end
+     * @param peerTopic the topic of the other end
      */
-    TopicSocket(TopicNetwork network, long id, String topic, Member from) {
+    TopicSocket(TopicNetwork network, long id, String peerTopic, Member from) {
         this.network = network;
         this.id = id;
-        this.topic = topic;
+        this.peerTopic = peerTopic;
         this.peerUuid = from.getUuid();
-        this.remote = from.getSocketAddress();
+        this.remoteAddress = from.getSocketAddress();
     }
 
     @Override
@@ -77,14 +77,14 @@ final class TopicSocket extends Socket {
         String name = TopicNetwork.address(target.getHostString(), target.getPort());
         lock.lock();
         try {
-            remote = address;
+            remoteAddress = address;
             id = network.open(this, name);
             long remainingNanos = TimeUnit.MILLISECONDS.toNanos(millis);
-            while (topic == null && !closed && remainingNanos > 0) {
+            while (peerTopic == null && !closed && remainingNanos > 0) {
                 remainingNanos = await(remainingNanos);
             }
             if (closed) throw new SocketException("Socket closed");
-            if (topic != null) return;
+            if (peerTopic != null) return;
         } finally {
             lock.unlock();
         }
@@ -102,8 +102,8 @@ final class TopicSocket extends Socket {
             switch (frame.kind()) {
                 case OPENED -> {
                     // If two members listen under the same name, the first reply wins.
-                    if (topic != null) return;
-                    topic = frame.text();
+                    if (peerTopic != null) return;
+                    peerTopic = frame.text();
                     peerUuid = from.getUuid();
                 }
                 case DATA -> {
@@ -116,7 +116,7 @@ final class TopicSocket extends Socket {
                 case CLOSED -> peerClosed = true;
                 case OPEN -> throw new AssertionError("OPEN frames are handled by TopicNetwork");
             }
-            changed.signalAll();
+            stateChanged.signalAll();
         } finally {
             lock.unlock();
         }
@@ -128,7 +128,7 @@ final class TopicSocket extends Socket {
         try {
             if (!member.equals(peerUuid)) return;
             failure = "the other member has left the Hazelcast cluster";
-            changed.signalAll();
+            stateChanged.signalAll();
         } finally {
             lock.unlock();
         }
@@ -136,7 +136,7 @@ final class TopicSocket extends Socket {
 
     private long await(long nanos) throws IOException {
         try {
-            return changed.awaitNanos(nanos);
+            return stateChanged.awaitNanos(nanos);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new SocketException("interrupted");
@@ -156,14 +156,14 @@ final class TopicSocket extends Socket {
             if (closed) return;
             closed = true;
             receiveBuffer.clear();
-            changed.signalAll();
+            stateChanged.signalAll();
         } finally {
             lock.unlock();
         }
-        network.forget(id);
-        if (topic == null) return;
+        network.unregister(id);
+        if (peerTopic == null) return;
         try {
-            network.publish(topic, Frame.closed(-id));
+            network.publish(peerTopic, Frame.closedFrame(-id));
         } catch (IOException e) {
             // Hazelcast notifies the other end that this member has left.
         }
@@ -186,7 +186,7 @@ final class TopicSocket extends Socket {
 
     @Override
     public @Nullable SocketAddress getRemoteSocketAddress() {
-        return remote;
+        return remoteAddress;
     }
 
     @Override
@@ -231,7 +231,7 @@ final class TopicSocket extends Socket {
         } finally {
             lock.unlock();
         }
-        if (credit > 0) network.publish(requireNonNull(topic), Frame.read(-id, credit));
+        if (credit > 0) network.publish(requireNonNull(peerTopic), Frame.creditFrame(-id, credit));
         return count;
     }
 
@@ -251,10 +251,11 @@ final class TopicSocket extends Socket {
         } finally {
             lock.unlock();
         }
-        network.publish(requireNonNull(topic), Frame.data(-id, sequence, bytes, offset, length));
+        network.publish(
+                requireNonNull(peerTopic), Frame.dataFrame(-id, sequence, bytes, offset, length));
     }
 
-    private final class In extends InputStream {
+    private final class SocketInputStream extends InputStream {
         @Override
         public int read() throws IOException {
             byte[] single = new byte[1];
@@ -272,7 +273,7 @@ final class TopicSocket extends Socket {
         }
     }
 
-    private final class Out extends OutputStream {
+    private final class SocketOutputStream extends OutputStream {
         @Override
         public void write(int b) throws IOException {
             write(new byte[] {(byte) b}, 0, 1);

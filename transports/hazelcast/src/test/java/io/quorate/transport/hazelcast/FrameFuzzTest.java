@@ -21,8 +21,8 @@ class FrameFuzzTest {
     static List<byte[]> frameSeeds() {
         return List.of(
                 Frame.of(-1, Frame.Kind.OPEN, "topic"),
-                Frame.data(1, 0, new byte[3], 0, 3),
-                Frame.read(1, 3),
-                Frame.closed(1));
+                Frame.dataFrame(1, 0, new byte[3], 0, 3),
+                Frame.creditFrame(1, 3),
+                Frame.closedFrame(1));
     }
 }

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 /** Tests connections over topics, and the restrictions on the embedded Hazelcast member. */
 @Timeout(60)
 class TopicNetworkTest {
-    private final BlockingQueue<Socket> accepted = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Socket> acceptedSockets = new LinkedBlockingQueue<>();
     private TopicNetwork client;
     private TopicNetwork server;
 
@@ -46,7 +46,7 @@ class TopicNetworkTest {
     void open() {
         client = new TopicNetwork(SharedHazelcastCluster.FIRST, () -> {});
         server = new TopicNetwork(SharedHazelcastCluster.SECOND, () -> {});
-        server.accept(List.of("10.9.9.9:2380"), accepted::add);
+        server.accept(List.of("10.9.9.9:2380"), acceptedSockets::add);
     }
 
     @AfterEach
@@ -65,11 +65,11 @@ class TopicNetworkTest {
     @Test
     void writerBlocksWhenWindowIsFull() throws Exception {
         Socket writer = connect();
-        Socket reader = accepted.take();
+        Socket reader = acceptedSockets.take();
         byte[] bytes = new byte[3 * TopicSocket.WINDOW_BYTES];
         new Random(1).nextBytes(bytes);
         AtomicInteger written = new AtomicInteger();
-        CompletableFuture<Void> all = new CompletableFuture<>();
+        CompletableFuture<Void> writeDone = new CompletableFuture<>();
         Thread thread =
                 Thread.ofPlatform()
                         .start(() -> {
@@ -81,9 +81,9 @@ class TopicNetworkTest {
                                     written.addAndGet(1 << 16);
                                 }
                                 writer.close();
-                                all.complete(null);
+                                writeDone.complete(null);
                             } catch (IOException e) {
-                                all.completeExceptionally(e);
+                                writeDone.completeExceptionally(e);
                             }
                         });
         while (thread.getState() != Thread.State.WAITING
@@ -93,14 +93,14 @@ class TopicNetworkTest {
         assertTrue(written.get() <= TopicSocket.WINDOW_BYTES, "written: " + written);
         assertArrayEquals(bytes, reader.getInputStream().readNBytes(bytes.length));
         assertEquals(-1, reader.getInputStream().read());
-        all.join();
+        writeDone.join();
         assertThrows(SocketException.class, () -> reader.getOutputStream().write(1));
     }
 
     @Test
     void closeUnblocksWriter() throws Exception {
         Socket writer = connect();
-        accepted.take();
+        acceptedSockets.take();
         CompletableFuture<Void> aborted = new CompletableFuture<>();
         Thread.ofPlatform()
                 .start(() -> {
@@ -123,14 +123,14 @@ class TopicNetworkTest {
                 SharedHazelcastCluster.PORTS.stream()
                         .map("tcp %04X"::formatted)
                         .collect(Collectors.toCollection(TreeSet::new));
-        assertEquals(expected, listening(net));
+        assertEquals(expected, listeningSockets(net));
     }
 
     /**
      * Returns the listening sockets of this process as {@code tcp PORT} or {@code udp PORT}, with
      * hexadecimal ports.
      */
-    private static Set<String> listening(Path net) throws IOException {
+    private static Set<String> listeningSockets(Path net) throws IOException {
         Set<String> socketInodes = new TreeSet<>();
         try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
             for (Path file : files.toList()) {
@@ -154,19 +154,19 @@ class TopicNetworkTest {
 
     @Test
     void rejectsJavaDeserialization() throws Exception {
-        BlockingQueue<Exception> rejected = new LinkedBlockingQueue<>();
+        BlockingQueue<Exception> failures = new LinkedBlockingQueue<>();
         SharedHazelcastCluster.SECOND
                 .<Payload>getTopic("parcels")
                 .addMessageListener(message -> {
                     try {
                         message.getMessageObject();
-                        rejected.add(new Exception("the object was deserialized"));
+                        failures.add(new Exception("the object was deserialized"));
                     } catch (HazelcastSerializationException e) {
-                        rejected.add(e);
+                        failures.add(e);
                     }
                 });
         SharedHazelcastCluster.FIRST.<Payload>getTopic("parcels").publish(new Payload(1));
-        assertInstanceOf(HazelcastSerializationException.class, rejected.take());
+        assertInstanceOf(HazelcastSerializationException.class, failures.take());
     }
 
     /** Lite members have no partitions, so no map data can be stored. */
@@ -186,12 +186,13 @@ class TopicNetworkTest {
                         Map.of("listen", "10.0.0.1:5701"),
                         Map.of("listen", "10.0.0.1", "members", "10.0.0.1:5701"),
                         Map.of("listen", "10.0.0.1:5701", "members", "10.0.0.1:5701,b"))) {
-            IllegalArgumentException rejected =
+            IllegalArgumentException exception =
                     assertThrows(
                             IllegalArgumentException.class,
                             () -> HazelcastSettings.of(new Settings("transport", settings)));
-            assertTrue(rejected.getMessage().contains("hazelcast.members"), rejected.getMessage());
-            assertTrue(rejected.getMessage().contains("10.0.0.1:5701"), rejected.getMessage());
+            assertTrue(
+                    exception.getMessage().contains("hazelcast.members"), exception.getMessage());
+            assertTrue(exception.getMessage().contains("10.0.0.1:5701"), exception.getMessage());
         }
     }
 }

@@ -52,27 +52,27 @@ final class TransportBenchmarkTest {
                 Transport b = provider.open(second, second)) {
             a.putPeer(second.asPeer(b));
             b.putPeer(first.asPeer(a));
-            second.respond = () -> b.send(1, new byte[20]);
+            second.responder = () -> b.send(1, new byte[20]);
             while (a.connectedSince(2).isEmpty() || b.connectedSince(1).isEmpty()) Thread.sleep(10);
-            long[] nanos = new long[MESSAGES];
-            for (int warm = 0; warm < MESSAGES; warm++) roundTrip(a, first);
-            long cpu = cpu();
+            long[] latencyNanos = new long[MESSAGES];
+            for (int warmup = 0; warmup < MESSAGES; warmup++) roundTrip(a, first);
+            long cpuNanos = processCpuNanos();
             for (int i = 0; i < MESSAGES; i++) {
                 long start = System.nanoTime();
                 roundTrip(a, first);
-                nanos[i] = System.nanoTime() - start;
+                latencyNanos[i] = System.nanoTime() - start;
             }
-            cpu = cpu() - cpu;
-            Arrays.sort(nanos);
+            cpuNanos = processCpuNanos() - cpuNanos;
+            Arrays.sort(latencyNanos);
             long start = System.nanoTime();
-            a.sendSnapshot(2, new byte[1], new Zeros()).join();
+            a.sendSnapshot(2, new byte[1], new ZeroFilledSnapshot()).join();
             double seconds = (System.nanoTime() - start) / 1e9;
             System.out.printf(
                     "%-9s %8d %8d %8d %16.0f%n",
                     provider.name(),
-                    nanos[MESSAGES / 2] / 1000,
-                    nanos[MESSAGES * 99 / 100] / 1000,
-                    cpu / MESSAGES / 1000,
+                    latencyNanos[MESSAGES / 2] / 1000,
+                    latencyNanos[MESSAGES * 99 / 100] / 1000,
+                    cpuNanos / MESSAGES / 1000,
                     SNAPSHOT_MIB / seconds);
         }
     }
@@ -83,11 +83,11 @@ final class TransportBenchmarkTest {
         member.arrivals.acquire();
     }
 
-    private static long cpu() {
+    private static long processCpuNanos() {
         return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos();
     }
 
-    private static final class Zeros implements SnapshotBody {
+    private static final class ZeroFilledSnapshot implements SnapshotBody {
         @Override
         public void writeTo(OutputStream out) throws IOException {
             for (int i = 0; i < SNAPSHOT_MIB; i++) out.write(new byte[1 << 20]);
@@ -101,7 +101,7 @@ final class TransportBenchmarkTest {
     private static final class TestMember implements TransportEnv, TransportHandler {
         final Semaphore arrivals = new Semaphore(0);
         private final long id;
-        volatile Runnable respond = () -> {};
+        volatile Runnable responder = () -> {};
 
         TestMember(long id) {
             this.id = id;
@@ -155,7 +155,7 @@ final class TransportBenchmarkTest {
         @Override
         public void onMessage(long from, byte[] message) {
             arrivals.release();
-            respond.run();
+            responder.run();
         }
 
         @Override

@@ -28,7 +28,7 @@ final class GrpcCallPipe implements Pipe {
     private static final byte[] EMPTY = {};
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition changed = lock.newCondition();
+    private final Condition stateChanged = lock.newCondition();
     private final Call call;
     private final InputStream in = new CallInputStream();
     private final OutputStream out = new CallOutputStream();
@@ -55,33 +55,33 @@ final class GrpcCallPipe implements Pipe {
     }
 
     /** Queues a received chunk. The call delivers no more than were requested. */
-    void received(byte[] chunk) {
+    void onChunk(byte[] chunk) {
         lock.lock();
         try {
             chunks.add(chunk);
-            changed.signalAll();
+            stateChanged.signalAll();
         } finally {
             lock.unlock();
         }
     }
 
     /** Signals that the peer has finished sending. */
-    void completed() {
+    void onCompleted() {
         lock.lock();
         try {
             complete = true;
-            changed.signalAll();
+            stateChanged.signalAll();
         } finally {
             lock.unlock();
         }
     }
 
     /** Signals that the call has failed. Only the first reason is kept. */
-    void failed(String reason) {
+    void onFailure(String reason) {
         lock.lock();
         try {
             if (failure == null) failure = reason;
-            changed.signalAll();
+            stateChanged.signalAll();
         } finally {
             lock.unlock();
         }
@@ -104,7 +104,7 @@ final class GrpcCallPipe implements Pipe {
 
     @Override
     public void close() {
-        failed("closed");
+        onFailure("closed");
         call.abort();
     }
 
@@ -118,7 +118,7 @@ final class GrpcCallPipe implements Pipe {
                 if (remainingNanos <= 0) {
                     throw new SocketTimeoutException("read timed out after " + millis + " ms");
                 }
-                remainingNanos = changed.awaitNanos(remainingNanos);
+                remainingNanos = stateChanged.awaitNanos(remainingNanos);
             }
             // Data received before a failure is still delivered.
             if (!chunks.isEmpty()) return chunks.poll();
@@ -193,7 +193,8 @@ final class GrpcCallPipe implements Pipe {
                 call.send(Arrays.copyOfRange(bytes, from, from + count));
                 written += count;
             }
-            // The call silently drops chunks once it has failed.
+            // The call silently drops chunks once it has failed, so check again after the last
+            // chunk.
             requireOpen();
         }
     }

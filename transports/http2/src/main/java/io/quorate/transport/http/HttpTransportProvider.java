@@ -35,6 +35,6 @@ public final class HttpTransportProvider implements TransportProvider {
 
     @Override
     public Transport open(TransportEnv env, TransportHandler handler) {
-        return FramedTransport.open(env, handler, new HttpCarrier());
+        return FramedTransport.open(env, handler, new HttpPipeFactory());
     }
 }

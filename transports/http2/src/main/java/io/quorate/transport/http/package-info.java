@@ -1,5 +1,5 @@
 /**
- * The {@code http2} transport. {@code HttpCarrier} runs the common framed protocol inside one
+ * The {@code http2} transport. {@code HttpPipeFactory} runs the common framed protocol inside one
  * bidirectional gRPC call per connection, and {@code GrpcCallPipe} adapts that call to a pair of
  * blocking byte streams.
  */

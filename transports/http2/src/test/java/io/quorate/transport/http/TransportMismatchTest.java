@@ -43,15 +43,19 @@ final class TransportMismatchTest {
         try (Transport a = clientProvider.open(client, client);
                 Transport b = serverProvider.open(server, server)) {
             a.putPeer(new Peer(2, List.of(server.url(b))));
-            Rejection onClient = client.rejections.take();
-            assertEquals(RejectionReason.OTHER_TRANSPORT, onClient.reason);
-            assertEquals(2, onClient.memberId);
-            assertTrue(onClient.text.contains("\"" + clientProvider.name() + "\""), onClient.text);
-            assertTrue(onClient.text.contains("same --transport"), onClient.text);
-            Rejection onServer = server.rejections.take();
-            assertEquals(RejectionReason.OTHER_TRANSPORT, onServer.reason);
-            assertTrue(onServer.text.contains("\"" + serverProvider.name() + "\""), onServer.text);
-            assertTrue(onServer.text.contains("same --transport"), onServer.text);
+            Rejection clientRejection = client.rejections.take();
+            assertEquals(RejectionReason.OTHER_TRANSPORT, clientRejection.reason);
+            assertEquals(2, clientRejection.memberId);
+            assertTrue(
+                    clientRejection.text.contains("\"" + clientProvider.name() + "\""),
+                    clientRejection.text);
+            assertTrue(clientRejection.text.contains("same --transport"), clientRejection.text);
+            Rejection serverRejection = server.rejections.take();
+            assertEquals(RejectionReason.OTHER_TRANSPORT, serverRejection.reason);
+            assertTrue(
+                    serverRejection.text.contains("\"" + serverProvider.name() + "\""),
+                    serverRejection.text);
+            assertTrue(serverRejection.text.contains("same --transport"), serverRejection.text);
             assertTrue(a.connectedSince(2).isEmpty());
         }
     }

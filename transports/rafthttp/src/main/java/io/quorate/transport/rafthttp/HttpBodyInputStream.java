@@ -33,13 +33,15 @@ final class HttpBodyInputStream extends InputStream {
     HttpBodyInputStream(HttpMessageHead head, InputStream in) throws IOException {
         String coding = head.field("Transfer-Encoding");
         String length = head.field("Content-Length");
-        InputStream source = new FailAtEnd(in);
+        InputStream source = new EofRejectingInputStream(in);
         if (coding.isEmpty()) {
             content =
                     new ContentLengthInputStream(
-                            HttpMessageHead.unbuffered(), source, parseSize(length));
+                            HttpMessageHead.newUnbufferedInput(), source, parseSize(length));
         } else if (coding.equalsIgnoreCase("chunked") && length.isEmpty()) {
-            content = new ChunkedInputStream(HttpMessageHead.unbuffered(), source, TRAILER_LIMITS);
+            content =
+                    new ChunkedInputStream(
+                            HttpMessageHead.newUnbufferedInput(), source, TRAILER_LIMITS);
         } else {
             throw new ProtocolException(
                     "a body must have either Content-Length or plain chunked encoding");
@@ -82,9 +84,12 @@ final class HttpBodyInputStream extends InputStream {
         throw new ProtocolException("invalid size \"" + digits + "\"");
     }
 
-    /** Reports every truncation alike; HttpCore would accept a truncated last chunk. */
-    private static final class FailAtEnd extends FilterInputStream {
-        FailAtEnd(InputStream in) {
+    /**
+     * Throws {@link EOFException} if the connection ends, so that every truncation is reported the
+     * same way. HttpCore would accept a truncated last chunk.
+     */
+    private static final class EofRejectingInputStream extends FilterInputStream {
+        EofRejectingInputStream(InputStream in) {
             super(in);
         }
 

@@ -97,7 +97,7 @@ record HttpMessageHead(String line, Map<String, String> fields) {
         try {
             for (Header header :
                     AbstractMessageParser.parseHeaders(
-                            unbuffered(),
+                            newUnbufferedInput(),
                             new TextInput(in),
                             MAX_FIELDS + 1,
                             MAX_LINE_BYTES,
@@ -113,7 +113,7 @@ record HttpMessageHead(String line, Map<String, String> fields) {
     static String readLine(InputStream in) throws IOException {
         var line = new CharArrayBuffer(64);
         try {
-            unbuffered().readLine(line, new TextInput(in));
+            newUnbufferedInput().readLine(line, new TextInput(in));
         } catch (MessageConstraintException e) {
             throw new ProtocolException("line longer than " + MAX_LINE_BYTES + " bytes");
         }
@@ -124,7 +124,7 @@ record HttpMessageHead(String line, Map<String, String> fields) {
      * Returns an HttpCore input buffer that never reads ahead. The connection has its own buffer,
      * which it hands over to the peer port's HTTP server for requests other than Raft's.
      */
-    static SessionInputBuffer unbuffered() {
+    static SessionInputBuffer newUnbufferedInput() {
         return new SessionInputBufferImpl(
                 new BasicHttpTransportMetrics(), 1, 0, MAX_LINE_BYTES, null);
     }

@@ -39,13 +39,13 @@ import java.util.stream.Stream;
  */
 final class InboundHttpConnection implements Runnable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
-    private static final Pattern REQUEST = Pattern.compile("([A-Z]+) (\\S+) HTTP/1\\.[01]");
+    private static final Pattern REQUEST_LINE = Pattern.compile("([A-Z]+) (\\S+) HTTP/1\\.[01]");
     private static final String STREAM_PREFIX = "/raft/stream/";
 
-    private final TransportContext local;
-    private final Socket raw;
+    private final TransportContext context;
+    private final Socket rawSocket;
     private final boolean secure;
-    private final LongFunction<Optional<RemotePeer>> remotes;
+    private final LongFunction<Optional<RemotePeer>> peerLookup;
 
     // Both are confined to the serving thread.
     @SuppressWarnings("NullAway.Init")
@@ -55,24 +55,24 @@ final class InboundHttpConnection implements Runnable {
     private PeerConnection connection;
 
     InboundHttpConnection(
-            TransportContext local,
-            Socket raw,
+            TransportContext context,
+            Socket rawSocket,
             boolean secure,
-            LongFunction<Optional<RemotePeer>> remotes) {
-        this.local = local;
-        this.raw = raw;
+            LongFunction<Optional<RemotePeer>> peerLookup) {
+        this.context = context;
+        this.rawSocket = rawSocket;
         this.secure = secure;
-        this.remotes = remotes;
+        this.peerLookup = peerLookup;
     }
 
     /** Closes the connection. Thread-safe. */
     void close() {
-        PeerConnection.closeQuietly(raw);
+        PeerConnection.closeQuietly(rawSocket);
     }
 
     @Override
     public void run() {
-        try (raw;
+        try (rawSocket;
                 PeerConnection accepted = accept()) {
             connection = accepted;
             try {
@@ -85,62 +85,64 @@ final class InboundHttpConnection implements Runnable {
         } catch (IOException e) {
             LOG.log(
                     DEBUG,
-                    () -> "connection from " + raw.getRemoteSocketAddress() + " ended: " + e);
+                    () -> "connection from " + rawSocket.getRemoteSocketAddress() + " ended: " + e);
         }
     }
 
     private PeerConnection accept() throws IOException {
         try (var _ =
-                local.deadlines()
-                        .closeAfter(raw, local.settings().connectTimeout().multipliedBy(2))) {
-            raw.setTcpNoDelay(true);
-            socket = secure ? PeerTls.accept(local.env(), raw) : raw;
-            return new PeerConnection(local, raw, socket);
+                context.deadlines()
+                        .closeAfter(
+                                rawSocket, context.settings().connectTimeout().multipliedBy(2))) {
+            rawSocket.setTcpNoDelay(true);
+            socket = secure ? PeerTls.accept(context.env(), rawSocket) : rawSocket;
+            return new PeerConnection(context, rawSocket, socket);
         }
     }
 
     /** Serves one request, and returns whether the connection can be reused. */
     private boolean serveRequest() throws IOException {
-        Matcher line;
+        Matcher requestLine;
         Optional<HttpMessageHead> raftRequest;
-        try (var _ = deadline()) {
-            line = peekLine();
+        try (var _ = startDeadline()) {
+            requestLine = peekRequestLine();
             raftRequest =
-                    isRaftPath(line.group(2))
+                    isRaftPath(requestLine.group(2))
                             ? Optional.of(HttpMessageHead.read(connection.in()))
                             : Optional.empty();
         }
         if (raftRequest.isEmpty()) return delegateToFallback();
         HttpMessageHead request = raftRequest.get();
         try {
-            return serve(line.group(1), line.group(2), request)
+            return serve(requestLine.group(1), requestLine.group(2), request)
                     && !request.field("Connection").equalsIgnoreCase("close");
         } catch (PeerRejectedException e) {
-            local.handler().onRejected(PeerHeaders.senderId(request), e.reason(), e.getMessage());
-            return reject(e.reason(), line.group(2));
+            context.handler().onRejected(PeerHeaders.senderId(request), e.reason(), e.getMessage());
+            return reject(e.reason(), requestLine.group(2));
         }
     }
 
-    private Matcher peekLine() throws IOException {
+    private Matcher peekRequestLine() throws IOException {
         InputStream in = connection.in();
         in.mark(HttpMessageHead.MAX_LINE_BYTES);
         try {
-            Matcher line = REQUEST.matcher(HttpMessageHead.readLine(in));
-            if (!line.matches()) {
+            Matcher requestLine = REQUEST_LINE.matcher(HttpMessageHead.readLine(in));
+            if (!requestLine.matches()) {
                 throw new ProtocolException(
                         "data that is not an HTTP/1.1 request; start all members of a cluster with"
                                 + " the same --transport");
             }
             in.reset();
-            return line;
+            return requestLine;
         } catch (ProtocolException e) {
-            local.handler()
+            context.handler()
                     .onRejected(
                             0,
                             RejectionReason.OTHER_TRANSPORT,
                             "this member uses the transport \"rafthttp\", but %s sent %s"
                                     .formatted(
-                                            raw.getInetAddress().getHostAddress(), e.getMessage()));
+                                            rawSocket.getInetAddress().getHostAddress(),
+                                            e.getMessage()));
             throw e;
         }
     }
@@ -153,7 +155,7 @@ final class InboundHttpConnection implements Runnable {
     }
 
     private boolean delegateToFallback() throws IOException {
-        Optional<HttpFallback> fallback = local.env().httpFallback();
+        Optional<HttpFallback> fallback = context.env().httpFallback();
         if (fallback.isPresent()) {
             connection.disableReadTimeout();
             fallback.get().serve(connection.in(), socket.getOutputStream());
@@ -162,7 +164,8 @@ final class InboundHttpConnection implements Runnable {
     }
 
     private boolean serve(String method, String path, HttpMessageHead request) throws IOException {
-        // After DNS rebinding a web page can set a member's headers, but cannot omit these two.
+        // Reject browsers. With DNS rebinding, a web page can forge a member's headers, but it
+        // cannot omit these two.
         if (!request.field("Origin").isEmpty() || !request.field("Accept-Language").isEmpty()) {
             return respondAndClose(
                     HttpMessageHead.response(HTTP_BAD_REQUEST),
@@ -178,23 +181,26 @@ final class InboundHttpConnection implements Runnable {
         HttpBodyInputStream body = connection.body(request);
         return switch (path) {
             case Pipeline.PROBE_PATH -> serveProbe(body);
-            case Pipeline.MESSAGE_PATH -> serveMessage(admit(request), body);
-            case SnapshotUpload.PATH -> serveSnapshot(admit(request), body);
-            default -> serveStream(admit(request), path);
+            case Pipeline.MESSAGE_PATH -> serveMessage(validateSender(request), body);
+            case SnapshotUpload.PATH -> serveSnapshot(validateSender(request), body);
+            default -> serveStream(validateSender(request), path);
         };
     }
 
-    /** Validates and admits the sender, and returns its ID. */
-    private long admit(HttpMessageHead request) throws IOException {
-        PeerHeaders.requireSameCluster(local, request);
-        PeerHeaders.requireThisMember(local, request);
+    /**
+     * Validates the sender's headers, asks the handler whether to accept it, and returns its member
+     * ID.
+     */
+    private long validateSender(HttpMessageHead request) throws IOException {
+        PeerHeaders.requireSameCluster(context, request);
+        PeerHeaders.requireThisMember(context, request);
         Peer sender = PeerHeaders.sender(request);
-        Optional<RejectionReason> rejection = local.handler().admit(sender);
+        Optional<RejectionReason> rejection = context.handler().admit(sender);
         if (rejection.isEmpty()) return sender.memberId();
         throw new PeerRejectedException(
                 rejection.get(),
                 "member %x rejected member %x: %s"
-                        .formatted(local.id(), sender.memberId(), rejection.get()));
+                        .formatted(context.localMemberId(), sender.memberId(), rejection.get()));
     }
 
     private boolean serveProbe(HttpBodyInputStream body) throws IOException {
@@ -206,8 +212,8 @@ final class InboundHttpConnection implements Runnable {
 
     private boolean serveMessage(long from, HttpBodyInputStream body) throws IOException {
         byte[] message = body.readNBytes(RaftMessageFraming.MAX_MESSAGE_BYTES);
-        if (body.read() >= 0) throw RaftMessageFraming.tooLarge();
-        local.deliver(from, message);
+        if (body.read() >= 0) throw RaftMessageFraming.messageTooLarge();
+        context.deliver(from, message);
         return respondNoContent();
     }
 
@@ -216,17 +222,17 @@ final class InboundHttpConnection implements Runnable {
                 RaftMessageFraming.read(
                         new DataInputStream(body), RaftMessageFraming.MAX_MESSAGE_BYTES);
         try {
-            local.handler().onSnapshot(from, header, body);
+            context.handler().onSnapshot(from, header, body);
             if (body.read() >= 0) throw new IOException("the snapshot was not read to its end");
         } catch (IOException | RuntimeException e) {
-            local.metrics().receiveFailed(from);
+            context.metrics().receiveFailed(from);
             // An etcd leader logs only the status code, so log the reason here.
             LOG.log(
                     WARNING,
                     "rejected a snapshot from peer %x: %s".formatted(from, e.getMessage()));
             return respondAndClose(HTTP_INTERNAL_ERROR, String.valueOf(e.getMessage()));
         } finally {
-            local.metrics().received(from, body.bytesRead());
+            context.metrics().received(from, body.bytesRead());
         }
         return respondNoContent();
     }
@@ -237,7 +243,7 @@ final class InboundHttpConnection implements Runnable {
                         .filter(type -> type.path(from).equals(path))
                         .findAny();
         if (streamType.isEmpty()) return respondAndClose(HTTP_NOT_FOUND, "invalid path");
-        Optional<RemotePeer> remote = remotes.apply(from);
+        Optional<RemotePeer> remote = peerLookup.apply(from);
         if (remote.isEmpty()) return respondAndClose(HTTP_NOT_FOUND, "error sender not found");
         remote.get().serveStream(streamType.get(), connection);
         return false;
@@ -250,17 +256,17 @@ final class InboundHttpConnection implements Runnable {
     }
 
     private boolean respondNoContent() throws IOException {
-        connection.send(PeerHeaders.response(local, HTTP_NO_CONTENT), new byte[0]);
+        connection.send(PeerHeaders.response(context, HTTP_NO_CONTENT), new byte[0]);
         return true;
     }
 
     private boolean respondAndClose(int status, String text) throws IOException {
-        return respondAndClose(PeerHeaders.response(local, status), text);
+        return respondAndClose(PeerHeaders.response(context, status), text);
     }
 
     /** Responds and closes the connection, because the request body may be unread. */
     private boolean respondAndClose(HttpMessageHead head, String text) throws IOException {
-        try (var _ = deadline()) {
+        try (var _ = startDeadline()) {
             respond(head.with("Connection", "close"), text);
             socket.shutdownOutput();
             connection.awaitPeerClose();
@@ -274,7 +280,7 @@ final class InboundHttpConnection implements Runnable {
                 (text + "\n").getBytes(UTF_8));
     }
 
-    private SocketDeadlines.Handle deadline() {
-        return local.deadlines().closeAfter(raw, local.settings().idleTimeout());
+    private SocketDeadlines.Handle startDeadline() {
+        return context.deadlines().closeAfter(rawSocket, context.settings().idleTimeout());
     }
 }

@@ -32,7 +32,7 @@ import javax.net.ssl.SSLException;
 final class PeerConnection implements Closeable {
     static final int BUFFER_BYTES = 32 << 10;
 
-    private final Socket raw;
+    private final Socket rawSocket;
     private final Socket socket;
     private final InputStream in;
     private final OutputStream out;
@@ -46,44 +46,44 @@ final class PeerConnection implements Closeable {
     /**
      * Wraps a connected socket.
      *
-     * @param socket the TLS socket, or {@code raw} if there is no TLS
+     * @param socket the TLS socket, or {@code rawSocket} if there is no TLS
      */
-    PeerConnection(TransportContext local, Socket raw, Socket socket) throws IOException {
-        Duration idle = local.settings().idleTimeout();
-        raw.setSoTimeout((int) idle.toMillis());
-        this.raw = raw;
+    PeerConnection(TransportContext context, Socket rawSocket, Socket socket) throws IOException {
+        Duration idleTimeout = context.settings().idleTimeout();
+        rawSocket.setSoTimeout((int) idleTimeout.toMillis());
+        this.rawSocket = rawSocket;
         this.socket = socket;
         this.in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
         this.out =
                 new BufferedOutputStream(
                         new ProgressTrackingOutputStream(socket.getOutputStream()), BUFFER_BYTES);
-        this.watchdog = local.deadlines().repeat(idle, this::closeIfWriteStalled);
+        this.watchdog = context.deadlines().repeat(idleTimeout, this::closeIfWriteStalled);
     }
 
     /** Tries each address of the host, because the peer may listen on only one. */
-    static PeerConnection dial(TransportContext local, MemberUrl url) throws IOException {
-        IOException first = null;
+    static PeerConnection dial(TransportContext context, MemberUrl url) throws IOException {
+        IOException firstFailure = null;
         for (InetAddress address : HostLookup.addresses(url.host())) {
             try {
-                return dial(local, url, address);
+                return dial(context, url, address);
             } catch (SocketException | SocketTimeoutException e) {
-                if (first == null) first = e;
+                if (firstFailure == null) firstFailure = e;
             }
         }
-        throw first;
+        throw firstFailure;
     }
 
-    private static PeerConnection dial(TransportContext local, MemberUrl url, InetAddress address)
+    private static PeerConnection dial(TransportContext context, MemberUrl url, InetAddress address)
             throws IOException {
-        Duration timeout = local.settings().connectTimeout();
-        Socket raw = new Socket();
-        try (var _ = local.deadlines().closeAfter(raw, timeout.multipliedBy(2))) {
-            raw.setTcpNoDelay(true);
-            raw.connect(new InetSocketAddress(address, url.port()), (int) timeout.toMillis());
+        Duration timeout = context.settings().connectTimeout();
+        Socket rawSocket = new Socket();
+        try (var _ = context.deadlines().closeAfter(rawSocket, timeout.multipliedBy(2))) {
+            rawSocket.setTcpNoDelay(true);
+            rawSocket.connect(new InetSocketAddress(address, url.port()), (int) timeout.toMillis());
             return new PeerConnection(
-                    local, raw, PeerTls.connect(local.env(), raw, url, List.of()));
+                    context, rawSocket, PeerTls.connect(context.env(), rawSocket, url, List.of()));
         } catch (IOException | RuntimeException e) {
-            raw.close();
+            rawSocket.close();
             throw e;
         }
     }
@@ -121,8 +121,8 @@ final class PeerConnection implements Closeable {
 
     /** Disables the read timeout and relies on TCP keep-alive instead. */
     void disableReadTimeout() throws IOException {
-        raw.setKeepAlive(true);
-        raw.setSoTimeout(0);
+        rawSocket.setKeepAlive(true);
+        rawSocket.setSoTimeout(0);
     }
 
     /** Lets writes block until the connection is closed. */
@@ -143,15 +143,15 @@ final class PeerConnection implements Closeable {
     }
 
     private void closeIfWriteStalled() {
-        long now = writeSteps.get();
-        if (now % 2 == 1 && now == lastSeenWriteSteps) close();
-        lastSeenWriteSteps = now;
+        long currentWriteSteps = writeSteps.get();
+        if (currentWriteSteps % 2 == 1 && currentWriteSteps == lastSeenWriteSteps) close();
+        lastSeenWriteSteps = currentWriteSteps;
     }
 
     @Override
     public void close() {
         watchdog.close();
-        closeQuietly(raw);
+        closeQuietly(rawSocket);
     }
 
     static void closeQuietly(Socket socket) {

@@ -19,79 +19,84 @@ import java.util.List;
  * The headers that identify a member in etcd's peer protocol, and the responses that reject a peer.
  */
 final class PeerHeaders {
-    private static final String CLUSTER = "X-Etcd-Cluster-ID";
-    private static final String FROM = "X-Server-From";
-    private static final String TO = "X-Raft-To";
-    private static final String VERSION = "X-Server-Version";
-    private static final String MIN_CLUSTER_VERSION = "X-Min-Cluster-Version";
-    private static final String URLS = "X-PeerURLs";
+    private static final String CLUSTER_ID_HEADER = "X-Etcd-Cluster-ID";
+    private static final String FROM_HEADER = "X-Server-From";
+    private static final String TO_HEADER = "X-Raft-To";
+    private static final String VERSION_HEADER = "X-Server-Version";
+    private static final String MIN_CLUSTER_VERSION_HEADER = "X-Min-Cluster-Version";
+    private static final String PEER_URLS_HEADER = "X-PeerURLs";
 
     private PeerHeaders() {}
 
     /** Returns the head of a request from this member to a peer. */
     static HttpMessageHead request(
-            TransportContext local, String method, String path, long to, MemberUrl url) {
-        List<String> urls = PeerUrls.advertised(local.env().self());
-        return withClusterHeaders(local, HttpMessageHead.request(method, path, url))
-                .with(FROM, Long.toHexString(local.id()))
-                .with(TO, Long.toHexString(to))
-                .with(MIN_CLUSTER_VERSION, major(local.env().version()) + ".0.0")
-                .with(URLS, String.join(",", urls));
+            TransportContext context, String method, String path, long to, MemberUrl url) {
+        List<String> urls = PeerUrls.advertisedUrls(context.env().self());
+        return withClusterHeaders(context, HttpMessageHead.request(method, path, url))
+                .with(FROM_HEADER, Long.toHexString(context.localMemberId()))
+                .with(TO_HEADER, Long.toHexString(to))
+                .with(MIN_CLUSTER_VERSION_HEADER, majorVersion(context.env().version()) + ".0.0")
+                .with(PEER_URLS_HEADER, String.join(",", urls));
     }
 
     /** Returns the head of a response from this member. */
-    static HttpMessageHead response(TransportContext local, int status) {
-        return withClusterHeaders(local, HttpMessageHead.response(status));
+    static HttpMessageHead response(TransportContext context, int status) {
+        return withClusterHeaders(context, HttpMessageHead.response(status));
     }
 
     private static HttpMessageHead withClusterHeaders(
-            TransportContext local, HttpMessageHead head) {
-        return head.with(CLUSTER, cluster(local)).with(VERSION, local.env().version());
+            TransportContext context, HttpMessageHead head) {
+        return head.with(CLUSTER_ID_HEADER, clusterIdHex(context))
+                .with(VERSION_HEADER, context.env().version());
     }
 
     /** Returns the sender of a request, according to its headers. */
     static Peer sender(HttpMessageHead request) throws ProtocolException {
         try {
-            long id = Long.parseUnsignedLong(request.field(FROM), 16);
-            Peer sender = new Peer(id, List.of(request.field(URLS).split(",")));
-            if (id != 0 && !PeerUrls.valid(sender).isEmpty()) return sender;
+            long id = Long.parseUnsignedLong(request.field(FROM_HEADER), 16);
+            Peer sender = new Peer(id, List.of(request.field(PEER_URLS_HEADER).split(",")));
+            if (id != 0 && !PeerUrls.validUrls(sender).isEmpty()) return sender;
         } catch (IllegalArgumentException e) {
             // Rejected below, like a missing header.
         }
-        throw new ProtocolException("missing or invalid " + FROM + " or " + URLS + " header");
+        throw new ProtocolException(
+                "missing or invalid " + FROM_HEADER + " or " + PEER_URLS_HEADER + " header");
     }
 
     /** Rejects a request or response from another cluster or another major version. */
-    static void requireSameCluster(TransportContext local, HttpMessageHead head)
+    static void requireSameCluster(TransportContext context, HttpMessageHead head)
             throws PeerRejectedException {
-        String version = head.field(VERSION);
-        if (!major(version).equals(major(local.env().version()))) {
-            throw incompatibleVersion(local, head);
+        String version = head.field(VERSION_HEADER);
+        if (!majorVersion(version).equals(majorVersion(context.env().version()))) {
+            throw incompatibleVersion(context, head);
         }
-        if (!head.field(CLUSTER).equals(cluster(local))) {
+        if (!head.field(CLUSTER_ID_HEADER).equals(clusterIdHex(context))) {
             throw new PeerRejectedException(
                     RejectionReason.CLUSTER_ID_MISMATCH,
                     "the peer belongs to cluster %s, but member %x to cluster %s; check the peer URLs and --initial-cluster-token of both, and whether one has the data directory of another cluster"
-                            .formatted(head.field(CLUSTER), local.id(), cluster(local)));
+                            .formatted(
+                                    head.field(CLUSTER_ID_HEADER),
+                                    context.localMemberId(),
+                                    clusterIdHex(context)));
         }
     }
 
     /**
      * Rejects a request that is addressed to another member. etcd's POST requests name no receiver.
      */
-    static void requireThisMember(TransportContext local, HttpMessageHead request)
+    static void requireThisMember(TransportContext context, HttpMessageHead request)
             throws PeerRejectedException {
-        String to = request.field(TO);
-        if (to.isEmpty() || to.equals(Long.toHexString(local.id()))) return;
+        String to = request.field(TO_HEADER);
+        if (to.isEmpty() || to.equals(Long.toHexString(context.localMemberId()))) return;
         throw new PeerRejectedException(
                 RejectionReason.MEMBER_ID_MISMATCH,
                 "the peer expects member %s at this address, but found member %x; check the peer URLs in the member list"
-                        .formatted(to, local.id()));
+                        .formatted(to, context.localMemberId()));
     }
 
     /** Returns the sender ID of a request for logging, or 0 if it has none. */
     static long senderId(HttpMessageHead request) {
-        String id = request.field(FROM);
+        String id = request.field(FROM_HEADER);
         return id.matches("\\p{XDigit}{1,16}") ? Long.parseUnsignedLong(id, 16) : 0;
     }
 
@@ -107,60 +112,63 @@ final class PeerHeaders {
 
     /**
      * Checks the response to a stream request. Returns normally if the peer serves the stream, or
-     * only does not know this member yet.
+     * if it does not know this member yet.
      *
      * @throws PeerRejectedException if either side rejects the other
      */
     static void checkStreamResponse(
-            TransportContext local,
+            TransportContext context,
             HttpMessageHead response,
             HttpBodyInputStream body,
             MemberUrl url)
             throws IOException {
-        if (response.field(CLUSTER).isEmpty()) {
+        if (response.field(CLUSTER_ID_HEADER).isEmpty()) {
             throw new PeerRejectedException(
                     RejectionReason.OTHER_TRANSPORT,
                     "the server at %s responded with \"%s\" and does not speak etcd's peer protocol; start all members of a cluster with the same --transport, and check the peer URL and its scheme"
                             .formatted(url, response.line()));
         }
-        requireSameCluster(local, response);
+        requireSameCluster(context, response);
         switch (response.status()) {
             case HTTP_OK, HTTP_NOT_FOUND -> {}
             case HTTP_GONE ->
                     throw new PeerRejectedException(
                             RejectionReason.REMOVED,
                             "the peer reports that member %x was removed from the cluster"
-                                    .formatted(local.id()));
+                                    .formatted(context.localMemberId()));
             case HTTP_PRECON_FAILED -> {
                 if (!body.readText().equals(rejectionBody(RejectionReason.MEMBER_ID_MISMATCH))) {
-                    throw incompatibleVersion(local, response);
+                    throw incompatibleVersion(context, response);
                 }
                 throw new PeerRejectedException(
                         RejectionReason.MEMBER_ID_MISMATCH,
                         "another member listens at %s; check the peer URLs in the member list"
                                 .formatted(url));
             }
-            default -> throw unexpected(response, body.readText());
+            default -> throw unexpectedStatus(response, body.readText());
         }
     }
 
-    static IOException unexpected(HttpMessageHead response, String text) {
+    static IOException unexpectedStatus(HttpMessageHead response, String text) {
         return new IOException("the peer returned status " + response.status() + ": " + text);
     }
 
     private static PeerRejectedException incompatibleVersion(
-            TransportContext local, HttpMessageHead head) {
+            TransportContext context, HttpMessageHead head) {
         return new PeerRejectedException(
                 RejectionReason.INCOMPATIBLE_VERSION,
                 "the peer runs release \"%s\", which is incompatible with release %s of member %x; run the same major version on all members"
-                        .formatted(head.field(VERSION), local.env().version(), local.id()));
+                        .formatted(
+                                head.field(VERSION_HEADER),
+                                context.env().version(),
+                                context.localMemberId()));
     }
 
-    private static String cluster(TransportContext local) {
-        return Long.toHexString(local.env().clusterId());
+    private static String clusterIdHex(TransportContext context) {
+        return Long.toHexString(context.env().clusterId());
     }
 
-    private static String major(String version) {
+    private static String majorVersion(String version) {
         return version.split("\\.", 2)[0];
     }
 }

@@ -15,26 +15,26 @@ import java.util.function.Consumer;
 
 /**
  * The connection on which this member probes a peer, and posts individual messages while the peer
- * has not requested a stream. A member that has just joined requests none, because it learns of its
- * peers from these messages.
+ * has not requested a stream. A member that has just joined requests no streams, because it learns
+ * of its peers from these messages.
  *
- * <p>The pipeline connects only to a URL that has admitted a stream request, because any member of
- * any cluster would respond to a probe. It does not treat status 403 as this member's removal,
- * because etcd also returns it for a message that reached the wrong member. Removal is detected on
- * the streams.
+ * <p>The pipeline connects only to a URL at which a stream request has passed the cluster and
+ * member ID checks, because any member of any cluster would respond to a probe. It does not treat
+ * status 403 as this member's removal, because etcd also returns that status for a message that
+ * reached the wrong member. Removal is detected on the streams.
  */
 final class Pipeline implements Runnable {
     static final String MESSAGE_PATH = "/raft";
     static final String PROBE_PATH = "/raft/probing";
 
-    private final TransportContext local;
+    private final TransportContext context;
     private final long to;
     private final Runnable onConnected;
     private final Consumer<String> onFailure;
     private final MessageQueue queue;
     private final ReconnectingDialer dialer;
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
-    private volatile Optional<MemberUrl> admittedUrl = Optional.empty();
+    private volatile Optional<MemberUrl> verifiedUrl = Optional.empty();
     private int failures;
 
     /**
@@ -43,13 +43,13 @@ final class Pipeline implements Runnable {
      * @param onConnected called for each successful connection
      * @param onFailure receives the reason when a connection fails or cannot be established
      */
-    Pipeline(TransportContext local, long to, Runnable onConnected, Consumer<String> onFailure) {
-        this.local = local;
+    Pipeline(TransportContext context, long to, Runnable onConnected, Consumer<String> onFailure) {
+        this.context = context;
         this.to = to;
         this.onConnected = onConnected;
         this.onFailure = onFailure;
-        this.queue = local.newQueue();
-        this.dialer = new ReconnectingDialer(local);
+        this.queue = context.newQueue();
+        this.dialer = new ReconnectingDialer(context);
     }
 
     /** Queues a message, and returns false if it is dropped. Thread-safe. */
@@ -58,11 +58,12 @@ final class Pipeline implements Runnable {
     }
 
     /**
-     * Sets the URL at which the peer admits this member, if any. Must be called by a single thread.
+     * Sets the URL at which the last stream request passed the peer's checks, or empty if that
+     * request failed. Must be called by a single thread.
      */
-    void setAdmittedUrl(Optional<MemberUrl> url) {
-        boolean changed = url.isPresent() && !url.equals(admittedUrl);
-        admittedUrl = url;
+    void setVerifiedUrl(Optional<MemberUrl> url) {
+        boolean changed = url.isPresent() && !url.equals(verifiedUrl);
+        verifiedUrl = url;
         firstAttempt.countDown();
         if (changed) dialer.wake();
     }
@@ -81,10 +82,10 @@ final class Pipeline implements Runnable {
             while (!dialer.isClosed()) {
                 try {
                     serve(
-                            admittedUrl.orElseThrow(() ->
+                            verifiedUrl.orElseThrow(() ->
                                     new IOException("the peer does not accept stream requests")));
                 } catch (IOException | RuntimeException e) {
-                    local.metrics().sendFailed(to, queue.suspend());
+                    context.metrics().sendFailed(to, queue.suspend());
                     onFailure.accept(e.getMessage());
                     dialer.backOff(++failures);
                 }
@@ -96,7 +97,7 @@ final class Pipeline implements Runnable {
 
     private void serve(MemberUrl url) throws IOException, InterruptedException {
         HttpMessageHead post =
-                PeerHeaders.request(local, "POST", MESSAGE_PATH, to, url)
+                PeerHeaders.request(context, "POST", MESSAGE_PATH, to, url)
                         .with("Content-Type", "application/protobuf");
         try (PeerConnection connection = dialer.dial(url)) {
             long nextProbe = probe(connection, url);
@@ -106,7 +107,7 @@ final class Pipeline implements Runnable {
             List<byte[]> batch = new ArrayList<>();
             while (queue.drainTo(batch, nextProbe - System.nanoTime())) {
                 for (byte[] message : batch) {
-                    local.metrics().sent(to, message.length);
+                    context.metrics().sent(to, message.length);
                     exchange(connection, post, message, HTTP_NO_CONTENT);
                 }
                 batch.clear();
@@ -119,15 +120,15 @@ final class Pipeline implements Runnable {
     private long probe(PeerConnection connection, MemberUrl url) throws IOException {
         long start = System.nanoTime();
         exchange(connection, HttpMessageHead.request("GET", PROBE_PATH, url), new byte[0], HTTP_OK);
-        local.metrics().roundTrip(to, System.nanoTime() - start);
-        return start + local.settings().pingInterval().toNanos();
+        context.metrics().roundTrip(to, System.nanoTime() - start);
+        return start + context.settings().pingInterval().toNanos();
     }
 
     private static void exchange(
-            PeerConnection connection, HttpMessageHead request, byte[] body, int expected)
+            PeerConnection connection, HttpMessageHead request, byte[] body, int expectedStatus)
             throws IOException {
         HttpMessageHead response = connection.exchange(request, body);
         String text = connection.body(response).readText();
-        if (response.status() != expected) throw PeerHeaders.unexpected(response, text);
+        if (response.status() != expectedStatus) throw PeerHeaders.unexpectedStatus(response, text);
     }
 }

@@ -36,30 +36,30 @@ import java.util.concurrent.ConcurrentHashMap;
  * </pre>
  */
 final class RaftHttpTransport implements Transport {
-    private final TransportContext local;
+    private final TransportContext context;
     private final PeerListeners listeners;
-    private final Map<Long, RemotePeer> remotes = new ConcurrentHashMap<>();
-    private final Set<InboundHttpConnection> incoming = ConcurrentHashMap.newKeySet();
+    private final Map<Long, RemotePeer> remotePeers = new ConcurrentHashMap<>();
+    private final Set<InboundHttpConnection> inboundConnections = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
     RaftHttpTransport(TransportEnv env, TransportHandler handler) {
         TransportSettings settings = TransportSettings.of(env.settings());
         this.listeners = new PeerListeners(env, settings);
-        this.local =
+        this.context =
                 new TransportContext(
                         env, settings, new GuardedHandler(handler), new SocketDeadlines());
         listeners.accept(this::serve);
     }
 
     private void serve(Socket socket, boolean secure) {
-        var connection = new InboundHttpConnection(local, socket, secure, this::remote);
-        if (incoming.size() >= local.settings().maxIncoming()) {
+        var connection = new InboundHttpConnection(context, socket, secure, this::findRemotePeer);
+        if (inboundConnections.size() >= context.settings().maxIncoming()) {
             connection.close();
             return;
         }
-        incoming.add(connection);
-        // A platform thread, because it may become a stream writer and wakes up faster than a
-        // virtual one.
+        inboundConnections.add(connection);
+        // Use a platform thread, because the connection may become a stream, and its writer wakes
+        // up faster on a platform thread than on a virtual one.
         Thread.ofPlatform()
                 .daemon()
                 .name("peer-from-" + socket.getRemoteSocketAddress())
@@ -67,43 +67,43 @@ final class RaftHttpTransport implements Transport {
                     try {
                         connection.run();
                     } finally {
-                        incoming.remove(connection);
+                        inboundConnections.remove(connection);
                     }
                 });
     }
 
-    private Optional<RemotePeer> remote(long memberId) {
-        return Optional.ofNullable(remotes.get(memberId));
+    private Optional<RemotePeer> findRemotePeer(long memberId) {
+        return Optional.ofNullable(remotePeers.get(memberId));
     }
 
     @Override
     public void putPeer(Peer peer) {
-        remotes.compute(
+        remotePeers.compute(
                 peer.memberId(),
-                (id, old) -> {
-                    if (old != null && old.peer().equals(peer)) return old;
-                    if (old != null) old.close();
-                    return closed ? null : new RemotePeer(local, peer);
+                (id, oldPeer) -> {
+                    if (oldPeer != null && oldPeer.peer().equals(peer)) return oldPeer;
+                    if (oldPeer != null) oldPeer.close();
+                    return closed ? null : new RemotePeer(context, peer);
                 });
         if (closed) removePeer(peer.memberId());
     }
 
     @Override
     public void removePeer(long memberId) {
-        RemotePeer remote = remotes.remove(memberId);
-        if (remote != null) remote.close();
+        RemotePeer remotePeer = remotePeers.remove(memberId);
+        if (remotePeer != null) remotePeer.close();
     }
 
     @Override
     public void send(long to, byte[] message) {
-        RemotePeer remote = remotes.get(to);
-        if (remote != null) remote.send(message);
+        RemotePeer remotePeer = remotePeers.get(to);
+        if (remotePeer != null) remotePeer.send(message);
     }
 
     @Override
     public CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body) {
-        RemotePeer remote = remotes.get(to);
-        if (remote != null) return remote.sendSnapshot(header, body);
+        RemotePeer remotePeer = remotePeers.get(to);
+        if (remotePeer != null) return remotePeer.sendSnapshot(header, body);
         body.close();
         return CompletableFuture.failedFuture(
                 new TransportException(
@@ -112,7 +112,9 @@ final class RaftHttpTransport implements Transport {
 
     @Override
     public OptionalLong connectedSince(long memberId) {
-        return remote(memberId).map(RemotePeer::connectedSince).orElse(OptionalLong.empty());
+        return findRemotePeer(memberId)
+                .map(RemotePeer::connectedSince)
+                .orElse(OptionalLong.empty());
     }
 
     @Override
@@ -124,9 +126,9 @@ final class RaftHttpTransport implements Transport {
     public void close() {
         closed = true;
         listeners.close();
-        remotes.keySet().forEach(this::removePeer);
-        incoming.forEach(InboundHttpConnection::close);
-        local.deadlines().close();
-        local.handler().close();
+        remotePeers.keySet().forEach(this::removePeer);
+        inboundConnections.forEach(InboundHttpConnection::close);
+        context.deadlines().close();
+        context.handler().close();
     }
 }

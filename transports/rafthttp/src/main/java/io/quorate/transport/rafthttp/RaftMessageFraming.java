@@ -88,13 +88,13 @@ final class RaftMessageFraming {
      */
     static byte[] read(DataInputStream in, int maxBytes) throws IOException {
         long length = in.readLong();
-        if (length < 0 || length > maxBytes) throw tooLarge();
+        if (length < 0 || length > maxBytes) throw messageTooLarge();
         byte[] message = in.readNBytes((int) length);
         if (message.length < length) throw new EOFException("the body ends inside a message");
         return message;
     }
 
-    static ProtocolException tooLarge() {
+    static ProtocolException messageTooLarge() {
         return new ProtocolException("message larger than " + MAX_MESSAGE_BYTES + " bytes");
     }
 }

@@ -10,18 +10,18 @@ import java.util.concurrent.TimeUnit;
 
 /** Dials successive connections for one thread, with backoff. Any thread may close it. */
 final class ReconnectingDialer {
-    private final TransportContext local;
+    private final TransportContext context;
     private final Semaphore wakeUps = new Semaphore(0);
     private volatile @Nullable PeerConnection connection;
     private volatile boolean closed;
 
-    ReconnectingDialer(TransportContext local) {
-        this.local = local;
+    ReconnectingDialer(TransportContext context) {
+        this.context = context;
     }
 
     /** Opens a connection. The caller closes it, unless {@link #close} does so first. */
     PeerConnection dial(MemberUrl url) throws IOException {
-        connection = PeerConnection.dial(local, url);
+        connection = PeerConnection.dial(context, url);
         // Checked after the assignment, so that a concurrent close() cannot miss the connection.
         if (closed) connection.close();
         return connection;
@@ -32,7 +32,7 @@ final class ReconnectingDialer {
      */
     void backOff(int failures) {
         try {
-            wakeUps.tryAcquire(local.settings().backoffNanos(failures), TimeUnit.NANOSECONDS);
+            wakeUps.tryAcquire(context.settings().backoffNanos(failures), TimeUnit.NANOSECONDS);
             wakeUps.drainPermits();
         } catch (InterruptedException e) {
             throw new AssertionError("unexpected interrupt", e);

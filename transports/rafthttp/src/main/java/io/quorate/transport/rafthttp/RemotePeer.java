@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 final class RemotePeer {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
 
-    private final TransportContext local;
+    private final TransportContext context;
     private final Peer peer;
     private final List<MemberUrl> urls;
     private final long id;
@@ -43,29 +43,29 @@ final class RemotePeer {
     private volatile OptionalLong connectedSince = OptionalLong.empty();
     private volatile boolean closed;
 
-    RemotePeer(TransportContext local, Peer peer) {
-        this.local = local;
+    RemotePeer(TransportContext context, Peer peer) {
+        this.context = context;
         this.peer = peer;
-        this.urls = PeerUrls.dialable(peer, false);
+        this.urls = PeerUrls.dialableUrls(peer, false);
         this.id = peer.memberId();
-        this.pipeline = new Pipeline(local, id, this::onConnected, this::onFailure);
+        this.pipeline = new Pipeline(context, id, this::onConnected, this::onFailure);
         this.readerDialers =
                 List.of(
-                        startReader(StreamType.MESSAGES, pipeline::setAdmittedUrl),
+                        startReader(StreamType.MESSAGES, pipeline::setVerifiedUrl),
                         startReader(StreamType.APPENDS, url -> {}));
-        start("peer-to-", pipeline);
+        startThread("peer-to-", pipeline);
     }
 
     private ReconnectingDialer startReader(
             StreamType streamType, Consumer<Optional<MemberUrl>> onAttempt) {
-        var dialer = new ReconnectingDialer(local);
-        start(
+        var dialer = new ReconnectingDialer(context);
+        startThread(
                 "peer-" + streamType.name().toLowerCase(Locale.ROOT) + "-of-",
-                new StreamReader(local, peer, urls, streamType, dialer, onAttempt));
+                new StreamReader(context, peer, urls, streamType, dialer, onAttempt));
         return dialer;
     }
 
-    private void start(String name, Runnable task) {
+    private void startThread(String name, Runnable task) {
         Thread.ofPlatform().daemon().name(name + Long.toHexString(id)).start(task);
     }
 
@@ -84,19 +84,19 @@ final class RemotePeer {
                         : null;
         if (writer == null) writer = writers.get(StreamType.MESSAGES);
         boolean dropped = !(writer == null ? pipeline.offer(message) : writer.offer(message));
-        if (dropped) local.metrics().sendFailed(id, 1);
+        if (dropped) context.metrics().sendFailed(id, 1);
         // Notify Raft once per series of drops.
         if (dropped == dropping) return;
         dropping = dropped;
-        if (dropped && connectedSince.isPresent()) local.handler().onUnreachable(id);
+        if (dropped && connectedSince.isPresent()) context.handler().onUnreachable(id);
     }
 
     CompletableFuture<Void> sendSnapshot(byte[] header, SnapshotBody body) {
-        var upload = new SnapshotUpload(local, peer, urls, header);
+        var upload = new SnapshotUpload(context, peer, urls, header);
         snapshots.add(upload);
         if (closed) upload.cancel();
         return CompletableFuture.runAsync(
-                        () -> upload.send(body), task -> start("snapshot-to-", task))
+                        () -> upload.send(body), task -> startThread("snapshot-to-", task))
                 .whenComplete((done, thrown) -> snapshots.remove(upload));
     }
 
@@ -105,7 +105,7 @@ final class RemotePeer {
      * that type.
      */
     void serveStream(StreamType streamType, PeerConnection connection) throws IOException {
-        var writer = new StreamWriter(local, id, streamType, connection);
+        var writer = new StreamWriter(context, id, streamType, connection);
         onConnected();
         StreamWriter previous = writers.put(streamType, writer);
         if (previous != null) previous.close();
@@ -116,14 +116,14 @@ final class RemotePeer {
         } finally {
             writers.remove(streamType, writer);
             writer.close();
-            if (!closed) local.handler().onUnreachable(id);
+            if (!closed) context.handler().onUnreachable(id);
         }
     }
 
     private synchronized void onConnected() {
         if (closed || connectedSince.isPresent()) return;
         connectedSince = OptionalLong.of(System.nanoTime());
-        local.metrics().connected(id);
+        context.metrics().connected(id);
         LOG.log(INFO, "connected to peer " + Long.toHexString(id));
     }
 
@@ -131,7 +131,7 @@ final class RemotePeer {
         if (disconnect()) {
             LOG.log(WARNING, "lost the connection to peer " + Long.toHexString(id) + ": " + reason);
         }
-        if (!closed) local.handler().onUnreachable(id);
+        if (!closed) context.handler().onUnreachable(id);
     }
 
     /** Marks the peer as disconnected. Returns false if it already was. */
@@ -139,7 +139,7 @@ final class RemotePeer {
         snapshots.forEach(SnapshotUpload::cancel);
         if (connectedSince.isEmpty()) return false;
         connectedSince = OptionalLong.empty();
-        local.metrics().disconnected(id);
+        context.metrics().disconnected(id);
         return true;
     }
 

@@ -30,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 final class SnapshotUpload extends OutputStream {
     static final String PATH = "/raft/snapshot";
 
-    private final TransportContext local;
+    private final TransportContext context;
     private final Peer peer;
     private final List<MemberUrl> urls;
     private final byte[] header;
@@ -40,14 +40,14 @@ final class SnapshotUpload extends OutputStream {
     private final CompletableFuture<Optional<IOException>> response = new CompletableFuture<>();
 
     // Null until the first write.
-    private @Nullable ChunkedOutputStream chunks;
+    private @Nullable ChunkedOutputStream chunkedBody;
 
-    SnapshotUpload(TransportContext local, Peer peer, List<MemberUrl> urls, byte[] header) {
-        this.local = local;
+    SnapshotUpload(TransportContext context, Peer peer, List<MemberUrl> urls, byte[] header) {
+        this.context = context;
         this.peer = peer;
         this.urls = urls;
         this.header = header;
-        this.dialer = new ReconnectingDialer(local);
+        this.dialer = new ReconnectingDialer(context);
     }
 
     /**
@@ -60,14 +60,14 @@ final class SnapshotUpload extends OutputStream {
             var buffer = new BufferedOutputStream(this, PeerConnection.BUFFER_BYTES);
             body.writeTo(buffer);
             buffer.flush();
-            chunks().finish();
-            chunks().flush();
+            openBodyIfNeeded().finish();
+            openBodyIfNeeded().flush();
             if (response.join().isPresent()) throw response.join().get();
         } catch (IOException | RuntimeException e) {
             // The receiver's rejection is more informative than the broken pipe that follows it.
             Optional<IOException> rejection = response.getNow(Optional.empty());
             Exception cause = rejection.isPresent() ? rejection.get() : e;
-            local.metrics().sendFailed(peer.memberId(), 1);
+            context.metrics().sendFailed(peer.memberId(), 1);
             throw new TransportException(
                     "failed to send snapshot to peer %x: %s"
                             .formatted(peer.memberId(), cause.getMessage()),
@@ -94,45 +94,45 @@ final class SnapshotUpload extends OutputStream {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
-        chunks().write(bytes, offset, length);
-        chunks().flush();
-        local.metrics().sent(peer.memberId(), length);
+        openBodyIfNeeded().write(bytes, offset, length);
+        openBodyIfNeeded().flush();
+        context.metrics().sent(peer.memberId(), length);
     }
 
-    private ChunkedOutputStream chunks() throws IOException {
-        if (urls.isEmpty()) throw PeerUrls.noneDialable();
-        for (Iterator<MemberUrl> untried = urls.iterator(); chunks == null; ) {
-            MemberUrl url = untried.next();
+    private ChunkedOutputStream openBodyIfNeeded() throws IOException {
+        if (urls.isEmpty()) throw PeerUrls.noDialableUrlException();
+        for (Iterator<MemberUrl> remainingUrls = urls.iterator(); chunkedBody == null; ) {
+            MemberUrl url = remainingUrls.next();
             PeerConnection connection;
             try {
                 connection = dialer.dial(url);
             } catch (IOException e) {
-                if (untried.hasNext()) continue;
+                if (remainingUrls.hasNext()) continue;
                 throw e;
             }
-            begin(connection, url);
+            startRequest(connection, url);
         }
-        return chunks;
+        return chunkedBody;
     }
 
-    private void begin(PeerConnection connection, MemberUrl url) throws IOException {
+    private void startRequest(PeerConnection connection, MemberUrl url) throws IOException {
         connection.disableReadTimeout();
         connection.disableWriteTimeout();
         Thread.ofVirtual()
                 .name("snapshot-answer-of-" + Long.toHexString(peer.memberId()))
                 .start(() -> readResponse(connection));
-        HttpMessageHead request = PeerHeaders.request(local, "POST", PATH, peer.memberId(), url);
-        chunks =
+        HttpMessageHead request = PeerHeaders.request(context, "POST", PATH, peer.memberId(), url);
+        chunkedBody =
                 request.with("Content-Type", "application/octet-stream")
                         .writeChunked(connection.out());
-        RaftMessageFraming.write(new DataOutputStream(chunks), header);
+        RaftMessageFraming.write(new DataOutputStream(chunkedBody), header);
     }
 
     private void readResponse(PeerConnection connection) {
         try {
             HttpMessageHead head = HttpMessageHead.read(connection.in());
             if (head.status() != HTTP_NO_CONTENT) {
-                throw PeerHeaders.unexpected(head, connection.body(head).readText());
+                throw PeerHeaders.unexpectedStatus(head, connection.body(head).readText());
             }
             response.complete(Optional.empty());
         } catch (IOException e) {

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 final class StreamReader implements Runnable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
 
-    private final TransportContext local;
+    private final TransportContext context;
     private final Peer peer;
     private final List<MemberUrl> urls;
     private final StreamType streamType;
@@ -33,17 +33,17 @@ final class StreamReader implements Runnable {
     /**
      * Creates a reader.
      *
-     * @param onAttempt receives the result of each attempt: the URL at which the peer admitted this
-     *     member, or empty
+     * @param onAttempt receives the result of each attempt: the URL at which the request passed the
+     *     peer's checks, or empty if the attempt failed
      */
     StreamReader(
-            TransportContext local,
+            TransportContext context,
             Peer peer,
             List<MemberUrl> urls,
             StreamType streamType,
             ReconnectingDialer dialer,
             Consumer<Optional<MemberUrl>> onAttempt) {
-        this.local = local;
+        this.context = context;
         this.peer = peer;
         this.urls = urls;
         this.streamType = streamType;
@@ -78,38 +78,50 @@ final class StreamReader implements Runnable {
     private void readStream(PeerConnection connection, MemberUrl url) throws IOException {
         HttpMessageHead request =
                 PeerHeaders.request(
-                        local, "GET", streamType.path(local.id()), peer.memberId(), url);
+                        context,
+                        "GET",
+                        streamType.path(context.localMemberId()),
+                        peer.memberId(),
+                        url);
         HttpMessageHead response = connection.exchange(request, new byte[0]);
         HttpBodyInputStream body = connection.body(response);
-        PeerHeaders.checkStreamResponse(local, response, body, url);
+        PeerHeaders.checkStreamResponse(context, response, body, url);
         onAttempt.accept(Optional.of(url));
         if (response.status() != HTTP_OK) return;
         failures = 0;
         lastError = "";
-        StreamType.Decoder decoder = streamType.decoder(body, peer.memberId(), local.id());
+        StreamType.Decoder decoder =
+                streamType.decoder(body, peer.memberId(), context.localMemberId());
         try {
-            while (true) local.deliver(peer.memberId(), decoder.next());
+            while (true) context.deliver(peer.memberId(), decoder.next());
         } finally {
-            if (!dialer.isClosed()) local.metrics().receiveFailed(peer.memberId());
+            if (!dialer.isClosed()) context.metrics().receiveFailed(peer.memberId());
         }
     }
 
-    /** Logs a peer that is down at INFO, and does not repeat the same error. */
+    /**
+     * Reports a failed attempt. A peer that is down is logged at INFO, and the same error is not
+     * logged twice in a row.
+     */
     private void reportFailure(MemberUrl url, Exception e) {
         if (e instanceof PeerRejectedException rejected) {
-            local.handler().onRejected(peer.memberId(), rejected.reason(), rejected.getMessage());
+            context.handler().onRejected(peer.memberId(), rejected.reason(), rejected.getMessage());
             return;
         }
         String error = Objects.requireNonNullElse(e.getMessage(), "end of stream");
-        boolean down =
+        boolean peerIsDown =
                 e instanceof SocketException
                         || e instanceof SocketTimeoutException
                         || e instanceof EOFException;
-        if (down ? lastError.isEmpty() : !error.equals(lastError)) {
+        if (peerIsDown ? lastError.isEmpty() : !error.equals(lastError)) {
             LOG.log(
-                    down ? INFO : WARNING,
+                    peerIsDown ? INFO : WARNING,
                     "no stream from peer %x at %s%s: %s"
-                            .formatted(peer.memberId(), url, streamType.path(local.id()), error));
+                            .formatted(
+                                    peer.memberId(),
+                                    url,
+                                    streamType.path(context.localMemberId()),
+                                    error));
             lastError = error;
         }
     }

@@ -53,7 +53,7 @@ enum StreamType {
         RaftMessageFraming.write(out, message);
     }
 
-    void keepAlive(DataOutputStream out) throws IOException {
+    void writeKeepAlive(DataOutputStream out) throws IOException {
         switch (this) {
             case MESSAGES -> RaftMessageFraming.write(out, RaftMessageFraming.KEEP_ALIVE);
             case APPENDS -> out.write(MsgAppV2Decoder.KEEP_ALIVE);

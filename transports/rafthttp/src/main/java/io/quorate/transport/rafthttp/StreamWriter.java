@@ -11,19 +11,19 @@ import java.util.List;
 
 /** Writes queued messages to a stream that a peer has requested. */
 final class StreamWriter {
-    private final TransportContext local;
+    private final TransportContext context;
     private final long to;
     private final StreamType streamType;
     private final PeerConnection connection;
     private final MessageQueue queue;
 
     StreamWriter(
-            TransportContext local, long to, StreamType streamType, PeerConnection connection) {
-        this.local = local;
+            TransportContext context, long to, StreamType streamType, PeerConnection connection) {
+        this.context = context;
         this.to = to;
         this.streamType = streamType;
         this.connection = connection;
-        this.queue = local.newQueue();
+        this.queue = context.newQueue();
     }
 
     /** Queues a message, and returns false if it is dropped. Thread-safe. */
@@ -41,12 +41,12 @@ final class StreamWriter {
                     connection.awaitPeerClose();
                     close();
                 });
-        var chunks = PeerHeaders.response(local, HTTP_OK).writeChunked(connection.out());
+        var chunks = PeerHeaders.response(context, HTTP_OK).writeChunked(connection.out());
         var out = new DataOutputStream(chunks);
         out.flush();
         List<byte[]> batch = new ArrayList<>();
         try {
-            while (queue.drainTo(batch, local.settings().pingInterval().toNanos())) {
+            while (queue.drainTo(batch, context.settings().pingInterval().toNanos())) {
                 write(out, batch);
                 batch.clear();
             }
@@ -56,19 +56,19 @@ final class StreamWriter {
     }
 
     private void write(DataOutputStream out, List<byte[]> batch) throws IOException {
-        if (batch.isEmpty()) streamType.keepAlive(out);
+        if (batch.isEmpty()) streamType.writeKeepAlive(out);
         long bytes = 0;
         for (byte[] message : batch) {
             streamType.write(out, message);
             bytes += message.length;
         }
         out.flush();
-        local.metrics().sent(to, bytes);
+        context.metrics().sent(to, bytes);
     }
 
     /** Drops the queued messages and closes the connection. Thread-safe. */
     void close() {
-        local.metrics().sendFailed(to, queue.suspend());
+        context.metrics().sendFailed(to, queue.suspend());
         queue.close();
         connection.close();
     }

@@ -13,7 +13,7 @@ record TransportContext(
         TransportSettings settings,
         GuardedHandler handler,
         SocketDeadlines deadlines) {
-    long id() {
+    long localMemberId() {
         return env.self().memberId();
     }
 

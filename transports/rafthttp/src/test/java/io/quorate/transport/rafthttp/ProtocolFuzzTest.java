@@ -67,7 +67,7 @@ class ProtocolFuzzTest {
             var bytes = new ByteArrayOutputStream();
             var out = new DataOutputStream(bytes);
             out.write(streamType.ordinal());
-            streamType.keepAlive(out);
+            streamType.writeKeepAlive(out);
             streamType.write(out, append);
             if (streamType == StreamType.APPENDS) {
                 out.write(MsgAppV2Decoder.APP_ENTRIES);

@@ -47,22 +47,24 @@ final class ProtocolTest {
     private static final String CLUSTER_HEADERS =
             "X-Etcd-Cluster-Id: c1\r\nX-Server-Version: 3.5.9\r\n";
 
-    private final List<Closeable> open = new ArrayList<>();
+    private final List<Closeable> openSockets = new ArrayList<>();
     private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
-    private final ServerSocket etcd = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private final ServerSocket etcdServerSocket =
+            new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final Transport transport =
             new RaftHttpTransportProvider().open(new Env(), new Handler());
 
     ProtocolTest() throws IOException {
-        etcd.setSoTimeout(60_000);
-        transport.putPeer(new Peer(0xb2, List.of("http://localhost:" + etcd.getLocalPort())));
+        etcdServerSocket.setSoTimeout(60_000);
+        transport.putPeer(
+                new Peer(0xb2, List.of("http://localhost:" + etcdServerSocket.getLocalPort())));
     }
 
     @AfterEach
     void close() throws IOException {
         transport.close();
-        etcd.close();
-        for (Closeable socket : open) socket.close();
+        etcdServerSocket.close();
+        for (Closeable socket : openSockets) socket.close();
     }
 
     @Test
@@ -86,13 +88,13 @@ final class ProtocolTest {
                 "00 02"
                         + framed(fullMessage)
                         + "01"
-                        + number(2)
+                        + hexLong(2)
                         + framed("10051809")
                         + framed("1005180a")
-                        + number(8)
+                        + hexLong(8)
                         + "00 01"
-                        + number(0)
-                        + number(10));
+                        + hexLong(0)
+                        + hexLong(10));
         assertReceived(fullMessage);
         assertReceived("0803 10a101 18b201 2005 2805 3008 3a04 10051809 3a04 1005180a 4008");
         assertReceived("0803 10a101 18b201 2005 2805 300a 400a");
@@ -135,30 +137,31 @@ final class ProtocolTest {
         requestStream("msgapp");
         StreamType.Decoder messages =
                 StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
-        byte[] large = Arrays.copyOf(bytes(APPEND), 1 << 20);
-        for (int i = 0; i < 1000; i++) transport.send(0xb2, large);
+        byte[] largeAppend = Arrays.copyOf(bytes(APPEND), 1 << 20);
+        for (int i = 0; i < 1000; i++) transport.send(0xb2, largeAppend);
         transport.send(0xb2, bytes(VOTE));
         assertArrayEquals(bytes(VOTE), messages.next());
     }
 
     @Test
     void newStreamReplacesOldOne() throws Exception {
-        StreamType.Decoder old =
+        StreamType.Decoder oldStream =
                 StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
-        StreamType.Decoder fresh =
+        StreamType.Decoder newStream =
                 StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
-        assertThrows(EOFException.class, old::next);
+        assertThrows(EOFException.class, oldStream::next);
         transport.send(0xb2, bytes(VOTE));
-        assertArrayEquals(bytes(VOTE), fresh.next());
+        assertArrayEquals(bytes(VOTE), newStream.next());
     }
 
     @Test
     @Tag("PE-04")
     void postedMessageIsDelivered() throws Exception {
         assertResponse(
-                "204 ", sendRequest("POST /raft", from("b2") + "Content-Length: 2\r\n", "hi"));
+                "204 ",
+                sendRequest("POST /raft", senderHeaders("b2") + "Content-Length: 2\r\n", "hi"));
         assertReceived("6869");
-        assertResponse("405 Method Not Allowed", sendRequest("GET /raft", from("b2"), ""));
+        assertResponse("405 Method Not Allowed", sendRequest("GET /raft", senderHeaders("b2"), ""));
     }
 
     @Test
@@ -171,7 +174,7 @@ final class ProtocolTest {
     @Test
     @Tag("PE-06")
     void snapshotIsAcceptedOnlyWithLastChunk() throws Exception {
-        String fields = from("b2") + "Transfer-Encoding: chunked\r\n";
+        String fields = senderHeaders("b2") + "Transfer-Encoding: chunked\r\n";
         String chunks = "b\r\n\0\0\0\0\0\0\0\1mfi\r\n2\r\nle\r\n";
         assertEquals(500, sendRequest("POST /raft/snapshot", fields, chunks).head().status());
         assertNull(received.poll());
@@ -188,17 +191,18 @@ final class ProtocolTest {
         String get = "GET /raft/stream/message/";
         assertResponse(
                 "412 cluster ID mismatch",
-                sendRequest(get + "b2", from("b2").replace("c1", "c2"), ""));
+                sendRequest(get + "b2", senderHeaders("b2").replace("c1", "c2"), ""));
         assertResponse(
                 "412 incompatible version",
-                sendRequest(get + "b2", from("b2").replace("3.5", "2.3"), ""));
+                sendRequest(get + "b2", senderHeaders("b2").replace("3.5", "2.3"), ""));
         assertResponse(
                 "412 to field mismatch",
-                sendRequest(get + "b2", from("b2") + "X-Raft-To: a2\r\n", ""));
-        assertResponse("404 error sender not found", sendRequest(get + "b3", from("b3"), ""));
-        assertResponse("404 invalid path", sendRequest(get + "b2", from("b3"), ""));
-        assertResponse("410 removed member", sendRequest(get + "dead", from("dead"), ""));
-        assertEquals(403, sendRequest("POST /raft", from("dead"), "").head().status());
+                sendRequest(get + "b2", senderHeaders("b2") + "X-Raft-To: a2\r\n", ""));
+        assertResponse(
+                "404 error sender not found", sendRequest(get + "b3", senderHeaders("b3"), ""));
+        assertResponse("404 invalid path", sendRequest(get + "b2", senderHeaders("b3"), ""));
+        assertResponse("410 removed member", sendRequest(get + "dead", senderHeaders("dead"), ""));
+        assertEquals(403, sendRequest("POST /raft", senderHeaders("dead"), "").head().status());
     }
 
     @Test
@@ -221,15 +225,15 @@ final class ProtocolTest {
         }
     }
 
-    private Exchange exchange(Socket socket) throws IOException {
-        open.add(socket);
+    private Exchange readExchange(Socket socket) throws IOException {
+        openSockets.add(socket);
         socket.setSoTimeout(60_000);
         return new Exchange(socket, HttpMessageHead.read(socket.getInputStream()));
     }
 
     private Exchange acceptRequest(String path) throws IOException {
         while (true) {
-            Exchange exchange = exchange(etcd.accept());
+            Exchange exchange = readExchange(etcdServerSocket.accept());
             if (exchange.head().line().equals("GET " + path + " HTTP/1.1")) return exchange;
         }
     }
@@ -244,7 +248,9 @@ final class ProtocolTest {
 
     private Exchange requestStream(String streamType) throws IOException {
         return sendRequest(
-                "GET /raft/stream/" + streamType + "/b2", from("b2") + "X-Raft-To: a1\r\n", "");
+                "GET /raft/stream/" + streamType + "/b2",
+                senderHeaders("b2") + "X-Raft-To: a1\r\n",
+                "");
     }
 
     private Exchange sendRequest(String line, String fields, String body) throws IOException {
@@ -253,10 +259,10 @@ final class ProtocolTest {
         socket.getOutputStream()
                 .write((line + " HTTP/1.1\r\n" + fields + "\r\n" + body).getBytes(ISO_8859_1));
         if (!body.isEmpty()) socket.shutdownOutput();
-        return exchange(socket);
+        return readExchange(socket);
     }
 
-    private static String from(String id) {
+    private static String senderHeaders(String id) {
         return CLUSTER_HEADERS + "X-Server-From: " + id + "\r\nX-Peerurls: http://localhost:1\r\n";
     }
 
@@ -269,10 +275,10 @@ final class ProtocolTest {
     }
 
     private static String framed(String hex) {
-        return number(bytes(hex).length) + hex;
+        return hexLong(bytes(hex).length) + hex;
     }
 
-    private static String number(long number) {
+    private static String hexLong(long number) {
         return "%016x".formatted(number);
     }
 

@@ -35,6 +35,6 @@ public final class TcpTransportProvider implements TransportProvider {
 
     @Override
     public Transport open(TransportEnv env, TransportHandler handler) {
-        return FramedTransport.open(env, handler, new TcpCarrier());
+        return FramedTransport.open(env, handler, new TcpPipeFactory());
     }
 }

@@ -76,7 +76,7 @@ public record ClientConfig(
         endpoints = endpoints.stream().filter(endpoint -> !endpoint.isBlank()).toList();
         Objects.requireNonNull(tls, "tls");
         Objects.requireNonNull(credentials, "credentials");
-        Objects.requireNonNull(threadFactory, "threads");
+        Objects.requireNonNull(threadFactory, "threadFactory");
         if (endpoints.isEmpty()) {
             throw new IllegalArgumentException("no endpoints");
         }
@@ -159,7 +159,7 @@ public record ClientConfig(
     }
 
     /** Returns a copy with the given {@link #maxSendBytes} and {@link #maxReceiveBytes}. */
-    public ClientConfig withLimits(int sendBytes, int receiveBytes) {
+    public ClientConfig withMaxMessageBytes(int sendBytes, int receiveBytes) {
         return with(builder -> {
             builder.maxSendBytes = sendBytes;
             builder.maxReceiveBytes = receiveBytes;
@@ -172,15 +172,15 @@ public record ClientConfig(
     }
 
     /** Returns a copy with the given {@link #retries} and {@link #retryBackoff}. */
-    public ClientConfig withRetries(int attempts, Duration backoff) {
+    public ClientConfig withRetries(int maxRetries, Duration backoff) {
         return with(builder -> {
-            builder.retries = attempts;
+            builder.retries = maxRetries;
             builder.retryBackoff = backoff;
         });
     }
 
     /** Returns a copy with the given thread factory. */
-    public ClientConfig withThreads(ThreadFactory factory) {
+    public ClientConfig withThreadFactory(ThreadFactory factory) {
         return with(builder -> builder.threadFactory = factory);
     }
 

@@ -63,6 +63,6 @@ public record ClientTlsConfig(
      * @throws GeneralSecurityException if a certificate or key is invalid
      */
     public SSLContext context() throws IOException, GeneralSecurityException {
-        return TlsSockets.context(Optional.of(this));
+        return TlsSockets.createSslContext(Optional.of(this));
     }
 }

@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 
 /**
- * A failed attempt to connect to an endpoint. The message gives the cause and the next step.
+ * A failed attempt to connect to an endpoint. The message gives the cause and a suggested remedy.
  *
- * <p>An RPC that fails because no endpoint could be reached has the last of these in its chain of
- * causes, whether its code is UNAVAILABLE or DEADLINE_EXCEEDED.
+ * <p>If an RPC fails because no endpoint could be reached, its cause chain contains the last such
+ * exception, whether the status code is UNAVAILABLE or DEADLINE_EXCEEDED.
  */
 public final class ConnectionException extends IOException {
     private static final long serialVersionUID = 1;

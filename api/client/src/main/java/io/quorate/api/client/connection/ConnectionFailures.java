@@ -26,7 +26,7 @@ final class ConnectionFailures {
 
     private ConnectionFailures() {}
 
-    /** Explains a failure to open the socket. */
+    /** Classifies a failure to open the socket. */
     static ConnectionException fromDial(ClientEndpoint endpoint, Exception e) {
         Reason reason =
                 e instanceof UnknownHostException ? Reason.UNKNOWN_HOST : Reason.UNREACHABLE;
@@ -34,10 +34,10 @@ final class ConnectionFailures {
     }
 
     /**
-     * Explains a failure of the TLS handshake.
+     * Classifies a failure of the TLS handshake.
      *
-     * @param negotiated whether the server had already selected an application protocol. If it
-     *     closes the connection after that, it has rejected the client's part of the handshake
+     * @param negotiated whether the server had already selected an application protocol. A server
+     *     that closes the connection after that has rejected the client's part of the handshake
      */
     static ConnectionException fromHandshake(
             ClientEndpoint endpoint,
@@ -64,8 +64,9 @@ final class ConnectionFailures {
     }
 
     /**
-     * Explains a connection that ended before the server's HTTP/2 SETTINGS. With TLS 1.3 that is
-     * when a server rejects the client's certificate, and a reset may overtake its alert.
+     * Classifies a connection that closed before the server's HTTP/2 SETTINGS arrived. With TLS
+     * 1.3, a server rejects the client certificate at this point, and the TCP reset may arrive
+     * before the TLS alert.
      */
     static ConnectionException fromPreface(
             ClientEndpoint endpoint, Optional<ClientTlsConfig> tls, String message) {
@@ -75,7 +76,7 @@ final class ConnectionFailures {
     }
 
     private static Reason classifyServerCertificateError(String message) {
-        // This one comes first: its hint may quote any of the other messages.
+        // Checked first, because the hint in this message may quote any of the other messages.
         if (message.contains("signed by unknown authority")) return Reason.UNKNOWN_AUTHORITY;
         if (message.contains("has expired or is not yet valid")) return Reason.CERTIFICATE_EXPIRED;
         return WRONG_HOST.matcher(message).find()

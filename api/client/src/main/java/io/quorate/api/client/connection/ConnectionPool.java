@@ -105,7 +105,7 @@ public final class ConnectionPool implements AutoCloseable {
             if (closed) {
                 return CompletableFuture.failedFuture(new IOException("the client is closed"));
             }
-            state = choose();
+            state = selectEndpoint();
             if (state.connection != null && state.connection.isUsable()) {
                 return CompletableFuture.completedFuture(state.connection);
             }
@@ -119,7 +119,7 @@ public final class ConnectionPool implements AutoCloseable {
         return connecting;
     }
 
-    private EndpointState choose() {
+    private EndpointState selectEndpoint() {
         for (int i = 0; i < states.size(); i++) {
             EndpointState state = states.get((nextIndex + i) % states.size());
             if (state.isEligible()) {
@@ -191,42 +191,42 @@ public final class ConnectionPool implements AutoCloseable {
      * completed.
      */
     public void replace(List<String> endpoints) {
-        List<EndpointState> requested = parseEndpoints(endpoints);
-        List<GrpcClientConnection> dropped = new ArrayList<>();
+        List<EndpointState> requestedStates = parseEndpoints(endpoints);
+        List<GrpcClientConnection> droppedConnections = new ArrayList<>();
         synchronized (this) {
-            List<EndpointState> kept = new ArrayList<>();
-            for (EndpointState state : requested) {
-                EndpointState retained = state;
-                for (EndpointState old : states) {
-                    if (old.endpoint.equals(state.endpoint)) {
-                        retained = old;
+            List<EndpointState> newStates = new ArrayList<>();
+            for (EndpointState state : requestedStates) {
+                EndpointState retainedState = state;
+                for (EndpointState oldState : states) {
+                    if (oldState.endpoint.equals(state.endpoint)) {
+                        retainedState = oldState;
                     }
                 }
-                kept.add(retained);
+                newStates.add(retainedState);
             }
-            for (EndpointState old : states) {
-                if (!kept.contains(old) && old.connection != null) {
-                    dropped.add(old.connection);
+            for (EndpointState oldState : states) {
+                if (!newStates.contains(oldState) && oldState.connection != null) {
+                    droppedConnections.add(oldState.connection);
                 }
             }
-            states = kept;
+            states = newStates;
             nextIndex = 0;
         }
-        dropped.forEach(GrpcClientConnection::shutdown);
+        droppedConnections.forEach(GrpcClientConnection::shutdown);
     }
 
     @Override
     public void close() {
-        List<GrpcClientConnection> open = new ArrayList<>();
+        List<GrpcClientConnection> openConnections = new ArrayList<>();
         synchronized (this) {
             closed = true;
             for (EndpointState state : states) {
                 if (state.connection != null) {
-                    open.add(state.connection);
+                    openConnections.add(state.connection);
                 }
             }
         }
-        for (GrpcClientConnection connection : open) {
+        for (GrpcClientConnection connection : openConnections) {
             connection.shutdownNow(Status.CANCELLED.withDescription("the client was closed"));
         }
     }

@@ -38,10 +38,10 @@ final class SocketConnection implements ByteSink {
     private final InputStream in;
     private final OutputStream out;
 
-    private SocketConnection(Socket rawSocket, Socket stream) throws IOException {
+    private SocketConnection(Socket rawSocket, Socket applicationSocket) throws IOException {
         this.rawSocket = rawSocket;
-        this.in = stream.getInputStream();
-        this.out = stream.getOutputStream();
+        this.in = applicationSocket.getInputStream();
+        this.out = applicationSocket.getOutputStream();
     }
 
     /**

@@ -27,7 +27,7 @@ final class TlsSockets {
             throws IOException {
         SSLContext context;
         try {
-            context = context(tls);
+            context = createSslContext(tls);
         } catch (IOException | GeneralSecurityException e) {
             throw new ConnectionException(
                     endpoint, Reason.INVALID_TLS_FILES, "TLS settings: " + e.getMessage(), e);
@@ -64,12 +64,15 @@ final class TlsSockets {
         return tlsSocket;
     }
 
-    /** Names from DNS may have a trailing dot; names in certificates and SNI do not. */
+    /**
+     * Removes the trailing dot that a DNS name may have, because names in certificates and SNI have
+     * none.
+     */
     private static String stripTrailingDot(String name) {
         return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
     }
 
-    static SSLContext context(Optional<ClientTlsConfig> settings)
+    static SSLContext createSslContext(Optional<ClientTlsConfig> settings)
             throws IOException, GeneralSecurityException {
         return ClientSslContexts.create(
                 settings.flatMap(ClientTlsConfig::trustedCa),

@@ -46,9 +46,9 @@ final class ClientTlsConfigIT {
 
     @BeforeAll
     static void generateCertificates() throws Exception {
-        generate("server", "RSA", "-ext", "san=ip:127.0.0.1,dns:localhost");
-        generate("other", "RSA", "-ext", "san=dns:elsewhere.example");
-        generate("client", "EC");
+        generateCertificate("server", "RSA", "-ext", "san=ip:127.0.0.1,dns:localhost");
+        generateCertificate("other", "RSA", "-ext", "san=dns:elsewhere.example");
+        generateCertificate("client", "EC");
     }
 
     @AfterEach
@@ -57,7 +57,7 @@ final class ClientTlsConfigIT {
         cluster.close();
     }
 
-    private static void generate(String name, String algorithm, String... extraArguments)
+    private static void generateCertificate(String name, String algorithm, String... extraArguments)
             throws Exception {
         Path store = dir.resolve(name + ".p12");
         List<String> command =
@@ -83,22 +83,22 @@ final class ClientTlsConfigIT {
         }
         command.addAll(List.of(extraArguments));
         Path log = dir.resolve("keytool.log");
-        int exit =
+        int exitCode =
                 new ProcessBuilder(command)
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start()
                         .waitFor();
-        assertEquals(0, exit, () -> read(log));
+        assertEquals(0, exitCode, () -> read(log));
         KeyStore keys = KeyStore.getInstance("PKCS12");
         try (InputStream in = Files.newInputStream(store)) {
             keys.load(in, PASSWORD);
         }
-        pem(name + ".crt", "CERTIFICATE", keys.getCertificate(name).getEncoded());
-        pem(name + ".key", "PRIVATE KEY", keys.getKey(name, PASSWORD).getEncoded());
+        writePem(name + ".crt", "CERTIFICATE", keys.getCertificate(name).getEncoded());
+        writePem(name + ".key", "PRIVATE KEY", keys.getKey(name, PASSWORD).getEncoded());
         switch (keys.getKey(name, PASSWORD)) {
-            case RSAPrivateCrtKey key -> pem(name + ".old.key", "RSA PRIVATE KEY", pkcs1(key));
-            case ECPrivateKey key -> pem(name + ".old.key", "EC PRIVATE KEY", sec1(key));
+            case RSAPrivateCrtKey key -> writePem(name + ".old.key", "RSA PRIVATE KEY", pkcs1(key));
+            case ECPrivateKey key -> writePem(name + ".old.key", "EC PRIVATE KEY", sec1(key));
             default -> throw new AssertionError(algorithm);
         }
     }
@@ -111,7 +111,7 @@ final class ClientTlsConfigIT {
         }
     }
 
-    private static void pem(String file, String label, byte[] der) throws IOException {
+    private static void writePem(String file, String label, byte[] der) throws IOException {
         Files.writeString(
                 dir.resolve(file),
                 "a comment before the block\n-----BEGIN "
@@ -127,15 +127,15 @@ final class ClientTlsConfigIT {
     private static byte[] pkcs1(RSAPrivateCrtKey key) {
         return der(
                 0x30,
-                integer(BigInteger.ZERO),
-                integer(key.getModulus()),
-                integer(key.getPublicExponent()),
-                integer(key.getPrivateExponent()),
-                integer(key.getPrimeP()),
-                integer(key.getPrimeQ()),
-                integer(key.getPrimeExponentP()),
-                integer(key.getPrimeExponentQ()),
-                integer(key.getCrtCoefficient()));
+                derInteger(BigInteger.ZERO),
+                derInteger(key.getModulus()),
+                derInteger(key.getPublicExponent()),
+                derInteger(key.getPrivateExponent()),
+                derInteger(key.getPrimeP()),
+                derInteger(key.getPrimeQ()),
+                derInteger(key.getPrimeExponentP()),
+                derInteger(key.getPrimeExponentQ()),
+                derInteger(key.getCrtCoefficient()));
     }
 
     /** Encodes a key as specified in RFC 5915, with a named curve. */
@@ -145,10 +145,10 @@ final class ClientTlsConfigIT {
         int n = Math.min(number.length, 32);
         System.arraycopy(number, number.length - n, secret, 32 - n, n);
         byte[] secp256r1 = {0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 3, 1, 7};
-        return der(0x30, integer(BigInteger.ONE), der(4, secret), der(0xa0, der(6, secp256r1)));
+        return der(0x30, derInteger(BigInteger.ONE), der(4, secret), der(0xa0, der(6, secp256r1)));
     }
 
-    private static byte[] integer(BigInteger number) {
+    private static byte[] derInteger(BigInteger number) {
         return der(2, number.toByteArray());
     }
 
@@ -175,7 +175,7 @@ final class ClientTlsConfigIT {
         return dir.resolve(name);
     }
 
-    private String start(String certificate, boolean mutual) throws IOException {
+    private String startServer(String certificate, boolean mutual) throws IOException {
         var ssl =
                 GrpcSslContexts.forServer(
                         file(certificate + ".crt").toFile(), file(certificate + ".key").toFile());
@@ -207,7 +207,7 @@ final class ClientTlsConfigIT {
     void connectsToTrustedServer() throws IOException {
         Client client =
                 client(
-                        start("server", false),
+                        startServer("server", false),
                         Optional.of(ClientTlsConfig.trusting(file("server.crt"))));
         client.kv().put("a", "x".repeat(1_000_000));
         assertEquals(1_000_000, client.kv().get("a").orElseThrow().getValue().size());
@@ -215,7 +215,7 @@ final class ClientTlsConfigIT {
 
     @Test
     void mutualTlsWorksWithPkcs8AndSec1Keys() throws IOException {
-        String endpoint = start("server", true);
+        String endpoint = startServer("server", true);
         for (String key : List.of("client.key", "client.old.key")) {
             ClientTlsConfig tls =
                     ClientTlsConfig.mutual(file("server.crt"), file("client.crt"), file(key));
@@ -232,46 +232,47 @@ final class ClientTlsConfigIT {
     @Test
     void mutualTlsServerRejectsClientWithoutCertificate() throws IOException {
         failureMessage(
-                start("server", true), Optional.of(ClientTlsConfig.trusting(file("server.crt"))));
+                startServer("server", true),
+                Optional.of(ClientTlsConfig.trusting(file("server.crt"))));
         assertEquals(1, cluster.revision());
     }
 
     @Test
     void untrustedServerIsRejected() throws IOException {
-        String endpoint = start("server", false);
+        String endpoint = startServer("server", false);
         failureMessage(endpoint, Optional.empty());
         failureMessage(endpoint, Optional.of(ClientTlsConfig.trusting(file("other.crt"))));
     }
 
     @Test
     void hostNameMustMatchUnlessServerNameIsSet() throws IOException {
-        String endpoint = start("other", false);
+        String endpoint = startServer("other", false);
         failureMessage(endpoint, Optional.of(ClientTlsConfig.trusting(file("other.crt"))));
-        ClientTlsConfig named =
+        ClientTlsConfig tlsWithServerName =
                 new ClientTlsConfig(
                         Optional.of(file("other.crt")),
                         Optional.empty(),
                         Optional.empty(),
                         false,
                         Optional.of("elsewhere.example"));
-        client(endpoint, Optional.of(named)).kv().get("a");
+        client(endpoint, Optional.of(tlsWithServerName)).kv().get("a");
     }
 
     @Test
     void verificationCanBeSkipped() throws IOException {
-        ClientTlsConfig insecure =
+        ClientTlsConfig insecureTls =
                 new ClientTlsConfig(
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
                         true,
                         Optional.empty());
-        client(start("other", false), Optional.of(insecure)).kv().get("a");
+        client(startServer("other", false), Optional.of(insecureTls)).kv().get("a");
     }
 
     @Test
     void errorNamesMissingOrInvalidFile() throws IOException {
-        String endpoint = start("server", false);
+        String endpoint = startServer("server", false);
         Path missing = file("missing.crt");
         assertTrue(
                 failureMessage(endpoint, Optional.of(ClientTlsConfig.trusting(missing)))
@@ -280,10 +281,10 @@ final class ClientTlsConfigIT {
         assertTrue(
                 failureMessage(endpoint, Optional.of(ClientTlsConfig.trusting(key)))
                         .contains(key + " contains no PEM certificate"));
-        ClientTlsConfig swapped =
+        ClientTlsConfig tlsWithCertificateAsKey =
                 ClientTlsConfig.mutual(file("server.crt"), file("client.crt"), file("client.crt"));
         assertTrue(
-                failureMessage(endpoint, Optional.of(swapped))
+                failureMessage(endpoint, Optional.of(tlsWithCertificateAsKey))
                         .contains("contains no PEM private key"));
     }
 }

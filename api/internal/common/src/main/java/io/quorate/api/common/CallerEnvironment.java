@@ -29,9 +29,9 @@ public final class CallerEnvironment {
         for (String key : List.copyOf(environment.keySet())) {
             if (!key.startsWith(PREFIX)) continue;
             String name = key.substring(PREFIX.length());
-            String saved = requireNonNull(environment.remove(key));
-            if (saved.isEmpty()) environment.remove(name);
-            else environment.put(name, saved.substring(1));
+            String savedValue = requireNonNull(environment.remove(key));
+            if (savedValue.isEmpty()) environment.remove(name);
+            else environment.put(name, savedValue.substring(1));
         }
         return command;
     }

@@ -15,7 +15,7 @@ public final class ClosestMatch {
         String best = null;
         int bestDistance = Math.max(1, name.length() / 4) + 1;
         for (String candidate : candidates) {
-            int distance = distance(name, candidate);
+            int distance = editDistance(name, candidate);
             if (distance < bestDistance) {
                 bestDistance = distance;
                 best = candidate;
@@ -28,7 +28,7 @@ public final class ClosestMatch {
      * Returns the optimal string alignment distance: the number of insertions, deletions,
      * substitutions and transpositions.
      */
-    private static int distance(String source, String target) {
+    private static int editDistance(String source, String target) {
         int[][] edits = new int[source.length() + 1][target.length() + 1];
         for (int i = 0; i <= source.length(); i++) edits[i][0] = i;
         for (int j = 0; j <= target.length(); j++) edits[0][j] = j;

@@ -27,69 +27,74 @@ public final class DurableFiles {
     private DurableFiles() {}
 
     /**
-     * Syncs a staged file or directory tree and renames it to its target. Durable on return.
+     * Syncs a temporary file or directory tree to disk and atomically renames it to the target.
+     * Durable on return.
      *
-     * @param staged on the same file system as the target
+     * @param stagingPath the temporary file or directory, on the same file system as the target
      * @param target replaced if it is a file or an empty directory
      */
-    public static void publish(Path staged, Path target) throws IOException {
-        for (Path path : walk(staged)) {
+    public static void publish(Path stagingPath, Path target) throws IOException {
+        for (Path path : walk(stagingPath)) {
             if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) syncDirectory(path);
             else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) sync(path);
         }
-        Files.move(staged, target, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(stagingPath, target, StandardCopyOption.ATOMIC_MOVE);
         syncDirectory(parent(target.toAbsolutePath()));
     }
 
     /**
-     * Creates or replaces a file. It is staged as {@code NAME.tmp}, which replaces whatever an
-     * interrupted call left there. Durable on return.
+     * Atomically creates or replaces a file. The content is first written to {@code NAME.tmp},
+     * replacing any such file left by an interrupted call. Durable on return.
      *
-     * @param attributes of the new file, such as its permissions
+     * @param attributes the attributes of the new file, such as its permissions
      */
     public static void write(Path target, byte[] content, FileAttribute<?>... attributes)
             throws IOException {
-        Path staged = target.resolveSibling(target.getFileName() + ".tmp");
-        Files.deleteIfExists(staged);
+        Path stagingPath = target.resolveSibling(target.getFileName() + ".tmp");
+        Files.deleteIfExists(stagingPath);
         try {
             var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-            try (FileChannel file = FileChannel.open(staged, options, attributes)) {
+            try (FileChannel file = FileChannel.open(stagingPath, options, attributes)) {
                 ByteBuffer bytes = ByteBuffer.wrap(content);
                 while (bytes.hasRemaining()) file.write(bytes);
             }
-            publish(staged, target);
+            publish(stagingPath, target);
         } finally {
-            Files.deleteIfExists(staged);
+            Files.deleteIfExists(stagingPath);
         }
     }
 
     /** Like {@link Files#createDirectories}, but the new directories are durable on return. */
     public static void createDirectories(Path directory, FileAttribute<?>... attributes)
             throws IOException {
-        Path absolute = directory.toAbsolutePath();
-        Path existing = absolute;
-        while (!Files.exists(existing)) existing = parent(existing);
+        Path absolutePath = directory.toAbsolutePath();
+        Path existingAncestor = absolutePath;
+        while (!Files.exists(existingAncestor)) existingAncestor = parent(existingAncestor);
         Files.createDirectories(directory, attributes);
-        for (Path created = absolute; !created.equals(existing); created = parent(created)) {
-            syncDirectory(parent(created));
+        for (Path createdDirectory = absolutePath;
+                !createdDirectory.equals(existingAncestor);
+                createdDirectory = parent(createdDirectory)) {
+            syncDirectory(parent(createdDirectory));
         }
     }
 
     /**
-     * Makes the entries of a directory durable. Like PostgreSQL, it does nothing where that is
-     * impossible: without read permission, and on file systems that report {@code EINVAL}.
+     * Calls fsync on a directory to make its entries durable. As in PostgreSQL, the failure is
+     * ignored if the directory is not readable or the file system reports {@code EINVAL}.
      */
     public static void syncDirectory(Path directory) throws IOException {
         try {
             sync(directory);
         } catch (IOException e) {
-            boolean impossible =
+            boolean unsupported =
                     e instanceof AccessDeniedException || "Invalid argument".equals(e.getMessage());
-            if (!impossible) throw e;
+            if (!unsupported) throw e;
         }
     }
 
-    /** Deletes a file or a directory tree if it exists. Not atomic; follows no symbolic link. */
+    /**
+     * Deletes a file or a directory tree if it exists. Not atomic. Symbolic links are not followed.
+     */
     public static void deleteTree(Path tree) throws IOException {
         if (!Files.exists(tree, LinkOption.NOFOLLOW_LINKS)) return;
         for (Path path : walk(tree).reversed()) Files.delete(path);

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /**
  * Parses and formats values like Go's {@code strconv}, {@code time} and {@code fmt} packages,
  * including their error messages, which users' scripts may match. All strings are byte strings (see
- * {@link ByteStrings}). Invalid input causes a {@link InvalidValueException}.
+ * {@link ByteStrings}). Invalid input causes an {@link InvalidValueException}.
  */
 public final class GoFormat {
     private static final BigInteger INT64_MAX = BigInteger.valueOf(Long.MAX_VALUE);
@@ -41,8 +41,9 @@ public final class GoFormat {
      */
     public static long parseInt(String text, int radix) {
         boolean negative = text.startsWith("-");
-        boolean sign = negative || text.startsWith("+");
-        BigInteger number = parseDigits("ParseInt", text, sign ? text.substring(1) : text, radix);
+        boolean hasSign = negative || text.startsWith("+");
+        BigInteger number =
+                parseDigits("ParseInt", text, hasSign ? text.substring(1) : text, radix);
         if (negative) number = number.negate();
         if (number.compareTo(INT64_MAX) > 0 || number.compareTo(INT64_MIN) < 0) {
             throw numberError("ParseInt", text, RANGE_ERROR);
@@ -116,25 +117,27 @@ public final class GoFormat {
      * -100ms}, {@code 0}.
      */
     public static Duration parseDuration(String text) {
-        String invalid = "time: invalid duration " + quote(text);
+        String errorMessage = "time: invalid duration " + quote(text);
         boolean negative = text.startsWith("-");
         String rest = negative || text.startsWith("+") ? text.substring(1) : text;
         if (rest.equals("0")) return Duration.ZERO;
-        if (rest.isEmpty()) throw new InvalidValueException(invalid);
+        if (rest.isEmpty()) throw new InvalidValueException(errorMessage);
         // Avoids BigDecimal, whose class initialization would add about 15 ms to each etcdctl run.
         BigInteger nanos = BigInteger.ZERO;
         Matcher part = DURATION_PART.matcher(rest);
         for (int position = 0; position < rest.length(); position = part.end()) {
             part.region(position, rest.length()).lookingAt();
             String digits = part.group(1);
-            if (digits.isEmpty() || digits.equals(".")) throw new InvalidValueException(invalid);
+            if (digits.isEmpty() || digits.equals(".")) {
+                throw new InvalidValueException(errorMessage);
+            }
             int scale = digits.contains(".") ? digits.length() - digits.indexOf('.') - 1 : 0;
             BigInteger scaled =
                     new BigInteger(digits.replace(".", ""))
                             .multiply(nanosPerUnit(part.group(2), text));
             nanos = nanos.add(scaled.divide(BigInteger.TEN.pow(scale)));
         }
-        if (nanos.compareTo(INT64_MAX) > 0) throw new InvalidValueException(invalid);
+        if (nanos.compareTo(INT64_MAX) > 0) throw new InvalidValueException(errorMessage);
         Duration duration = Duration.ofNanos(nanos.longValue());
         return negative ? duration.negated() : duration;
     }

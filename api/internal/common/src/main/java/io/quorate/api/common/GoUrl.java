@@ -4,17 +4,19 @@ import java.util.HexFormat;
 import java.util.Locale;
 
 /**
- * A URL split by the rules of Go 1.26's {@code url.Parse}, with Go's error messages. Immutable.
+ * A URL parsed by the rules of Go 1.26's {@code url.Parse}, with Go's error messages. Immutable.
  *
- * <p>{@link java.net.URI} follows RFC 2396 and has no host for names such as {@code stack_etcd1}.
- * Use {@link MemberUrl} for listen, advertise and peer URLs, and this class for URLs that may have
- * a path or lack a port.
+ * <p>{@link java.net.URI} is unsuitable because it follows RFC 2396 and returns a null host for
+ * names such as {@code stack_etcd1}. Use {@link MemberUrl} for listen, advertise and peer URLs, and
+ * this class for URLs that may have a path or lack a port.
  *
- * @param scheme in lower case; empty if there is none
- * @param host decoded, without brackets, with the zone of an IPv6 address; may be empty
- * @param port decimal digits, possibly none or too many for a port
- * @param hostPort decoded host and port as written, like Go's {@code URL.Host}
- * @param path decoded; for a URL such as {@code unix:a/b}, the undecoded part after the colon
+ * @param scheme the scheme in lower case; empty if there is none
+ * @param host the decoded host, without brackets and including the zone of an IPv6 address; may be
+ *     empty
+ * @param port the decimal digits of the port; may be empty, and the range is not checked
+ * @param hostPort the decoded host and port as written, like Go's {@code URL.Host}
+ * @param path the decoded path; for a URL such as {@code unix:a/b}, the undecoded part after the
+ *     colon
  * @param suffix the query and the fragment with their delimiters, as written
  * @param base the URL without the suffix, normalized like Go's {@code URL.String}
  */
@@ -70,7 +72,7 @@ public record GoUrl(
         return parse(text.contains("://") ? text : "//" + text.replace("%", ESCAPED_PERCENT));
     }
 
-    /** Whether Go's {@code net.SplitHostPort} accepts {@link #hostPort()}. */
+    /** Returns whether Go's {@code net.SplitHostPort} accepts {@link #hostPort()}. */
     public boolean splitsIntoHostAndPort() {
         return hostPort.endsWith(":" + port)
                 && host.indexOf(']') < 0
@@ -116,7 +118,7 @@ public record GoUrl(
             rest = slash < 0 ? "" : rest.substring(slash);
             int atSign = authority.lastIndexOf('@');
             hostPort = hostPort(authority.substring(atSign + 1), scheme);
-            String user = atSign < 0 ? "" : user(authority.substring(0, atSign)) + "@";
+            String user = atSign < 0 ? "" : normalizeUserInfo(authority.substring(0, atSign)) + "@";
             if (!(authority + rest).isEmpty()) base += "//" + user + encode(hostPort, HOST_CHARS);
         }
         String path = decode(rest);
@@ -157,7 +159,7 @@ public record GoUrl(
             if (close < 0) throw new InvalidValueException("missing ']' in host");
             String port = raw.substring(close + 1);
             requirePort(port);
-            return "[" + ipv6(raw.substring(1, close)) + "]" + port;
+            return "[" + decodeIpv6(raw.substring(1, close)) + "]" + port;
         }
         boolean isHttp = scheme.equals("http") || scheme.equals("https");
         int colon = isHttp ? raw.indexOf(':') : raw.lastIndexOf(':');
@@ -166,7 +168,7 @@ public record GoUrl(
     }
 
     /** Decodes an IPv6 address with an optional zone (RFC 6874). */
-    private static String ipv6(String raw) {
+    private static String decodeIpv6(String raw) {
         int percent = raw.indexOf(ESCAPED_PERCENT);
         String address = decodeHost(percent < 0 ? raw : raw.substring(0, percent), false);
         String zone = percent < 0 ? "" : decodeHost(raw.substring(percent), true);
@@ -188,11 +190,12 @@ public record GoUrl(
         for (int i = 0; i < raw.length(); i++) {
             char c = raw.charAt(i);
             if (c == '%') {
-                char value = escapeAt(raw, i);
-                boolean allowed = zone ? value == ' ' || isIn(value, HOST_CHARS) : value >= 0x80;
-                if (!allowed && value != '%') throw badEscape(raw, i);
+                char value = decodeEscapeAt(raw, i);
+                boolean allowed =
+                        zone ? value == ' ' || isUnreservedOrIn(value, HOST_CHARS) : value >= 0x80;
+                if (!allowed && value != '%') throw invalidEscape(raw, i);
                 i += 2;
-            } else if (c < 0x80 && !isIn(c, HOST_CHARS)) {
+            } else if (c < 0x80 && !isUnreservedOrIn(c, HOST_CHARS)) {
                 throw new InvalidValueException(
                         "invalid character " + GoFormat.quote(String.valueOf(c)) + " in host name");
             }
@@ -200,7 +203,7 @@ public record GoUrl(
         return decode(raw);
     }
 
-    private static String user(String raw) {
+    private static String normalizeUserInfo(String raw) {
         if (!consistsOf(raw, USERINFO_ACCEPTED_CHARS)) {
             throw new InvalidValueException("net/url: invalid userinfo");
         }
@@ -226,22 +229,22 @@ public record GoUrl(
         StringBuilder decoded = new StringBuilder(raw.length());
         for (int i = 0; i < raw.length(); i++) {
             char c = raw.charAt(i);
-            decoded.append(c == '%' ? escapeAt(raw, i) : c);
+            decoded.append(c == '%' ? decodeEscapeAt(raw, i) : c);
             if (c == '%') i += 2;
         }
         return decoded.toString();
     }
 
-    private static char escapeAt(String raw, int offset) {
+    private static char decodeEscapeAt(String raw, int offset) {
         if (offset + 2 >= raw.length()
                 || !HexFormat.isHexDigit(raw.charAt(offset + 1))
                 || !HexFormat.isHexDigit(raw.charAt(offset + 2))) {
-            throw badEscape(raw, offset);
+            throw invalidEscape(raw, offset);
         }
         return (char) HexFormat.fromHexDigits(raw, offset + 1, offset + 3);
     }
 
-    private static InvalidValueException badEscape(String raw, int offset) {
+    private static InvalidValueException invalidEscape(String raw, int offset) {
         String escape = raw.substring(offset, Math.min(offset + 3, raw.length()));
         return new InvalidValueException("invalid URL escape " + GoFormat.quote(escape));
     }
@@ -249,17 +252,17 @@ public record GoUrl(
     private static String encode(String bytes, String unescaped) {
         StringBuilder encoded = new StringBuilder(bytes.length());
         for (char c : bytes.toCharArray()) {
-            if (isIn(c, unescaped)) encoded.append(c);
+            if (isUnreservedOrIn(c, unescaped)) encoded.append(c);
             else encoded.append('%').append(HexFormat.of().withUpperCase().toHexDigits((byte) c));
         }
         return encoded.toString();
     }
 
     private static boolean consistsOf(String bytes, String allowed) {
-        return bytes.chars().allMatch(c -> isIn(c, allowed));
+        return bytes.chars().allMatch(c -> isUnreservedOrIn(c, allowed));
     }
 
-    private static boolean isIn(int c, String allowed) {
+    private static boolean isUnreservedOrIn(int c, String allowed) {
         return isLetter(c) || isDigit(c) || "-._~".indexOf(c) >= 0 || allowed.indexOf(c) >= 0;
     }
 

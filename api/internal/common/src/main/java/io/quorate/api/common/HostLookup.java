@@ -11,24 +11,27 @@ public final class HostLookup {
     private HostLookup() {}
 
     /**
-     * Returns all addresses of a host, to be tried in order. May block on DNS. Call it for each
-     * connection: the addresses of a name change.
+     * Returns all addresses of a host, to be tried in order. May block on DNS. Call this method for
+     * each connection, because DNS records may change.
      *
      * @param host a name or an IP address without brackets; empty for the loopback address
-     * @return at least one
+     * @return at least one address
      * @throws UnknownHostException with the message {@code lookup HOST: no such host}
      */
     public static List<InetAddress> addresses(String host) throws UnknownHostException {
-        // The JDK's resolver for -Djdk.net.hosts.file is case-sensitive; so is an IPv6 zone.
+        // Names are converted to lower case because the JDK's resolver for -Djdk.net.hosts.file is
+        // case-sensitive. IPv6 literals are left unchanged, because the case of a zone is
+        // significant.
         String name = host.indexOf(':') >= 0 ? host : toAscii(host).toLowerCase(Locale.ROOT);
         try {
             return List.of(InetAddress.getAllByName(name));
         } catch (UnknownHostException e) {
-            // Go finds "a.example." in /etc/hosts; the C library does not.
+            // Retries without the trailing dot: Go finds "a.example." in /etc/hosts, but the C
+            // library does not.
             if (name.matches(".*[^.]\\.")) return addresses(name.substring(0, name.length() - 1));
-            var unknown = new UnknownHostException("lookup " + host + ": no such host");
-            unknown.initCause(e);
-            throw unknown;
+            var failure = new UnknownHostException("lookup " + host + ": no such host");
+            failure.initCause(e);
+            throw failure;
         }
     }
 

@@ -20,10 +20,10 @@ public final class IpLiteral {
     private IpLiteral() {}
 
     /**
-     * Parses an IPv4 or IPv6 address.
+     * Parses an IPv4 or IPv6 address. An IPv4-mapped IPv6 address yields an IPv4 address.
      *
-     * @param text without brackets and without a zone
-     * @return empty for any other string; an IPv4 address for an IPv4-mapped one
+     * @param text the address, without brackets and without a zone
+     * @return the address, or empty if the text is not an IP literal
      */
     public static Optional<InetAddress> parse(String text) {
         if (!LITERAL_PATTERN.matcher(text).matches()) return Optional.empty();

@@ -31,25 +31,30 @@ import java.util.Map;
  * IllegalArgumentException} on unexpected input. Not thread-safe.
  */
 public final class JsonReader {
-    /** Prevents malicious input from overflowing the stack. */
-    private static final int MAX_DEPTH = 50;
+    /**
+     * The depth limit of {@link #parse} and {@link #skip()}, which prevents malicious input from
+     * overflowing the stack.
+     */
+    private static final int MAX_RECURSION_DEPTH = 50;
 
     /**
-     * Bounds the state of callers that read a nested structure; a v2 directory takes two levels.
-     * Recursion this deep can overflow a default thread stack.
+     * The depth limit for callers that read a nested structure themselves; each v2 directory takes
+     * two levels. Such callers should not use recursion, which can overflow a default thread stack
+     * at this depth.
      */
-    private static final int MAX_NESTING = 4096;
+    private static final int MAX_NESTING_DEPTH = 4096;
 
     /**
      * Callers bound the input size, and v2 keys appear as property names, so lengths are not
-     * limited and names are not cached. The parser runs one token ahead of {@link #begin}.
+     * limited and names are not cached. The nesting limit has a margin because the parser runs one
+     * token ahead of {@link #begin}.
      */
     private static final JsonFactory FACTORY =
             JsonFactory.builder()
                     .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
                     .streamReadConstraints(
                             StreamReadConstraints.builder()
-                                    .maxNestingDepth(MAX_NESTING + 2)
+                                    .maxNestingDepth(MAX_NESTING_DEPTH + 2)
                                     .maxNameLength(Integer.MAX_VALUE)
                                     .maxStringLength(Integer.MAX_VALUE)
                                     .build())
@@ -77,7 +82,7 @@ public final class JsonReader {
     }
 
     private @Nullable Object value(int depth) {
-        if (depth > MAX_DEPTH) throw tooDeep();
+        if (depth > MAX_RECURSION_DEPTH) throw tooDeep();
         return switch (kind()) {
             case OBJECT -> {
                 Map<String, Object> fields = new LinkedHashMap<>();
@@ -133,7 +138,7 @@ public final class JsonReader {
 
     /** Returns whether another field follows the value just read. */
     public boolean moreFields() {
-        return more(JsonToken.END_OBJECT);
+        return hasMore(JsonToken.END_OBJECT);
     }
 
     /** Reads a field name. */
@@ -148,7 +153,7 @@ public final class JsonReader {
 
     /** Returns whether another element follows the one just read. */
     public boolean moreElements() {
-        return more(JsonToken.END_ARRAY);
+        return hasMore(JsonToken.END_ARRAY);
     }
 
     /** Reads a string and decodes its escapes. */
@@ -168,7 +173,7 @@ public final class JsonReader {
     }
 
     private void skip(int depth) {
-        if (depth > MAX_DEPTH) throw tooDeep();
+        if (depth > MAX_RECURSION_DEPTH) throw tooDeep();
         switch (kind()) {
             case OBJECT -> {
                 for (boolean more = beginObject(); more; more = moreFields()) {
@@ -193,12 +198,12 @@ public final class JsonReader {
     private boolean begin(JsonToken start, JsonToken end) {
         consume(peek() == start, "'" + start.asString() + "'");
         int nesting = parser.streamReadContext().getNestingDepth();
-        boolean more = more(end);
-        if (more && nesting > MAX_NESTING) throw tooDeep();
+        boolean more = hasMore(end);
+        if (more && nesting > MAX_NESTING_DEPTH) throw tooDeep();
         return more;
     }
 
-    private boolean more(JsonToken end) {
+    private boolean hasMore(JsonToken end) {
         peeked = peek() != end;
         return peeked;
     }
@@ -217,7 +222,10 @@ public final class JsonReader {
         }
     }
 
-    /** Consumes the peeked token and returns its text. Jackson decodes strings only now. */
+    /**
+     * Consumes the peeked token and returns its text. Jackson decodes strings lazily, so a
+     * malformed string is detected here.
+     */
     private String consume(boolean matches, String expected) {
         if (!matches) throw syntaxError(expected);
         peeked = false;

@@ -21,7 +21,7 @@ import java.io.StringWriter;
  */
 public final class JsonWriter {
     /** Nesting is not limited, because clients choose the depth of the v2 tree. */
-    private static final JsonFactory PLAIN =
+    private static final JsonFactory PLAIN_FACTORY =
             JsonFactory.builder()
                     .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
                     .disable(JsonWriteFeature.ESCAPE_FORWARD_SLASHES)
@@ -31,9 +31,10 @@ public final class JsonWriter {
                                     .build())
                     .build();
 
-    private static final JsonFactory GO = PLAIN.rebuild().characterEscapes(new GoEscapes()).build();
+    private static final JsonFactory GO_FACTORY =
+            PLAIN_FACTORY.rebuild().characterEscapes(new GoEscapes()).build();
 
-    private static final ObjectWriteContext SPACED =
+    private static final ObjectWriteContext SPACED_CONTEXT =
             new ObjectWriteContext.Base() {
                 @Override
                 public PrettyPrinter getPrettyPrinter() {
@@ -61,17 +62,17 @@ public final class JsonWriter {
      * U+2028 and U+2029.
      */
     public static JsonWriter goCompatible() {
-        return new JsonWriter(GO, ObjectWriteContext.empty());
+        return new JsonWriter(GO_FACTORY, ObjectWriteContext.empty());
     }
 
     /** Returns a writer that escapes only what JSON requires. */
     public static JsonWriter plain() {
-        return new JsonWriter(PLAIN, ObjectWriteContext.empty());
+        return new JsonWriter(PLAIN_FACTORY, ObjectWriteContext.empty());
     }
 
     /** Like {@link #plain}, with a space after each comma and colon for readability. */
     public static JsonWriter spaced() {
-        return new JsonWriter(PLAIN, SPACED);
+        return new JsonWriter(PLAIN_FACTORY, SPACED_CONTEXT);
     }
 
     /** Returns a JSON string literal, escaped as by {@link #goCompatible}. */
@@ -159,18 +160,18 @@ public final class JsonWriter {
     private static final class GoEscapes extends CharacterEscapes {
         private static final long serialVersionUID = 1;
 
-        private final int[] ascii = standardAsciiEscapesForJSON();
+        private final int[] asciiEscapes = standardAsciiEscapesForJSON();
 
         GoEscapes() {
-            ascii['/'] = ESCAPE_NONE;
-            ascii['<'] = ESCAPE_STANDARD;
-            ascii['>'] = ESCAPE_STANDARD;
-            ascii['&'] = ESCAPE_STANDARD;
+            asciiEscapes['/'] = ESCAPE_NONE;
+            asciiEscapes['<'] = ESCAPE_STANDARD;
+            asciiEscapes['>'] = ESCAPE_STANDARD;
+            asciiEscapes['&'] = ESCAPE_STANDARD;
         }
 
         @Override
         public int[] getEscapeCodesForAscii() {
-            return ascii;
+            return asciiEscapes;
         }
 
         @Override

@@ -14,9 +14,9 @@ import java.util.regex.Pattern;
  * equal.
  *
  * <p>The rules and error messages are those of Go's {@code net/url} and etcd's {@code types.URLs}.
- * Three forms that etcd accepts here are rejected: a query or fragment, a port above 65535, and a
- * Unix domain socket without a file name. Do not convert to {@link java.net.URI}, which has no host
- * for names such as {@code stack_etcd1}.
+ * Unlike etcd, this class rejects a query or fragment, a port above 65535, and a Unix domain socket
+ * without a file name. Do not convert to {@link java.net.URI}, which returns a null host for names
+ * such as {@code stack_etcd1}.
  */
 public final class MemberUrl {
     private static final int MAX_PORT = 65_535;
@@ -62,7 +62,7 @@ public final class MemberUrl {
         return parsed;
     }
 
-    /** Parses one URL; returns empty where {@link #parse} throws. */
+    /** Parses one URL like {@link #parse}, but returns empty if it is invalid. */
     public static Optional<MemberUrl> tryParse(String input) {
         try {
             return Optional.of(parse(input));
@@ -126,7 +126,10 @@ public final class MemberUrl {
         return port;
     }
 
-    /** Returns the URL as etcd stores it and hashes it into member IDs. Paths can be appended. */
+    /**
+     * Returns the canonical form of the URL, which etcd stores and hashes into member IDs. A
+     * request path can be appended to it.
+     */
     public String text() {
         return text;
     }
@@ -220,14 +223,14 @@ public final class MemberUrl {
 
     private static MemberUrl unixSocketUrl(GoUrl url, String text) {
         String file = url.hostPort() + url.path();
-        if (file.isEmpty() || file.endsWith("/") || !isPath(file)) {
+        if (file.isEmpty() || file.endsWith("/") || !isValidPath(file)) {
             throw new InvalidValueException("URL must name a socket file: " + text);
         }
         return new MemberUrl(url.scheme(), file, 0, url.base());
     }
 
     @SuppressWarnings("ReturnValueIgnored") // Path.of is called only to validate the name.
-    private static boolean isPath(String file) {
+    private static boolean isValidPath(String file) {
         try {
             Path.of(file);
             return true;

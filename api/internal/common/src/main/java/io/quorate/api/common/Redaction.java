@@ -8,13 +8,17 @@ public final class Redaction {
     public static final String MASK = "***";
 
     /**
-     * User information, up to the last at sign: operators do not always escape a password. The
-     * length is bounded because clients influence log lines.
+     * Matches the user information of a URL. It extends to the last {@code @}, because operators do
+     * not always escape passwords. The length is bounded because clients can influence the content
+     * of log lines.
      */
     private static final Pattern USER_INFO =
             Pattern.compile("://(?:[^\\s/@:]{0,256}:(?:(?!://)\\S){0,1024}|[^\\s/@,\"]{1,256})@");
 
-    /** The parts of a URL that its parse error quotes. They may belong to an unescaped password. */
+    /**
+     * Matches the URL fragments quoted in a parse error, which may be part of an unescaped
+     * password.
+     */
     private static final Pattern QUOTED_PART =
             Pattern.compile("(parse |invalid (?:port|URL escape|character) )\"\\S{0,1400}\"");
 

@@ -84,16 +84,16 @@ public final class RotatingFile extends OutputStream {
             if (!(parsed instanceof Map<?, ?> fields)) {
                 throw new IllegalArgumentException("invalid log rotation config: not an object");
             }
-            int megabytes = number(fields, "maxsize");
+            int megabytes = intField(fields, "maxsize");
             return new RotationConfig(
                     (megabytes == 0 ? DEFAULT_MEGABYTES : megabytes) * (1L << 20),
-                    number(fields, "maxage"),
-                    number(fields, "maxbackups"),
-                    bool(fields, "localtime"),
-                    bool(fields, "compress"));
+                    intField(fields, "maxage"),
+                    intField(fields, "maxbackups"),
+                    booleanField(fields, "localtime"),
+                    booleanField(fields, "compress"));
         }
 
-        private static int number(Map<?, ?> fields, String name) {
+        private static int intField(Map<?, ?> fields, String name) {
             return switch (field(fields, name)) {
                 case null -> 0;
                 case Double number when number >= 0 && number == number.intValue() ->
@@ -102,7 +102,7 @@ public final class RotatingFile extends OutputStream {
             };
         }
 
-        private static boolean bool(Map<?, ?> fields, String name) {
+        private static boolean booleanField(Map<?, ?> fields, String name) {
             return switch (field(fields, name)) {
                 case null -> false;
                 case Boolean bool -> bool;
@@ -194,21 +194,23 @@ public final class RotatingFile extends OutputStream {
         ZoneId zone = config.localTime ? ZoneId.systemDefault() : ZoneOffset.UTC;
         Instant now = clock.instant();
         while (true) {
-            Path name =
+            Path backupPath =
                     file.resolveSibling(
-                            prefix() + TIMESTAMP_FORMAT.format(now.atZone(zone)) + suffix());
-            if (!Files.exists(name)) return name;
+                            backupPrefix()
+                                    + TIMESTAMP_FORMAT.format(now.atZone(zone))
+                                    + extension());
+            if (!Files.exists(backupPath)) return backupPath;
             now = now.plusMillis(1);
         }
     }
 
-    private String prefix() {
+    private String backupPrefix() {
         String name = file.getFileName().toString();
-        return name.substring(0, name.length() - suffix().length()) + "-";
+        return name.substring(0, name.length() - extension().length()) + "-";
     }
 
     /** Returns the file extension, including the dot. */
-    private String suffix() {
+    private String extension() {
         String name = file.getFileName().toString();
         int dot = name.lastIndexOf('.');
         return dot < 0 ? "" : name.substring(dot);
@@ -219,15 +221,16 @@ public final class RotatingFile extends OutputStream {
 
     private synchronized void cleanUp() {
         try {
-            Set<LocalDateTime> kept = new HashSet<>();
+            Set<LocalDateTime> seenTimestamps = new HashSet<>();
             ZoneId zone = config.localTime ? ZoneId.systemDefault() : ZoneOffset.UTC;
-            LocalDateTime oldest =
+            LocalDateTime cutoff =
                     LocalDateTime.ofInstant(
                             clock.instant().minus(Duration.ofDays(config.maxAgeDays)), zone);
             for (Backup backup : listBackups()) {
-                kept.add(backup.timestamp);
-                boolean tooMany = config.maxBackups > 0 && kept.size() > config.maxBackups;
-                boolean tooOld = config.maxAgeDays > 0 && backup.timestamp.isBefore(oldest);
+                seenTimestamps.add(backup.timestamp);
+                boolean tooMany =
+                        config.maxBackups > 0 && seenTimestamps.size() > config.maxBackups;
+                boolean tooOld = config.maxAgeDays > 0 && backup.timestamp.isBefore(cutoff);
                 if (tooMany || tooOld) {
                     Files.deleteIfExists(backup.path);
                 } else if (config.compress && !backup.compressed) {
@@ -256,13 +259,15 @@ public final class RotatingFile extends OutputStream {
         String uncompressedName =
                 compressed ? name.substring(0, name.length() - GZIP_SUFFIX.length()) : name;
         boolean nameMatches =
-                uncompressedName.startsWith(prefix()) && uncompressedName.endsWith(suffix());
-        if (!nameMatches || uncompressedName.length() < prefix().length() + suffix().length()) {
+                uncompressedName.startsWith(backupPrefix())
+                        && uncompressedName.endsWith(extension());
+        if (!nameMatches
+                || uncompressedName.length() < backupPrefix().length() + extension().length()) {
             return Optional.empty();
         }
         String timestamp =
                 uncompressedName.substring(
-                        prefix().length(), uncompressedName.length() - suffix().length());
+                        backupPrefix().length(), uncompressedName.length() - extension().length());
         try {
             return Optional.of(
                     new Backup(path, LocalDateTime.parse(timestamp, TIMESTAMP_FORMAT), compressed));

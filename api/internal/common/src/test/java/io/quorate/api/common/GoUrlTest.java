@@ -18,13 +18,16 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** Compares {@link GoUrl} with Go's {@code net/url}, on a table and on mutations of it. */
+/**
+ * Compares {@link GoUrl} with Go's {@code net/url}, using a fixed list of URLs and random mutations
+ * of them.
+ */
 @Timeout(300)
 final class GoUrlTest {
     private static final long SEED = Long.getLong("url.seed", 1);
     private static final int MUTATIONS = Integer.getInteger("url.mutations", 20_000);
 
-    private static final List<String> TABLE =
+    private static final List<String> SAMPLE_URLS =
             List.of(
                     "http://127.0.0.1:2380",
                     "http://stack_etcd1:2380",
@@ -49,27 +52,28 @@ final class GoUrlTest {
                     "unixs:///run/etcd/a b",
                     "unix:/run/etcd",
                     "unix:peer.sock");
-    private static final List<String> INSERTED =
+    private static final List<String> MUTATION_FRAGMENTS =
             List.of(
                     ":", "/", "[", "]", "%", "%25", "%41", "%20", "%c3%a4", "@", "?", "#", ".", "_",
                     " ", "\t", "0", "9", "f", "Z", "ä", "::", "\"", "<", "\\", "{", "!", "*", ",");
 
     @Test
     void parsesAndRejectsLikeGo(@TempDir Path directory) throws Exception {
-        Optional<Path> go =
+        Optional<Path> goExecutable =
                 Stream.concat(
                                 Stream.of(System.getenv("PATH").split(":")),
                                 Stream.of("/usr/local/go/bin"))
                         .map(searchPath -> Path.of(searchPath, "go"))
                         .filter(Files::isExecutable)
                         .findFirst();
-        assumeTrue(go.isPresent(), "Go is not installed");
+        assumeTrue(goExecutable.isPresent(), "Go is not installed");
         List<String> urls = urls();
         Path input = directory.resolve("urls");
         Files.write(input, urls.stream().map(GoUrlTest::hex).toList());
-        ProcessBuilder run = new ProcessBuilder(go.get().toString(), "run", "src/test/go/urls.go");
-        run.environment().put("GOTOOLCHAIN", "local");
-        Process process = run.redirectInput(input.toFile()).redirectErrorStream(true).start();
+        ProcessBuilder goCommand =
+                new ProcessBuilder(goExecutable.get().toString(), "run", "src/test/go/urls.go");
+        goCommand.environment().put("GOTOOLCHAIN", "local");
+        Process process = goCommand.redirectInput(input.toFile()).redirectErrorStream(true).start();
         List<String> lines = process.inputReader().lines().toList();
         assertEquals(0, process.waitFor(), lines::toString);
         assertEquals(urls.size(), lines.size());
@@ -90,13 +94,14 @@ final class GoUrlTest {
     }
 
     private static List<String> urls() {
-        List<String> urls = new ArrayList<>(TABLE);
+        List<String> urls = new ArrayList<>(SAMPLE_URLS);
         Random random = new Random(SEED);
         for (int i = 0; i < MUTATIONS; i++) {
-            StringBuilder url = new StringBuilder(TABLE.get(random.nextInt(TABLE.size())));
+            StringBuilder url =
+                    new StringBuilder(SAMPLE_URLS.get(random.nextInt(SAMPLE_URLS.size())));
             for (int edits = 1 + random.nextInt(3); edits > 0; edits--) {
                 int position = random.nextInt(url.length() + 1);
-                String text = INSERTED.get(random.nextInt(INSERTED.size()));
+                String text = MUTATION_FRAGMENTS.get(random.nextInt(MUTATION_FRAGMENTS.size()));
                 url.replace(
                         position, position + random.nextInt(2), random.nextInt(4) == 0 ? "" : text);
             }

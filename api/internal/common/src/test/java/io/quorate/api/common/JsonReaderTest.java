@@ -39,10 +39,10 @@ final class JsonReaderTest {
 
     @Test
     void stringsRoundTrip() {
-        StringBuilder all = new StringBuilder("é € 😀 \u2028");
-        for (char c = 0; c < 128; c++) all.append(c);
-        JsonReader json = new JsonReader(JsonWriter.quote(all.toString()));
-        assertEquals(all.toString(), json.string());
+        StringBuilder text = new StringBuilder("é € 😀 \u2028");
+        for (char c = 0; c < 128; c++) text.append(c);
+        JsonReader json = new JsonReader(JsonWriter.quote(text.toString()));
+        assertEquals(text.toString(), json.string());
         json.end();
         assertEquals("/A", new JsonReader("\"\\/\\u0041\"").string());
     }
@@ -99,8 +99,8 @@ final class JsonReaderTest {
 
     @Test
     void rejectsExcessiveNesting() {
-        String deep = "[".repeat(100_000);
-        assertThrows(IllegalArgumentException.class, new JsonReader(deep)::skip);
-        assertThrows(IllegalArgumentException.class, () -> JsonReader.parse(deep));
+        String deeplyNestedJson = "[".repeat(100_000);
+        assertThrows(IllegalArgumentException.class, new JsonReader(deeplyNestedJson)::skip);
+        assertThrows(IllegalArgumentException.class, () -> JsonReader.parse(deeplyNestedJson));
     }
 }

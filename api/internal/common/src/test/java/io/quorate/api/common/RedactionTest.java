@@ -26,10 +26,10 @@ class RedactionTest {
             String url = "http://u:" + password + "@h:1";
             InvalidValueException error =
                     assertThrows(InvalidValueException.class, () -> MemberUrl.parse(url));
-            String shown =
+            String maskedMessage =
                     Redaction.maskUrlCredentials(
                             "invalid value " + url + " for flag: " + error.getMessage());
-            assertFalse(shown.contains("X") || shown.contains("Y"), shown);
+            assertFalse(maskedMessage.contains("X") || maskedMessage.contains("Y"), maskedMessage);
         }
     }
 

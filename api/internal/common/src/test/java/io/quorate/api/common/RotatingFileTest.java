@@ -37,8 +37,8 @@ class RotatingFileTest {
             write(log, "abc\n");
             write(log, "second\n");
         }
-        assertEquals(List.of("etcd-2026-01-31T23-59-58.250.log", "etcd.log"), names());
-        assertEquals("first\nabc\n", Files.readString(directory.resolve(names().getFirst())));
+        assertEquals(List.of("etcd-2026-01-31T23-59-58.250.log", "etcd.log"), fileNames());
+        assertEquals("first\nabc\n", Files.readString(directory.resolve(fileNames().getFirst())));
         assertEquals("second\n", Files.readString(directory.resolve("etcd.log")));
     }
 
@@ -48,7 +48,7 @@ class RotatingFileTest {
             write(log, "longer than that\n");
             write(log, "x\n");
         }
-        assertEquals(2, names().size());
+        assertEquals(2, fileNames().size());
         assertEquals("x\n", Files.readString(directory.resolve("etcd.log")));
     }
 
@@ -58,7 +58,7 @@ class RotatingFileTest {
         try (RotatingFile log = open(new RotationConfig(21, 0, 0, false, false))) {
             write(log, "x\n");
         }
-        assertEquals(2, names().size());
+        assertEquals(2, fileNames().size());
         assertEquals("x\n", Files.readString(directory.resolve("etcd.log")));
     }
 
@@ -70,9 +70,9 @@ class RotatingFileTest {
                 now = now.plusSeconds(1);
             }
         }
-        assertEquals(3, names().size());
-        assertEquals("c", Files.readString(directory.resolve(names().get(0))));
-        assertEquals("d", Files.readString(directory.resolve(names().get(1))));
+        assertEquals(3, fileNames().size());
+        assertEquals("c", Files.readString(directory.resolve(fileNames().get(0))));
+        assertEquals("d", Files.readString(directory.resolve(fileNames().get(1))));
         assertEquals("e", Files.readString(directory.resolve("etcd.log")));
     }
 
@@ -85,7 +85,7 @@ class RotatingFileTest {
             write(log, "b");
             now = now.plus(Duration.ofDays(6));
             write(log, "c");
-            assertEquals(4, names().size());
+            assertEquals(4, fileNames().size());
             now = now.plus(Duration.ofDays(2));
             write(log, "d");
         }
@@ -95,7 +95,7 @@ class RotatingFileTest {
                         "etcd-2026-02-08T23-59-58.250.log",
                         "etcd-of-somebody.log",
                         "etcd.log"),
-                names());
+                fileNames());
     }
 
     @Test
@@ -104,9 +104,10 @@ class RotatingFileTest {
             write(log, "a");
             write(log, "b");
         }
-        assertEquals(List.of("etcd-2026-01-31T23-59-58.250.log.gz", "etcd.log"), names());
+        assertEquals(List.of("etcd-2026-01-31T23-59-58.250.log.gz", "etcd.log"), fileNames());
         try (var in =
-                new GZIPInputStream(Files.newInputStream(directory.resolve(names().getFirst())))) {
+                new GZIPInputStream(
+                        Files.newInputStream(directory.resolve(fileNames().getFirst())))) {
             assertEquals("a", new String(in.readAllBytes(), StandardCharsets.UTF_8));
         }
     }
@@ -154,7 +155,7 @@ class RotatingFileTest {
         log.write(line.getBytes(StandardCharsets.UTF_8));
     }
 
-    private List<String> names() throws IOException {
+    private List<String> fileNames() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString()).sorted().toList();
         }

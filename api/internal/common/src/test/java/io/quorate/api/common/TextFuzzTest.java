@@ -28,9 +28,9 @@ class TextFuzzTest {
     @FuzzTarget(rejects = InvalidValueException.class, saveGenerated = false)
     void url(byte[] input) {
         for (MemberUrl url : MemberUrl.parseList(new String(input, StandardCharsets.UTF_8))) {
-            MemberUrl again = assertDoesNotThrow(() -> MemberUrl.parse(url.text()));
-            assertEquals(url, again);
-            assertEquals(url.hostPort(), again.hostPort());
+            MemberUrl reparsedUrl = assertDoesNotThrow(() -> MemberUrl.parse(url.text()));
+            assertEquals(url, reparsedUrl);
+            assertEquals(url.hostPort(), reparsedUrl.hostPort());
             assertDoesNotThrow(url::authority);
             assertDoesNotThrow(url::serverName);
         }

@@ -50,16 +50,16 @@ public final class DnsResolver {
      */
     public List<SrvRecord> lookupServices(String service, String name, String domain)
             throws DnsException {
-        List<SrvRecord> found = new ArrayList<>();
+        List<SrvRecord> records = new ArrayList<>();
         List<DnsException> failures = new ArrayList<>();
         for (boolean secure : new boolean[] {true, false}) {
             try {
-                found.addAll(lookupServices(secure, service, name, domain));
+                records.addAll(lookupServices(secure, service, name, domain));
             } catch (DnsException e) {
                 failures.add(e);
             }
         }
-        if (!found.isEmpty()) return found;
+        if (!records.isEmpty()) return records;
         throw DnsException.combine(failures.getFirst(), failures.getLast());
     }
 

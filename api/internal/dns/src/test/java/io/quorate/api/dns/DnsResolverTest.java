@@ -56,8 +56,12 @@ class DnsResolverTest {
                         "http://second.example.com:3",
                         "http://last.example.com:2"),
                 resolver.lookupServices("etcd-client", "", "example.com").stream()
-                        .map(found ->
-                                found.scheme() + "://" + found.hostName() + ":" + found.port())
+                        .map(srvRecord ->
+                                srvRecord.scheme()
+                                        + "://"
+                                        + srvRecord.hostName()
+                                        + ":"
+                                        + srvRecord.port())
                         .toList());
     }
 
@@ -78,15 +82,15 @@ class DnsResolverTest {
     @Test
     void unknownNameIsPermanentAndUnreachableServerIsTemporary() {
         nameServer.addHost("known.example.com", "10.0.0.1");
-        DnsException unknown =
+        DnsException failure =
                 assertThrows(
                         DnsException.class,
                         () -> resolver.lookupServices("etcd-client", "", "example.com"));
         assertEquals(
                 "dns lookup errors: lookup _etcd-client-ssl._tcp.example.com: no such host and"
                         + " lookup _etcd-client._tcp.example.com: no such host",
-                unknown.getMessage());
-        assertFalse(unknown.isTemporary());
+                failure.getMessage());
+        assertFalse(failure.isTemporary());
         nameServer.close();
         assertTrue(
                 assertThrows(

@@ -15,8 +15,8 @@ public final class HeaderFields {
     private final String[] fields;
 
     // Initialized lazily. The race is benign, because all threads compute equal values.
-    private volatile byte @Nullable [] http1;
-    private volatile byte @Nullable [] http2;
+    private volatile byte @Nullable [] http1Encoding;
+    private volatile byte @Nullable [] http2Encoding;
 
     private HeaderFields(String[] fields) {
         this.fields = fields;
@@ -48,14 +48,14 @@ public final class HeaderFields {
      * the array.
      */
     public byte[] encodeHttp1() {
-        if (http1 == null) {
+        if (http1Encoding == null) {
             StringBuilder lines = new StringBuilder(192);
             for (int i = 0; i < fields.length; i += 2) {
                 lines.append(fields[i]).append(": ").append(fields[i + 1]).append("\r\n");
             }
-            http1 = lines.toString().getBytes(StandardCharsets.ISO_8859_1);
+            http1Encoding = lines.toString().getBytes(StandardCharsets.ISO_8859_1);
         }
-        return http1;
+        return http1Encoding;
     }
 
     /**
@@ -63,13 +63,13 @@ public final class HeaderFields {
      * modify the array.
      */
     public byte[] encodeHttp2() {
-        if (http2 == null) {
+        if (http2Encoding == null) {
             HeaderBlockBuilder block = new HeaderBlockBuilder();
             for (int i = 0; i < fields.length; i += 2) {
                 block.add(fields[i].toLowerCase(Locale.ROOT), fields[i + 1]);
             }
-            http2 = block.build();
+            http2Encoding = block.build();
         }
-        return http2;
+        return http2Encoding;
     }
 }

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** A Jersey application built from {@link ResourceSet}. Thread-safe. */
+/** A Jersey application built from a {@link ResourceSet}. Thread-safe. */
 final class JerseyApplication {
     /** A placeholder, because resources do not use the server's external name. */
     private static final URI BASE = URI.create("http://server/");
@@ -39,12 +39,12 @@ final class JerseyApplication {
             new ResponseHead(400, HeaderFields.of("Content-Type", "text/plain; charset=utf-8"));
 
     private final ResourceConfig config;
-    private final ApplicationHandler jersey;
+    private final ApplicationHandler applicationHandler;
     private final FastPath fastPath;
 
     JerseyApplication(ResourceSet resources) {
         this.config = config(resources);
-        this.jersey = new ApplicationHandler(config);
+        this.applicationHandler = new ApplicationHandler(config);
         this.fastPath = resources.fastPath();
     }
 
@@ -89,24 +89,24 @@ final class JerseyApplication {
      *
      * @return the body that remains to be streamed, or empty if the response is complete
      */
-    Optional<StreamingBody> handle(RawRequest raw, HttpResponseWriter response) {
+    Optional<StreamingBody> handle(RawRequest rawRequest, HttpResponseWriter response) {
         try {
-            if (fastPath.tryHandle(raw, response)) return Optional.empty();
+            if (fastPath.tryHandle(rawRequest, response)) return Optional.empty();
         } catch (RuntimeException e) {
             JerseyResponseWriter.sendInternalError(response, e);
             return Optional.empty();
         }
-        return route(raw, response);
+        return route(rawRequest, response);
     }
 
-    private Optional<StreamingBody> route(RawRequest raw, HttpResponseWriter response) {
-        HttpRequest request = raw.head();
+    private Optional<StreamingBody> route(RawRequest rawRequest, HttpResponseWriter response) {
+        HttpRequest request = rawRequest.head();
         if (BAD_ESCAPE.matcher(request.path()).find()) {
             response.send(BAD_REQUEST, "400 Bad Request".getBytes(StandardCharsets.US_ASCII));
             return Optional.empty();
         }
         String target = request.path() + (request.query().isEmpty() ? "" : "?" + request.query());
-        var incoming =
+        var containerRequest =
                 new ContainerRequest(
                         BASE,
                         BASE.resolve(
@@ -117,13 +117,13 @@ final class JerseyApplication {
                         AnonymousSecurityContext.INSTANCE,
                         new MapPropertiesDelegate(),
                         config);
-        request.forEachHeader(incoming::header);
-        incoming.setProperty(RawRequest.PROPERTY, raw);
-        incoming.setEntityStream(new ByteArrayInputStream(raw.body()));
+        request.forEachHeader(containerRequest::header);
+        containerRequest.setProperty(RawRequest.PROPERTY, rawRequest);
+        containerRequest.setEntityStream(new ByteArrayInputStream(rawRequest.body()));
         JerseyResponseWriter writer =
                 new JerseyResponseWriter(response, request.method().equals("HEAD"));
-        incoming.setWriter(writer);
-        jersey.handle(incoming);
+        containerRequest.setWriter(writer);
+        applicationHandler.handle(containerRequest);
         return writer.streamingBody();
     }
 

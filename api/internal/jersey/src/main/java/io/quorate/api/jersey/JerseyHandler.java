@@ -17,7 +17,7 @@ public final class JerseyHandler implements HttpHandler {
     private final String pathPrefix;
     private final int maxBodyBytes;
     private final Supplier<ResourceSet> resources;
-    private volatile @Nullable JerseyApplication loaded;
+    private volatile @Nullable JerseyApplication application;
 
     /**
      * Creates a handler.
@@ -47,14 +47,14 @@ public final class JerseyHandler implements HttpHandler {
     }
 
     private JerseyApplication application() {
-        JerseyApplication current = loaded;
+        JerseyApplication current = application;
         return current == null ? load() : current;
     }
 
     private synchronized JerseyApplication load() {
-        if (loaded == null) {
-            loaded = new JerseyApplication(resources.get());
+        if (application == null) {
+            application = new JerseyApplication(resources.get());
         }
-        return loaded;
+        return application;
     }
 }

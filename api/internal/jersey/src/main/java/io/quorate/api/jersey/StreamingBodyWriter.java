@@ -15,7 +15,7 @@ import java.lang.reflect.Type;
 final class StreamingBodyWriter implements MessageBodyWriter<StreamingBody> {
     @Override
     public boolean isWriteable(
-            Class<?> type, Type generic, Annotation[] annotations, MediaType mediaType) {
+            Class<?> type, Type genericType, Annotation[] annotations, MediaType mediaType) {
         return StreamingBody.class.isAssignableFrom(type);
     }
 
@@ -23,7 +23,7 @@ final class StreamingBodyWriter implements MessageBodyWriter<StreamingBody> {
     public void writeTo(
             StreamingBody body,
             Class<?> type,
-            Type generic,
+            Type genericType,
             Annotation[] annotations,
             MediaType mediaType,
             MultivaluedMap<String, Object> headers,

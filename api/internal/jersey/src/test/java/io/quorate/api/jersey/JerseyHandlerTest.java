@@ -37,7 +37,7 @@ import java.util.function.Consumer;
 
 @Timeout(60)
 class JerseyHandlerTest {
-    private final AtomicInteger loads = new AtomicInteger();
+    private final AtomicInteger loadCount = new AtomicInteger();
     private final EventSource events = new EventSource();
     private HttpListener listener;
 
@@ -106,7 +106,7 @@ class JerseyHandlerTest {
     }
 
     private ResourceSet resources() {
-        loads.incrementAndGet();
+        loadCount.incrementAndGet();
         return new ResourceSet(
                 List.of(ThingsResource.class), List.of(), List.of(events), this::fastPath);
     }
@@ -169,7 +169,7 @@ class JerseyHandlerTest {
 
     @Test
     void resourcesAreLoadedOnFirstRequest() throws IOException {
-        assertEquals(0, loads.get());
+        assertEquals(0, loadCount.get());
         try (RawConnection connection = new RawConnection()) {
             connection.send("HEAD /things/a", "");
             assertEquals("200 7", connection.readStatusAndHeader("Content-Length"));
@@ -180,7 +180,7 @@ class JerseyHandlerTest {
             connection.send("GET /things/a/b", "");
             assertEquals("404 0", connection.readStatusAndHeader("Content-Length"));
         }
-        assertEquals(1, loads.get());
+        assertEquals(1, loadCount.get());
     }
 
     @Test

@@ -4,22 +4,22 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** A value that can increase and decrease. Thread-safe. */
 public final class Gauge {
-    private final LongAdder changes = new LongAdder();
-    private volatile double base;
+    private final LongAdder deltaSinceSet = new LongAdder();
+    private volatile double baseValue;
 
     Gauge() {}
 
     /** Sets the value. A concurrent {@link #add} may be lost. */
     public void set(double value) {
-        changes.reset();
-        base = value;
+        deltaSinceSet.reset();
+        baseValue = value;
     }
 
     public void add(long delta) {
-        changes.add(delta);
+        deltaSinceSet.add(delta);
     }
 
     public double value() {
-        return base + changes.sum();
+        return baseValue + deltaSinceSet.sum();
     }
 }

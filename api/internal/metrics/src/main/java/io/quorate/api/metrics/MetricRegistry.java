@@ -24,23 +24,25 @@ public final class MetricRegistry {
 
     /** Returns the counter with the given name and labels, registering it on first use. */
     public Counter counter(String name, String help, String... labels) {
-        return series(name, help, Type.COUNTER, new Series.OfCounter(new Counter()), labels)
+        return getOrRegisterSeries(
+                        name, help, Type.COUNTER, new Series.OfCounter(new Counter()), labels)
                 .counter();
     }
 
     /** Registers a counter whose value is read from a supplier at each scrape. */
     public void counter(String name, String help, DoubleSupplier value, String... labels) {
-        replace(name, help, Type.COUNTER, new Series.Supplied(value), labels);
+        replaceSeries(name, help, Type.COUNTER, new Series.Supplied(value), labels);
     }
 
     /** Returns the gauge with the given name and labels, registering it on first use. */
     public Gauge gauge(String name, String help, String... labels) {
-        return series(name, help, Type.GAUGE, new Series.OfGauge(new Gauge()), labels).gauge();
+        return getOrRegisterSeries(name, help, Type.GAUGE, new Series.OfGauge(new Gauge()), labels)
+                .gauge();
     }
 
     /** Registers a gauge whose value is read from a supplier at each scrape. */
     public void gauge(String name, String help, DoubleSupplier value, String... labels) {
-        replace(name, help, Type.GAUGE, new Series.Supplied(value), labels);
+        replaceSeries(name, help, Type.GAUGE, new Series.Supplied(value), labels);
     }
 
     /**
@@ -49,7 +51,7 @@ public final class MetricRegistry {
      * @param buckets upper bounds in ascending order, without {@code +Inf}
      */
     public Histogram histogram(String name, String help, double[] buckets, String... labels) {
-        return series(
+        return getOrRegisterSeries(
                         name,
                         help,
                         Type.HISTOGRAM,
@@ -71,16 +73,21 @@ public final class MetricRegistry {
         if (family != null) PrometheusText.write(family, out);
     }
 
-    private Series series(String name, String help, Type type, Series created, String[] labels) {
-        Series existing = family(name, help, type).series.putIfAbsent(key(labels), created);
-        return existing == null ? created : existing;
+    private Series getOrRegisterSeries(
+            String name, String help, Type type, Series newSeries, String[] labels) {
+        Series existingSeries =
+                getOrRegisterFamily(name, help, type)
+                        .getOrRegisterSeries
+                        .putIfAbsent(key(labels), newSeries);
+        return existingSeries == null ? newSeries : existingSeries;
     }
 
-    private void replace(String name, String help, Type type, Series series, String[] labels) {
-        family(name, help, type).series.put(key(labels), series);
+    private void replaceSeries(
+            String name, String help, Type type, Series series, String[] labels) {
+        getOrRegisterFamily(name, help, type).getOrRegisterSeries.put(key(labels), series);
     }
 
-    private Family family(String name, String help, Type type) {
+    private Family getOrRegisterFamily(String name, String help, Type type) {
         Family family =
                 families.computeIfAbsent(
                         name, n -> new Family(n, help, type, new ConcurrentSkipListMap<>()));
@@ -96,12 +103,12 @@ public final class MetricRegistry {
             throw new IllegalArgumentException(
                     "labels must be name-value pairs: " + Arrays.toString(labels));
         }
-        Map<String, String> sorted = new TreeMap<>();
+        Map<String, String> sortedLabels = new TreeMap<>();
         for (int i = 0; i < labels.length; i += 2) {
-            sorted.put(labels[i], labels[i + 1]);
+            sortedLabels.put(labels[i], labels[i + 1]);
         }
         List<String> pairs = new ArrayList<>();
-        sorted.forEach((name, value) -> {
+        sortedLabels.forEach((name, value) -> {
             pairs.add(name);
             pairs.add(value);
         });
@@ -116,14 +123,14 @@ public final class MetricRegistry {
     }
 
     /** All series that share a name. */
-    record Family(String name, String help, Type type, Map<Labels, Series> series) {}
+    record Family(String name, String help, Type type, Map<Labels, Series> getOrRegisterSeries) {}
 
     /** Alternating label names and values, sorted by name. */
     record Labels(List<String> pairs) implements Comparable<Labels> {
         @Override
         public int compareTo(Labels other) {
-            int common = Math.min(pairs.size(), other.pairs.size());
-            for (int i = 0; i < common; i++) {
+            int commonLength = Math.min(pairs.size(), other.pairs.size());
+            for (int i = 0; i < commonLength; i++) {
                 int order = pairs.get(i).compareTo(other.pairs.get(i));
                 if (order != 0) {
                     return order;

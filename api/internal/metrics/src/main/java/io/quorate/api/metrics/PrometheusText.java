@@ -21,53 +21,53 @@ final class PrometheusText {
         out.append(family.help().replace("\\", "\\\\").replace("\n", "\\n")).append('\n');
         out.append("# TYPE ").append(family.name()).append(' ');
         out.append(family.type().name().toLowerCase(Locale.ROOT)).append('\n');
-        for (Map.Entry<Labels, Series> entry : family.series().entrySet()) {
+        for (Map.Entry<Labels, Series> entry : family.getOrRegisterSeries().entrySet()) {
             List<String> labels = entry.getKey().pairs();
             switch (entry.getValue()) {
                 case Series.OfCounter(Counter counter) ->
-                        line(out, family.name(), labels, null, counter.value());
+                        writeSample(out, family.name(), labels, null, counter.value());
                 case Series.OfGauge(Gauge gauge) ->
-                        line(out, family.name(), labels, null, gauge.value());
+                        writeSample(out, family.name(), labels, null, gauge.value());
                 case Series.Supplied(var value) ->
-                        line(out, family.name(), labels, null, value.getAsDouble());
+                        writeSample(out, family.name(), labels, null, value.getAsDouble());
                 case Series.OfHistogram(Histogram histogram) ->
-                        histogram(out, family.name(), labels, histogram);
+                        writeHistogram(out, family.name(), labels, histogram);
             }
         }
     }
 
-    private static void histogram(
+    private static void writeHistogram(
             Appendable out, String name, List<String> labels, Histogram histogram)
             throws IOException {
         double[] bounds = histogram.bounds();
-        long cumulative = 0;
+        long cumulativeCount = 0;
         for (int i = 0; i <= bounds.length; i++) {
-            cumulative += histogram.bucketCount(i);
+            cumulativeCount += histogram.bucketCount(i);
             double bound = i < bounds.length ? bounds[i] : Double.POSITIVE_INFINITY;
-            line(out, name + "_bucket", labels, number(bound), cumulative);
+            writeSample(out, name + "_bucket", labels, formatNumber(bound), cumulativeCount);
         }
-        line(out, name + "_sum", labels, null, histogram.sum());
-        line(out, name + "_count", labels, null, cumulative);
+        writeSample(out, name + "_sum", labels, null, histogram.sum());
+        writeSample(out, name + "_count", labels, null, cumulativeCount);
     }
 
-    private static void line(
+    private static void writeSample(
             Appendable out, String name, List<String> labels, @Nullable String bucket, double value)
             throws IOException {
         out.append(name);
         if (!labels.isEmpty() || bucket != null) {
             out.append('{');
             for (int i = 0; i < labels.size(); i += 2) {
-                label(out, i > 0, labels.get(i), labels.get(i + 1));
+                writeLabel(out, i > 0, labels.get(i), labels.get(i + 1));
             }
             if (bucket != null) {
-                label(out, !labels.isEmpty(), "le", bucket);
+                writeLabel(out, !labels.isEmpty(), "le", bucket);
             }
             out.append('}');
         }
-        out.append(' ').append(number(value)).append('\n');
+        out.append(' ').append(formatNumber(value)).append('\n');
     }
 
-    private static void label(Appendable out, boolean comma, String name, String value)
+    private static void writeLabel(Appendable out, boolean comma, String name, String value)
             throws IOException {
         out.append(comma ? "," : "").append(name).append("=\"");
         out.append(value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n"));
@@ -75,7 +75,7 @@ final class PrometheusText {
     }
 
     /** Returns the shortest decimal that round-trips, in the notation of Go's {@code %g}. */
-    static String number(double value) {
+    static String formatNumber(double value) {
         if (Double.isNaN(value)) {
             return "NaN";
         }
@@ -93,13 +93,13 @@ final class PrometheusText {
         String digits = decimal.unscaledValue().abs().toString();
         String fraction = digits.length() > 1 ? "." + digits.substring(1) : "";
         String sign = exponent < 0 ? "-" : "+";
-        int size = Math.abs(exponent);
+        int absoluteExponent = Math.abs(exponent);
         return (value < 0 ? "-" : "")
                 + digits.charAt(0)
                 + fraction
                 + "e"
                 + sign
-                + (size < 10 ? "0" : "")
-                + size;
+                + (absoluteExponent < 10 ? "0" : "")
+                + absoluteExponent;
     }
 }

@@ -28,7 +28,7 @@ class MetricRegistryTest {
                 # TYPE etcd_mvcc_put_total counter
                 etcd_mvcc_put_total 3
                 """,
-                text());
+                scrape());
     }
 
     @Test
@@ -40,7 +40,7 @@ class MetricRegistryTest {
                 # TYPE g gauge
                 g{a="q\\"\\n\\\\",z="1"} -1.5
                 """,
-                text());
+                scrape());
     }
 
     @Test
@@ -60,7 +60,7 @@ class MetricRegistryTest {
                 h_sum{op="Put"} 7.5015
                 h_count{op="Put"} 4
                 """,
-                text());
+                scrape());
     }
 
     @Test
@@ -79,17 +79,17 @@ class MetricRegistryTest {
 
     @Test
     void formatsNumbersLikeGo() {
-        assertEquals("0", PrometheusText.number(0));
-        assertEquals("20480", PrometheusText.number(20480));
-        assertEquals("1.048576e+06", PrometheusText.number(1 << 20));
-        assertEquals("1e+06", PrometheusText.number(1e6));
-        assertEquals("0.0001", PrometheusText.number(1e-4));
-        assertEquals("4.9e-05", PrometheusText.number(4.9e-5));
-        assertEquals("-1", PrometheusText.number(-1));
-        assertEquals("-2.5e-07", PrometheusText.number(-2.5e-7));
-        assertEquals("1e+100", PrometheusText.number(1e100));
-        assertEquals("+Inf", PrometheusText.number(Double.POSITIVE_INFINITY));
-        assertEquals("NaN", PrometheusText.number(Double.NaN));
+        assertEquals("0", PrometheusText.formatNumber(0));
+        assertEquals("20480", PrometheusText.formatNumber(20480));
+        assertEquals("1.048576e+06", PrometheusText.formatNumber(1 << 20));
+        assertEquals("1e+06", PrometheusText.formatNumber(1e6));
+        assertEquals("0.0001", PrometheusText.formatNumber(1e-4));
+        assertEquals("4.9e-05", PrometheusText.formatNumber(4.9e-5));
+        assertEquals("-1", PrometheusText.formatNumber(-1));
+        assertEquals("-2.5e-07", PrometheusText.formatNumber(-2.5e-7));
+        assertEquals("1e+100", PrometheusText.formatNumber(1e100));
+        assertEquals("+Inf", PrometheusText.formatNumber(Double.POSITIVE_INFINITY));
+        assertEquals("NaN", PrometheusText.formatNumber(Double.NaN));
     }
 
     @Test
@@ -119,10 +119,10 @@ class MetricRegistryTest {
     void exponentialBucketsDouble() {
         double[] buckets = Histogram.exponential(0.001, 2, 14);
         assertEquals(14, buckets.length);
-        assertEquals("8.192", PrometheusText.number(buckets[13]));
+        assertEquals("8.192", PrometheusText.formatNumber(buckets[13]));
     }
 
-    private String text() throws IOException {
+    private String scrape() throws IOException {
         StringBuilder out = new StringBuilder();
         registry.writeText(out);
         return out.toString();

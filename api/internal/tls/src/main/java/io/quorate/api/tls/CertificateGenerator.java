@@ -35,26 +35,28 @@ import java.util.List;
 
 /**
  * Generates a P-521 key pair and a self-signed certificate as etcd's {@code --auto-tls} does. This
- * is the only class that loads Bouncy Castle, which encodes; the JDK generates the key and signs.
+ * is the only class that loads Bouncy Castle. It is used only for encoding; the JDK generates the
+ * key and signs the certificate.
  */
 final class CertificateGenerator {
     private static final int CURVE_BITS = 521;
     private static final int SERIAL_BITS = 127;
     private static final int KEY_ID_BYTES = 20;
 
-    private final KeyPair keys;
+    private final KeyPair keyPair;
 
     CertificateGenerator() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp521r1"));
-        keys = generator.generateKeyPair();
+        keyPair = generator.generateKeyPair();
     }
 
     /** Returns the private key as DER in the SEC 1 format (RFC 5915), which Go writes. */
     byte[] privateKey() throws IOException {
-        BigInteger scalar = ((java.security.interfaces.ECPrivateKey) keys.getPrivate()).getS();
+        BigInteger scalar = ((java.security.interfaces.ECPrivateKey) keyPair.getPrivate()).getS();
         var point =
-                SubjectPublicKeyInfo.getInstance(keys.getPublic().getEncoded()).getPublicKeyData();
+                SubjectPublicKeyInfo.getInstance(keyPair.getPublic().getEncoded())
+                        .getPublicKeyData();
         return new ECPrivateKey(CURVE_BITS, scalar, point, SECObjectIdentifiers.secp521r1)
                 .getEncoded(ASN1Encoding.DER);
     }
@@ -64,7 +66,8 @@ final class CertificateGenerator {
             throws IOException, GeneralSecurityException {
         var name = new X500Name("O=etcd");
         BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);
-        byte[] keyHash = MessageDigest.getInstance("SHA-256").digest(keys.getPublic().getEncoded());
+        byte[] keyHash =
+                MessageDigest.getInstance("SHA-256").digest(keyPair.getPublic().getEncoded());
         var keyId = new SubjectKeyIdentifier(Arrays.copyOf(keyHash, KEY_ID_BYTES));
         var usage =
                 new KeyUsage(
@@ -77,13 +80,15 @@ final class CertificateGenerator {
                             Date.from(notBefore),
                             Date.from(notAfter),
                             name,
-                            keys.getPublic())
+                            keyPair.getPublic())
                     .addExtension(Extension.keyUsage, true, usage)
                     .addExtension(Extension.extendedKeyUsage, false, purpose)
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
                     .addExtension(Extension.subjectKeyIdentifier, false, keyId)
                     .addExtension(Extension.subjectAlternativeName, false, alternativeNames(hosts))
-                    .build(new JcaContentSignerBuilder("SHA512withECDSA").build(keys.getPrivate()))
+                    .build(
+                            new JcaContentSignerBuilder("SHA512withECDSA")
+                                    .build(keyPair.getPrivate()))
                     .getEncoded();
         } catch (OperatorCreationException e) {
             throw new GeneralSecurityException("cannot sign the certificate: " + e.getMessage(), e);

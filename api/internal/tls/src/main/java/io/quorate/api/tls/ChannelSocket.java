@@ -241,8 +241,8 @@ public class ChannelSocket extends Socket {
     private final class ChannelInputStream extends InputStream {
         @Override
         public int read() throws IOException {
-            byte[] single = new byte[1];
-            return read(single, 0, 1) < 0 ? -1 : single[0] & 0xff;
+            byte[] singleByte = new byte[1];
+            return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
         }
 
         @Override

@@ -38,9 +38,9 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+    public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        delegate.checkClientTrusted(chain, type, socket);
+        delegate.checkClientTrusted(chain, authType, socket);
         checkAllowedNames(chain[0]);
         if (!config.skipClientSanVerification()) {
             String error = HostNameMatcher.checkClientAddress(chain[0], socket.getInetAddress());
@@ -50,35 +50,35 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+    public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        delegate.checkClientTrusted(chain, type, engine);
+        delegate.checkClientTrusted(chain, authType, engine);
         checkAllowedNames(chain[0]);
         checkRevocation(chain);
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type)
+    public void checkClientTrusted(X509Certificate[] chain, String authType)
             throws CertificateException {
         throw new CertificateException("cannot verify a certificate without its connection");
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+    public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        delegate.checkServerTrusted(chain, type, socket);
+        delegate.checkServerTrusted(chain, authType, socket);
         checkAllowedNames(chain[0]);
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+    public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        delegate.checkServerTrusted(chain, type, engine);
+        delegate.checkServerTrusted(chain, authType, engine);
         checkAllowedNames(chain[0]);
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type)
+    public void checkServerTrusted(X509Certificate[] chain, String authType)
             throws CertificateException {
         throw new CertificateException("cannot verify a certificate without its connection");
     }

@@ -64,7 +64,7 @@ final class ReloadingSslContext extends SSLContext {
         @Override
         protected SSLEngine engineCreateSSLEngine(@Nullable String host, int port) {
             try {
-                SSLContext context = contexts.server();
+                SSLContext context = contexts.newServerContext();
                 SSLEngine engine =
                         host == null
                                 ? context.createSSLEngine()

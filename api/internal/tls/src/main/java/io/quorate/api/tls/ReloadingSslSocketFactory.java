@@ -16,18 +16,18 @@ final class ReloadingSslSocketFactory extends SSLSocketFactory {
     }
 
     @Override
-    public Socket createSocket(Socket connected, String host, int port, boolean autoClose)
+    public Socket createSocket(Socket connectedSocket, String host, int port, boolean autoClose)
             throws IOException {
-        SSLSocketFactory factory = contexts.client().getSocketFactory();
-        SSLSocket socket = (SSLSocket) factory.createSocket(connected, host, port, autoClose);
+        SSLSocketFactory factory = contexts.newClientContext().getSocketFactory();
+        SSLSocket socket = (SSLSocket) factory.createSocket(connectedSocket, host, port, autoClose);
         socket.setSSLParameters(contexts.clientParameters());
         return socket;
     }
 
     @Override
     public Socket createSocket(String host, int port) throws IOException {
-        Socket plain = new Socket(host, port);
-        return createSocket(plain, host, port, true);
+        Socket plainSocket = new Socket(host, port);
+        return createSocket(plainSocket, host, port, true);
     }
 
     @Override

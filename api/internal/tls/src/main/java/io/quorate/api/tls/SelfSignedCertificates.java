@@ -48,14 +48,18 @@ public final class SelfSignedCertificates {
             throw new IllegalArgumentException(
                     "selfSignedCertValidity is invalid,it should be greater than 0");
         }
-        Path absolute = directory.toAbsolutePath();
+        Path absoluteDirectory = directory.toAbsolutePath();
         CertificateFiles files =
-                new CertificateFiles(absolute.resolve("cert.pem"), absolute.resolve("key.pem"));
+                new CertificateFiles(
+                        absoluteDirectory.resolve("cert.pem"),
+                        absoluteDirectory.resolve("key.pem"));
         if (hasContent(files.certificate()) && hasContent(files.key())) return files;
-        DurableFiles.createDirectories(absolute, attribute("rwx------"));
+        DurableFiles.createDirectories(absoluteDirectory, permissionsAttribute("rwx------"));
         // The certificate is written last, and an old certificate must never be paired with the new
         // key.
-        if (Files.deleteIfExists(files.certificate())) DurableFiles.syncDirectory(absolute);
+        if (Files.deleteIfExists(files.certificate())) {
+            DurableFiles.syncDirectory(absoluteDirectory);
+        }
         ZonedDateTime start = ZonedDateTime.now();
         ZonedDateTime end = start.plus(YEAR.multipliedBy(years));
         LOG.log(
@@ -72,14 +76,15 @@ public final class SelfSignedCertificates {
     }
 
     private static void write(Path file, String permissions, String text) throws IOException {
-        DurableFiles.write(file, text.getBytes(StandardCharsets.US_ASCII), attribute(permissions));
+        DurableFiles.write(
+                file, text.getBytes(StandardCharsets.US_ASCII), permissionsAttribute(permissions));
     }
 
     private static boolean hasContent(Path file) throws IOException {
         return Files.exists(file) && Files.size(file) > 0;
     }
 
-    private static FileAttribute<?> attribute(String permissions) {
+    private static FileAttribute<?> permissionsAttribute(String permissions) {
         return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
     }
 }

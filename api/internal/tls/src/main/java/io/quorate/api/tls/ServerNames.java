@@ -24,7 +24,9 @@ public final class ServerNames {
     private static final int SERVER_NAME_EXTENSION = 0;
     private static final int MAX_NAME_BYTES = 255;
 
-    /** The length of the message, the legacy version and the random value. */
+    /**
+     * The combined size of the message length, legacy version and random fields of a ClientHello.
+     */
     private static final int FIXED_FIELDS_BYTES = 3 + 2 + 32;
 
     private ServerNames() {}
@@ -37,8 +39,8 @@ public final class ServerNames {
         int end = host.length();
         while (end > 0 && host.charAt(end - 1) == '.') end--;
         String name = host.substring(0, end);
-        boolean address = IpLiteral.parse(IpLiteral.withoutZone(name)).isPresent();
-        return name.isEmpty() || address ? List.of() : List.of(new HostName(name));
+        boolean isAddress = IpLiteral.parse(IpLiteral.withoutZone(name)).isPresent();
+        return name.isEmpty() || isAddress ? List.of() : List.of(new HostName(name));
     }
 
     /**
@@ -65,19 +67,21 @@ public final class ServerNames {
     public static String fromClientHello(ByteBuffer record) {
         try {
             ByteBuffer in = record.slice();
-            if (take(in, 3).get() != HANDSHAKE) return "";
-            ByteBuffer hello = take(in, in.getChar());
+            if (readSlice(in, 3).get() != HANDSHAKE) return "";
+            ByteBuffer hello = readSlice(in, in.getChar());
             if (hello.get() != CLIENT_HELLO) return "";
-            take(hello, FIXED_FIELDS_BYTES);
+            readSlice(hello, FIXED_FIELDS_BYTES);
             // Skips the session ID, the cipher suites and the compression methods.
-            take(hello, hello.get() & 0xff);
-            take(hello, hello.getChar());
-            take(hello, hello.get() & 0xff);
-            ByteBuffer extensions = take(hello, hello.getChar());
+            readSlice(hello, hello.get() & 0xff);
+            readSlice(hello, hello.getChar());
+            readSlice(hello, hello.get() & 0xff);
+            ByteBuffer extensions = readSlice(hello, hello.getChar());
             while (extensions.hasRemaining()) {
                 int type = extensions.getChar();
-                ByteBuffer data = take(extensions, extensions.getChar());
-                if (type == SERVER_NAME_EXTENSION) return firstName(take(data, data.getChar()));
+                ByteBuffer data = readSlice(extensions, extensions.getChar());
+                if (type == SERVER_NAME_EXTENSION) {
+                    return firstName(readSlice(data, data.getChar()));
+                }
             }
             return "";
         } catch (BufferUnderflowException e) {
@@ -87,15 +91,15 @@ public final class ServerNames {
 
     private static String firstName(ByteBuffer names) {
         if (names.get() != StandardConstants.SNI_HOST_NAME) return "";
-        ByteBuffer name = take(names, Math.min(names.getChar(), MAX_NAME_BYTES));
+        ByteBuffer name = readSlice(names, Math.min(names.getChar(), MAX_NAME_BYTES));
         return StandardCharsets.UTF_8.decode(name).toString();
     }
 
-    private static ByteBuffer take(ByteBuffer in, int length) {
+    private static ByteBuffer readSlice(ByteBuffer in, int length) {
         if (length > in.remaining()) throw new BufferUnderflowException();
-        ByteBuffer taken = in.slice(in.position(), length);
+        ByteBuffer slice = in.slice(in.position(), length);
         in.position(in.position() + length);
-        return taken;
+        return slice;
     }
 
     private static final class HostName extends SNIServerName {

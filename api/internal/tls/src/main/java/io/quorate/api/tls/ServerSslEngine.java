@@ -42,7 +42,7 @@ final class ServerSslEngine extends SSLEngine {
     private final String rejectionMessage;
     private final Duration handshakeTimeout;
     private volatile boolean established;
-    // From the ClientHello, for the log.
+    // The SNI name from the ClientHello, used only for logging.
     private volatile String serverName = "";
     private volatile boolean helloConsumed;
     // Guarded by this.
@@ -70,13 +70,13 @@ final class ServerSslEngine extends SSLEngine {
 
     @Override
     public void setSSLParameters(SSLParameters parameters) {
-        SSLParameters required = contexts.serverParameters();
-        parameters.setProtocols(required.getProtocols());
-        if (required.getCipherSuites() != null) {
-            parameters.setCipherSuites(required.getCipherSuites());
+        SSLParameters requiredParameters = contexts.serverParameters();
+        parameters.setProtocols(requiredParameters.getProtocols());
+        if (requiredParameters.getCipherSuites() != null) {
+            parameters.setCipherSuites(requiredParameters.getCipherSuites());
         }
         // Passing false also clears wantClientAuth, which is never used.
-        parameters.setNeedClientAuth(required.getNeedClientAuth());
+        parameters.setNeedClientAuth(requiredParameters.getNeedClientAuth());
         delegate.setSSLParameters(parameters);
     }
 
@@ -87,7 +87,8 @@ final class ServerSslEngine extends SSLEngine {
             if (!helloConsumed) serverName = ServerNames.fromClientHello(source);
             SSLEngineResult result = delegate.unwrap(source, target, offset, length);
             if (!helloConsumed && result.bytesConsumed() > 0) helloConsumed = true;
-            // Key updates need no task; a new ClientHello does.
+            // A key update needs no delegated task, so NEED_TASK after the handshake means that the
+            // client is renegotiating.
             if (established && result.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
                 delegate.closeOutbound();
                 throw new SSLException("renegotiation is not supported");
@@ -106,8 +107,9 @@ final class ServerSslEngine extends SSLEngine {
             if (established
                     && result.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
                     && hasRemaining(source, offset, length)) {
-                // A key update is due (RFC 8446 §4.6.3). Helidon 4.5.0 would discard the remaining
-                // bytes to send it; the next wrap of those bytes sends it just as well.
+                // A key update is due (RFC 8446 §4.6.3). On NEED_WRAP, Helidon 4.5.0 would discard
+                // the remaining bytes to send it. Hide that status: the next wrap of those bytes
+                // also sends the key update.
                 return new SSLEngineResult(
                         result.getStatus(),
                         HandshakeStatus.NOT_HANDSHAKING,
@@ -142,11 +144,11 @@ final class ServerSslEngine extends SSLEngine {
     }
 
     private SSLException onFailure(SSLException e) {
-        if (markHandshakeEnded()) log(String.valueOf(e.getMessage()));
+        if (markHandshakeEnded()) logRejection(String.valueOf(e.getMessage()));
         return e;
     }
 
-    private void log(String error) {
+    private void logRejection(String error) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("remote-addr", getPeerHost() + ":" + getPeerPort());
         fields.put("server-name", serverName);
@@ -165,7 +167,8 @@ final class ServerSslEngine extends SSLEngine {
     /** Starts the timeout for the calling thread, which is about to read the handshake. */
     private synchronized void startHandshakeTimeout() {
         Thread reader = Thread.currentThread();
-        // A pooled platform thread might be serving another connection when the timeout fires.
+        // Only virtual threads are interrupted: a pooled platform thread might be serving another
+        // connection when the timeout fires.
         if (handshakeEnded || timeoutTask != null || !reader.isVirtual()) return;
         timeoutTask =
                 TIMER.schedule(
@@ -176,7 +179,7 @@ final class ServerSslEngine extends SSLEngine {
 
     private void onHandshakeTimeout(Thread reader) {
         if (!markHandshakeEnded()) return;
-        log("the handshake took longer than " + handshakeTimeout.toMillis() + " ms");
+        logRejection("the handshake took longer than " + handshakeTimeout.toMillis() + " ms");
         reader.interrupt();
     }
 

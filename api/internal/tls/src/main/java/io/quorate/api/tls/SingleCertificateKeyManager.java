@@ -65,17 +65,17 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
         Signature signature = Signature.getInstance(algorithm);
         signature.initSign(privateKey);
         signature.update(challenge);
-        byte[] signed = signature.sign();
+        byte[] signatureBytes = signature.sign();
         signature.initVerify(publicKey);
         signature.update(challenge);
-        return signature.verify(signed);
+        return signature.verify(signatureBytes);
     }
 
     private static String keyType(String algorithm) {
         return algorithm.startsWith("Ed") ? "EdDSA" : algorithm;
     }
 
-    private @Nullable String alias(String... keyTypes) {
+    private @Nullable String chooseAlias(String... keyTypes) {
         String ownType = keyType(key.getAlgorithm());
         for (String type : keyTypes) {
             // EC_RSA denotes an EC key whose certificate was signed with RSA.
@@ -87,24 +87,24 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
     @Override
     public @Nullable String chooseClientAlias(
             String[] keyTypes, Principal[] issuers, Socket socket) {
-        return alias(keyTypes);
+        return chooseAlias(keyTypes);
     }
 
     @Override
     public @Nullable String chooseEngineClientAlias(
             String[] keyTypes, Principal[] issuers, SSLEngine engine) {
-        return alias(keyTypes);
+        return chooseAlias(keyTypes);
     }
 
     @Override
     public @Nullable String chooseServerAlias(String keyType, Principal[] issuers, Socket socket) {
-        return alias(keyType);
+        return chooseAlias(keyType);
     }
 
     @Override
     public @Nullable String chooseEngineServerAlias(
             String keyType, Principal[] issuers, SSLEngine engine) {
-        return alias(keyType);
+        return chooseAlias(keyType);
     }
 
     @Override

@@ -62,8 +62,8 @@ public final class TlsContexts {
             throw new IllegalArgumentException(
                     "AllowedCNs and AllowedHostnames are mutually exclusive (cns=%s, hostnames=%s)"
                             .formatted(
-                                    quoted(config.allowedCommonNames()),
-                                    quoted(config.allowedHosts())));
+                                    formatQuotedList(config.allowedCommonNames()),
+                                    formatQuotedList(config.allowedHosts())));
         }
         this.caFile =
                 config.trustedCa().isPresent()
@@ -83,7 +83,7 @@ public final class TlsContexts {
         return file.map(Path::toString).orElse("");
     }
 
-    private static String quoted(Iterable<String> values) {
+    private static String formatQuotedList(Iterable<String> values) {
         StringBuilder list = new StringBuilder("[");
         for (String value : values) {
             list.append(list.length() == 1 ? "" : " ").append('"').append(value).append('"');
@@ -102,9 +102,9 @@ public final class TlsContexts {
      * @throws IOException if the certificate or key is no longer usable; the failure has been
      *     logged
      */
-    public SSLContext server() throws IOException {
+    public SSLContext newServerContext() throws IOException {
         try {
-            return context(
+            return createContext(
                     SingleCertificateKeyManager.read(
                             config.certificate().get(), config.key().get()),
                     trustManager());
@@ -119,10 +119,11 @@ public final class TlsContexts {
      * @throws IOException if the certificate or key is no longer usable; the failure has been
      *     logged
      */
-    public SSLContext client() throws IOException {
+    public SSLContext newClientContext() throws IOException {
         try {
-            TrustManager trust = config.selfSigned() ? new InsecureTrustManager() : trustManager();
-            return context(clientKeyManager(), trust);
+            TrustManager trustManager =
+                    config.selfSigned() ? new InsecureTrustManager() : trustManager();
+            return createContext(clientKeyManager(), trustManager);
         } catch (IOException | GeneralSecurityException e) {
             throw logUnusableFiles("client", clientCertificate(), clientKey(), e);
         }
@@ -148,8 +149,8 @@ public final class TlsContexts {
 
     /**
      * Returns a long-lived context for a listener that cannot switch contexts. Each engine is
-     * created from {@link #server} with {@link #serverParameters} and a handshake timeout of ten
-     * seconds. The context must not be used to create sockets.
+     * created from {@link #newServerContext} with {@link #serverParameters} and a handshake timeout
+     * of ten seconds. The context must not be used to create sockets.
      *
      * @param rejectionMessage the log message for a failed handshake
      */
@@ -162,7 +163,7 @@ public final class TlsContexts {
     }
 
     /**
-     * Returns a factory whose sockets each use a new {@link #client} context and {@link
+     * Returns a factory whose sockets each use a new {@link #newClientContext} context and {@link
      * #clientParameters}.
      */
     public SSLSocketFactory clientSocketFactory() {
@@ -185,15 +186,15 @@ public final class TlsContexts {
     }
 
     private PeerCertificatePolicy trustManager() throws IOException, GeneralSecurityException {
-        GoTrustManager trust =
+        GoTrustManager trustManager =
                 caFile.isPresent() ? caFile.get().current() : GoTrustManager.load(Optional.empty());
-        return new PeerCertificatePolicy(trust, config);
+        return new PeerCertificatePolicy(trustManager, config);
     }
 
-    private static SSLContext context(KeyManager keys, TrustManager trust)
+    private static SSLContext createContext(KeyManager keyManager, TrustManager trustManager)
             throws NoSuchAlgorithmException, KeyManagementException {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(new KeyManager[] {keys}, new TrustManager[] {trust}, null);
+        context.init(new KeyManager[] {keyManager}, new TrustManager[] {trustManager}, null);
         return context;
     }
 

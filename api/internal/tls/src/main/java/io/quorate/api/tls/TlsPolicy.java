@@ -113,7 +113,7 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
         }
     }
 
-    /** Returns new parameters with these versions and suites, which the caller may modify. */
+    /** Returns new, mutable parameters with these versions and cipher suites. */
     SSLParameters parameters() {
         SSLParameters parameters = new SSLParameters();
         List<String> protocols = new ArrayList<>();

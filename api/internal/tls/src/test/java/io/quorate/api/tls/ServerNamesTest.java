@@ -27,7 +27,7 @@ final class ServerNamesTest {
         "'', ''"
     })
     void clientHelloCarriesTheNameThatGoSends(String host, String name) throws Exception {
-        byte[] hello = hello(host);
+        byte[] hello = clientHello(host);
         var connection = new ByteArrayInputStream(Arrays.copyOf(hello, hello.length + 9));
 
         assertArrayEquals(hello, ServerNames.readFirstRecord(connection));
@@ -36,16 +36,16 @@ final class ServerNamesTest {
 
     @Test
     void truncatedOrCorruptedRecordNeverThrows() throws Exception {
-        byte[] hello = hello("a.example");
-        for (int at = 0; at < hello.length; at++) {
-            assertEquals("", ServerNames.fromClientHello(ByteBuffer.wrap(hello, 0, at)));
+        byte[] hello = clientHello("a.example");
+        for (int offset = 0; offset < hello.length; offset++) {
+            assertEquals("", ServerNames.fromClientHello(ByteBuffer.wrap(hello, 0, offset)));
             byte[] corrupted = hello.clone();
-            corrupted[at] ^= (byte) 0xff;
+            corrupted[offset] ^= (byte) 0xff;
             assertTrue(ServerNames.fromClientHello(ByteBuffer.wrap(corrupted)).length() <= 255);
         }
     }
 
-    private static byte[] hello(String host) throws Exception {
+    private static byte[] clientHello(String host) throws Exception {
         SSLEngine engine = SSLContext.getDefault().createSSLEngine();
         engine.setUseClientMode(true);
         SSLParameters parameters = engine.getSSLParameters();

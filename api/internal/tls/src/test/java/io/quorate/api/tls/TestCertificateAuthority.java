@@ -35,8 +35,8 @@ final class TestCertificateAuthority {
                         TestDer.oid("2.5.29.19"),
                         TestDer.booleanTrue(),
                         Der.octetString(Der.sequence(TestDer.booleanTrue())));
-        byte[] signed = certificate(name, caKeyPair, basicConstraints);
-        Files.writeString(certificate(), Pem.block("CERTIFICATE", signed));
+        byte[] der = certificate(name, caKeyPair, basicConstraints);
+        Files.writeString(certificate(), Pem.block("CERTIFICATE", der));
     }
 
     /** Returns the CA certificate file. */
@@ -64,8 +64,8 @@ final class TestCertificateAuthority {
                         ? new byte[0][]
                         : new byte[][] {Der.sequence(TestDer.oid("2.5.29.17"), subjectAltNames)};
         Path certificate = directory.resolve(file + ".pem");
-        byte[] signed = certificate(name(commonName), keys, extensions);
-        Files.writeString(certificate, Pem.block("CERTIFICATE", signed));
+        byte[] der = certificate(name(commonName), keys, extensions);
+        Files.writeString(certificate, Pem.block("CERTIFICATE", der));
         Path key = directory.resolve(file + ".key");
         Files.writeString(key, Pem.block("PRIVATE KEY", keys.getPrivate().getEncoded()));
         return new TlsConfig(
@@ -86,22 +86,23 @@ final class TestCertificateAuthority {
     Path revoke(TlsConfig... revoked) throws Exception {
         ZonedDateTime now = ZonedDateTime.now();
         List<byte[]> entries = new ArrayList<>();
-        for (TlsConfig files : revoked) {
+        for (TlsConfig config : revoked) {
             BigInteger serialNumber =
-                    Pem.certificates(files.certificate().get()).getFirst().getSerialNumber();
+                    Pem.certificates(config.certificate().get()).getFirst().getSerialNumber();
             entries.add(Der.sequence(TestDer.integer(serialNumber), TestDer.time(now)));
         }
-        byte[] all = entries.isEmpty() ? new byte[0] : Der.sequence(entries.toArray(byte[][]::new));
-        byte[] list =
+        byte[] revokedEntries =
+                entries.isEmpty() ? new byte[0] : Der.sequence(entries.toArray(byte[][]::new));
+        byte[] tbsCertList =
                 Der.sequence(
                         TestDer.integer(BigInteger.ONE),
                         ALGORITHM,
                         name,
                         TestDer.time(now),
                         TestDer.time(now.plusDays(1)),
-                        all);
+                        revokedEntries);
         Path file = directory.resolve("crl.der");
-        Files.write(file, sign(list));
+        Files.write(file, sign(tbsCertList));
         return file;
     }
 

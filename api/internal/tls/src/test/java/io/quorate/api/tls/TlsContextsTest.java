@@ -47,15 +47,15 @@ final class TlsContextsTest {
     @TempDir static Path directory;
 
     private static TestCertificateAuthority authority;
-    private static TlsConfig a;
-    private static TlsConfig b;
+    private static TlsConfig memberA;
+    private static TlsConfig memberB;
 
     @BeforeAll
-    static void issue() throws Exception {
+    static void issueCertificates() throws Exception {
         authority =
                 new TestCertificateAuthority(Files.createDirectory(directory.resolve("trusted")));
-        a = authority.issue("a", "a", "127.0.0.1", "localhost");
-        b = authority.issue("b", "b", "127.0.0.1");
+        memberA = authority.issue("a", "a", "127.0.0.1", "localhost");
+        memberB = authority.issue("b", "b", "127.0.0.1");
     }
 
     /**
@@ -77,10 +77,14 @@ final class TlsContextsTest {
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             CompletableFuture<String> accepted =
                     CompletableFuture.supplyAsync(() -> accept(listener, server));
-            try (Socket plain = new Socket("127.0.0.1", listener.getLocalPort());
+            try (Socket plainSocket = new Socket("127.0.0.1", listener.getLocalPort());
                     Socket tlsSocket =
                             client.clientSocketFactory()
-                                    .createSocket(plain, "127.0.0.1", plain.getPort(), true)) {
+                                    .createSocket(
+                                            plainSocket,
+                                            "127.0.0.1",
+                                            plainSocket.getPort(),
+                                            true)) {
                 tlsSocket.getInputStream().read();
             } catch (IOException e) {
                 // Includes both errors, because either side may have rejected the handshake.
@@ -99,13 +103,15 @@ final class TlsContextsTest {
     }
 
     private static String accept(ServerSocket listener, TlsContexts tls) {
-        try (Socket plain = listener.accept()) {
+        try (Socket plainSocket = listener.accept()) {
             SSLSocket tlsSocket =
                     (SSLSocket)
-                            tls.server()
+                            tls.newServerContext()
                                     .getSocketFactory()
                                     .createSocket(
-                                            plain, new ByteArrayInputStream(new byte[0]), true);
+                                            plainSocket,
+                                            new ByteArrayInputStream(new byte[0]),
+                                            true);
             tlsSocket.setSSLParameters(tls.serverParameters());
             tlsSocket.startHandshake();
             tlsSocket.getOutputStream().write(1);
@@ -123,20 +129,20 @@ final class TlsContextsTest {
         }
     }
 
-    private static TlsConfig with(
-            TlsConfig files, Optional<Path> crl, List<String> names, List<String> hosts) {
+    private static TlsConfig withRestrictions(
+            TlsConfig config, Optional<Path> crl, List<String> names, List<String> hosts) {
         return new TlsConfig(
-                files.certificate(),
-                files.key(),
-                files.clientCertificate(),
-                files.clientKey(),
-                files.trustedCa(),
-                files.clientCertAuth(),
+                config.certificate(),
+                config.key(),
+                config.clientCertificate(),
+                config.clientKey(),
+                config.trustedCa(),
+                config.clientCertAuth(),
                 crl,
                 names,
                 hosts,
-                files.skipClientSanVerification(),
-                files.selfSigned());
+                config.skipClientSanVerification(),
+                config.selfSigned());
     }
 
     /**
@@ -145,18 +151,19 @@ final class TlsContextsTest {
     @Test
     @Tag("TL-18")
     void slowHandshakeTimesOut() throws Exception {
-        TlsContexts contexts = new TlsContexts(a, TlsPolicy.DEFAULT);
+        TlsContexts contexts = new TlsContexts(memberA, TlsPolicy.DEFAULT);
         CompletableFuture<String> outcome = new CompletableFuture<>();
         try (ServerSocketChannel listener = ServerSocketChannel.open()) {
             listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-            try (SocketChannel silent = SocketChannel.open(listener.getLocalAddress());
+            try (SocketChannel silentClient = SocketChannel.open(listener.getLocalAddress());
                     SocketChannel accepted = listener.accept()) {
                 Thread.ofVirtual()
                         .start(() -> {
                             SSLEngine engine =
                                     contexts.listenerContext("rejected", Duration.ofMillis(50))
                                             .createSSLEngine("127.0.0.1", 1);
-                            engine.setHandshakeApplicationProtocolSelector((of, names) -> "");
+                            engine.setHandshakeApplicationProtocolSelector(
+                                    (sslEngine, names) -> "");
                             try {
                                 outcome.complete("read " + accepted.read(ByteBuffer.allocate(1)));
                             } catch (IOException e) {
@@ -164,7 +171,7 @@ final class TlsContextsTest {
                             }
                         });
                 assertEquals("ClosedByInterruptException", outcome.get(60, TimeUnit.SECONDS));
-                assertEquals(-1, silent.read(ByteBuffer.allocate(1)));
+                assertEquals(-1, silentClient.read(ByteBuffer.allocate(1)));
             }
         }
     }
@@ -173,7 +180,7 @@ final class TlsContextsTest {
     @Tag("TL-02")
     @Tag("TL-04")
     void membersWithSameCaAuthenticateEachOther() throws Exception {
-        String result = handshake(a, b);
+        String result = handshake(memberA, memberB);
         assertTrue(result.startsWith("CN=b TLSv1.3 "), result);
     }
 
@@ -190,18 +197,18 @@ final class TlsContextsTest {
                         untrusted.key(),
                         Optional.empty(),
                         Optional.empty(),
-                        a.trustedCa(),
+                        memberA.trustedCa(),
                         false,
                         Optional.empty(),
                         List.of(),
                         List.of(),
                         false,
                         false);
-        String result = handshake(a, impostor);
+        String result = handshake(memberA, impostor);
         assertTrue(result.contains("x509: certificate signed by unknown authority"), result);
         // A trusted CA file alone enables client authentication.
         assertTrue(new TlsContexts(impostor, TlsPolicy.DEFAULT).requiresClientAuth());
-        result = handshake(untrusted, a);
+        result = handshake(untrusted, memberA);
         assertTrue(result.contains("x509: certificate signed by unknown authority"), result);
     }
 
@@ -209,34 +216,34 @@ final class TlsContextsTest {
     @Tag("TL-05")
     void clientAddressMustMatchCertificate() throws Exception {
         TlsConfig otherAddress = authority.issue("e", "e", "10.9.8.7");
-        String result = handshake(a, otherAddress);
+        String result = handshake(memberA, otherAddress);
         assertTrue(
                 result.contains("x509: certificate is valid for 10.9.8.7, not 127.0.0.1"), result);
-        TlsConfig named = authority.issue("n", "n", "*.elsewhere.example");
-        result = handshake(a, named);
+        TlsConfig wildcardConfig = authority.issue("n", "n", "*.elsewhere.example");
+        result = handshake(memberA, wildcardConfig);
         assertTrue(
                 result.contains(
                         "tls: \"127.0.0.1\" does not match any of DNSNames"
                                 + " [\"*.elsewhere.example\"]"),
                 result);
-        TlsConfig lenient =
+        TlsConfig skipSanConfig =
                 new TlsConfig(
-                        a.certificate(),
-                        a.key(),
-                        a.clientCertificate(),
-                        a.clientKey(),
-                        a.trustedCa(),
+                        memberA.certificate(),
+                        memberA.key(),
+                        memberA.clientCertificate(),
+                        memberA.clientKey(),
+                        memberA.trustedCa(),
                         true,
                         Optional.empty(),
                         List.of(),
                         List.of(),
                         true,
                         false);
-        assertTrue(handshake(lenient, named).startsWith("CN=n "));
+        assertTrue(handshake(skipSanConfig, wildcardConfig).startsWith("CN=n "));
         // A certificate without SANs matches any address, and a DNS name matches if it resolves to
         // the client.
-        assertTrue(handshake(a, authority.issue("o", "o")).startsWith("CN=o "));
-        assertTrue(handshake(a, authority.issue("l", "l", "localhost")).startsWith("CN=l "));
+        assertTrue(handshake(memberA, authority.issue("o", "o")).startsWith("CN=o "));
+        assertTrue(handshake(memberA, authority.issue("l", "l", "localhost")).startsWith("CN=l "));
     }
 
     @Test
@@ -244,10 +251,11 @@ final class TlsContextsTest {
     @Tag("TL-19")
     void serverCertificateMayMatchDiscoveryDomain() throws Exception {
         TlsConfig domain = authority.issue("domain", "domain", "example.com");
-        String error = verifiedServerName(domain, b);
+        String error = verifiedServerName(domain, memberB);
         assertTrue(error.contains("because it doesn't contain any IP SANs"), error);
-        assertEquals("CN=domain", verifiedServerName(domain, b.withServerName("example.com")));
-        assertEquals("CN=a", verifiedServerName(a, b.withServerName("example.com")));
+        assertEquals(
+                "CN=domain", verifiedServerName(domain, memberB.withServerName("example.com")));
+        assertEquals("CN=a", verifiedServerName(memberA, memberB.withServerName("example.com")));
     }
 
     /**
@@ -259,13 +267,16 @@ final class TlsContextsTest {
         TlsContexts clientContexts = new TlsContexts(client, TlsPolicy.DEFAULT);
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             CompletableFuture.runAsync(() -> accept(listener, serverContexts));
-            try (Socket plain = new Socket("127.0.0.1", listener.getLocalPort());
+            try (Socket plainSocket = new Socket("127.0.0.1", listener.getLocalPort());
                     SSLSocket tlsSocket =
                             (SSLSocket)
                                     clientContexts
                                             .clientSocketFactory()
                                             .createSocket(
-                                                    plain, "127.0.0.1", plain.getPort(), true)) {
+                                                    plainSocket,
+                                                    "127.0.0.1",
+                                                    plainSocket.getPort(),
+                                                    true)) {
                 SSLParameters parameters = tlsSocket.getSSLParameters();
                 parameters.setEndpointIdentificationAlgorithm("HTTPS");
                 tlsSocket.setSSLParameters(parameters);
@@ -281,27 +292,33 @@ final class TlsContextsTest {
     @Tag("TL-06")
     @Tag("TL-15")
     void onlyAllowedNamesAreAccepted() throws Exception {
-        TlsConfig names = with(a, Optional.empty(), List.of("b", "c"), List.of());
-        TlsConfig client = with(b, Optional.empty(), List.of("a"), List.of());
-        assertTrue(handshake(names, client).startsWith("CN=b "));
-        TlsConfig other = authority.issue("d", "d", "127.0.0.1");
-        String result = handshake(names, other);
+        TlsConfig allowedNamesConfig =
+                withRestrictions(memberA, Optional.empty(), List.of("b", "c"), List.of());
+        TlsConfig client = withRestrictions(memberB, Optional.empty(), List.of("a"), List.of());
+        assertTrue(handshake(allowedNamesConfig, client).startsWith("CN=b "));
+        TlsConfig otherConfig = authority.issue("d", "d", "127.0.0.1");
+        String result = handshake(allowedNamesConfig, otherConfig);
         assertTrue(result.contains("client certificate authentication failed"), result);
-        TlsConfig hosts = with(a, Optional.empty(), List.of(), List.of("localhost"));
-        result = handshake(hosts, b);
+        TlsConfig allowedHostsConfig =
+                withRestrictions(memberA, Optional.empty(), List.of(), List.of("localhost"));
+        result = handshake(allowedHostsConfig, memberB);
         assertTrue(result.contains("client certificate authentication failed"), result);
-        assertTrue(handshake(hosts, a).startsWith("CN=a "));
-        IllegalArgumentException both =
+        assertTrue(handshake(allowedHostsConfig, memberA).startsWith("CN=a "));
+        IllegalArgumentException error =
                 assertThrows(
                         IllegalArgumentException.class,
                         () ->
                                 new TlsContexts(
-                                        with(a, Optional.empty(), List.of("x"), List.of("y", "z")),
+                                        withRestrictions(
+                                                memberA,
+                                                Optional.empty(),
+                                                List.of("x"),
+                                                List.of("y", "z")),
                                         TlsPolicy.DEFAULT));
         assertEquals(
                 "AllowedCNs and AllowedHostnames are mutually exclusive (cns=[\"x\"],"
                         + " hostnames=[\"y\" \"z\"])",
-                both.getMessage());
+                error.getMessage());
     }
 
     @Test
@@ -310,73 +327,81 @@ final class TlsContextsTest {
     @Tag("FL-59")
     @Tag("FL-70")
     void revocationAppliesToNextConnection() throws Exception {
-        Path list = authority.revoke();
+        Path crlFile = authority.revoke();
         TlsContexts server =
                 new TlsContexts(
-                        with(a, Optional.of(list), List.of(), List.of()), TlsPolicy.DEFAULT);
-        TlsContexts client = new TlsContexts(b, TlsPolicy.DEFAULT);
+                        withRestrictions(memberA, Optional.of(crlFile), List.of(), List.of()),
+                        TlsPolicy.DEFAULT);
+        TlsContexts client = new TlsContexts(memberB, TlsPolicy.DEFAULT);
         assertTrue(handshake(server, client).startsWith("CN=b "));
-        authority.revoke(b);
+        authority.revoke(memberB);
         String result = handshake(server, client);
         assertTrue(result.contains("transport: certificate serial "), result);
         assertTrue(result.contains(" revoked"), result);
-        assertTrue(handshake(server, new TlsContexts(a, TlsPolicy.DEFAULT)).startsWith("CN=a "));
+        assertTrue(
+                handshake(server, new TlsContexts(memberA, TlsPolicy.DEFAULT)).startsWith("CN=a "));
     }
 
     @Test
     @Tag("TL-09")
     void certificateFilesAreReloadedForEachHandshake() throws Exception {
-        TlsConfig old = authority.issue("old", "old", "127.0.0.1");
-        TlsConfig renewed = authority.issue("renewed", "renewed", "127.0.0.1");
-        TlsContexts client = new TlsContexts(old, TlsPolicy.DEFAULT);
-        TlsContexts server = new TlsContexts(a, TlsPolicy.DEFAULT);
+        TlsConfig oldConfig = authority.issue("old", "old", "127.0.0.1");
+        TlsConfig renewedConfig = authority.issue("renewed", "renewed", "127.0.0.1");
+        TlsContexts client = new TlsContexts(oldConfig, TlsPolicy.DEFAULT);
+        TlsContexts server = new TlsContexts(memberA, TlsPolicy.DEFAULT);
         assertTrue(handshake(server, client).startsWith("CN=old "));
         Files.copy(
-                renewed.certificate().get(),
-                old.certificate().get(),
+                renewedConfig.certificate().get(),
+                oldConfig.certificate().get(),
                 StandardCopyOption.REPLACE_EXISTING);
-        Files.copy(renewed.key().get(), old.key().get(), StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(
+                renewedConfig.key().get(),
+                oldConfig.key().get(),
+                StandardCopyOption.REPLACE_EXISTING);
         assertTrue(handshake(server, client).startsWith("CN=renewed "));
-        Files.delete(old.key().get());
-        IOException missing = assertThrows(IOException.class, client::client);
+        Files.delete(oldConfig.key().get());
+        IOException error = assertThrows(IOException.class, client::newClientContext);
         assertEquals(
-                "open " + old.key().get() + ": no such file or directory", missing.getMessage());
+                "open " + oldConfig.key().get() + ": no such file or directory",
+                error.getMessage());
     }
 
     /** Trusts both CAs while the certificates are being renewed, and then only the new one. */
     @Test
     @Tag("TL-09")
     void caIsRotatedWithoutRestart() throws Exception {
-        TestCertificateAuthority next =
+        TestCertificateAuthority newCa =
                 new TestCertificateAuthority(Files.createDirectory(directory.resolve("next")));
-        Path trusted = directory.resolve("trusted.pem");
-        String old = Files.readString(authority.certificate());
-        Files.writeString(trusted, old);
-        TlsContexts server = new TlsContexts(trusting(a, trusted), TlsPolicy.DEFAULT);
-        TlsContexts before = new TlsContexts(b, TlsPolicy.DEFAULT);
-        TlsContexts after =
+        Path trustedCaFile = directory.resolve("trusted.pem");
+        String oldCaPem = Files.readString(authority.certificate());
+        Files.writeString(trustedCaFile, oldCaPem);
+        TlsContexts server =
+                new TlsContexts(withTrustedCa(memberA, trustedCaFile), TlsPolicy.DEFAULT);
+        TlsContexts oldCaClient = new TlsContexts(memberB, TlsPolicy.DEFAULT);
+        TlsContexts newCaClient =
                 new TlsContexts(
-                        trusting(next.issue("b", "renewed", "127.0.0.1"), authority.certificate()),
+                        withTrustedCa(
+                                newCa.issue("b", "renewed", "127.0.0.1"), authority.certificate()),
                         TlsPolicy.DEFAULT);
-        assertTrue(handshake(server, before).startsWith("CN=b "));
-        String error = handshake(server, after);
+        assertTrue(handshake(server, oldCaClient).startsWith("CN=b "));
+        String error = handshake(server, newCaClient);
         assertTrue(error.contains("unknown authority"), error);
         assertTrue(error.contains("the certificate is \"CN=renewed\""), error);
-        Files.writeString(trusted, old + Files.readString(next.certificate()));
-        assertTrue(handshake(server, before).startsWith("CN=b "));
-        assertTrue(handshake(server, after).startsWith("CN=renewed "));
-        Files.copy(next.certificate(), trusted, StandardCopyOption.REPLACE_EXISTING);
-        assertTrue(handshake(server, before).contains("unknown authority"));
+        Files.writeString(trustedCaFile, oldCaPem + Files.readString(newCa.certificate()));
+        assertTrue(handshake(server, oldCaClient).startsWith("CN=b "));
+        assertTrue(handshake(server, newCaClient).startsWith("CN=renewed "));
+        Files.copy(newCa.certificate(), trustedCaFile, StandardCopyOption.REPLACE_EXISTING);
+        assertTrue(handshake(server, oldCaClient).contains("unknown authority"));
         // If the file cannot be read, the previous CAs remain in effect.
-        Files.delete(trusted);
-        assertTrue(handshake(server, before).contains("unknown authority"));
-        assertTrue(handshake(server, after).startsWith("CN=renewed "));
+        Files.delete(trustedCaFile);
+        assertTrue(handshake(server, oldCaClient).contains("unknown authority"));
+        assertTrue(handshake(server, newCaClient).startsWith("CN=renewed "));
     }
 
-    private static TlsConfig trusting(TlsConfig files, Path authority) {
+    private static TlsConfig withTrustedCa(TlsConfig config, Path authority) {
         return new TlsConfig(
-                files.certificate(),
-                files.key(),
+                config.certificate(),
+                config.key(),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.of(authority),
@@ -394,17 +419,21 @@ final class TlsContextsTest {
     @Tag("FL-72")
     @Tag("FL-75")
     void enforcesConfiguredVersionsAndCipherSuites() throws Exception {
-        TlsPolicy old = new TlsPolicy("TLS1.2", "TLS1.2", List.of());
-        TlsPolicy modern = new TlsPolicy("TLS1.3", "", List.of());
-        assertTrue(handshake(a, old, b, TlsPolicy.DEFAULT).startsWith("CN=b TLSv1.2 "));
-        String result = handshake(a, modern, b, old);
+        TlsPolicy tls12Only = new TlsPolicy("TLS1.2", "TLS1.2", List.of());
+        TlsPolicy tls13Only = new TlsPolicy("TLS1.3", "", List.of());
+        assertTrue(
+                handshake(memberA, tls12Only, memberB, TlsPolicy.DEFAULT)
+                        .startsWith("CN=b TLSv1.2 "));
+        String result = handshake(memberA, tls13Only, memberB, tls12Only);
         assertTrue(result.contains("protocol"), result);
         assertNotEquals("", result);
         String suite = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
-        TlsPolicy chosen = new TlsPolicy("", "TLS1.2", List.of(suite));
-        assertEquals("CN=b TLSv1.2 " + suite, handshake(a, chosen, b, old));
-        TlsPolicy both = new TlsPolicy("", "", List.of(suite));
-        assertTrue(handshake(a, both, b, TlsPolicy.DEFAULT).startsWith("CN=b TLSv1.3 TLS_AES_"));
+        TlsPolicy singleSuite = new TlsPolicy("", "TLS1.2", List.of(suite));
+        assertEquals("CN=b TLSv1.2 " + suite, handshake(memberA, singleSuite, memberB, tls12Only));
+        TlsPolicy anyVersion = new TlsPolicy("", "", List.of(suite));
+        assertTrue(
+                handshake(memberA, anyVersion, memberB, TlsPolicy.DEFAULT)
+                        .startsWith("CN=b TLSv1.3 TLS_AES_"));
         assertEquals(
                 "cipher suites cannot be configured when only TLS1.3 is enabled",
                 assertThrows(
@@ -417,17 +446,22 @@ final class TlsContextsTest {
                                 IllegalArgumentException.class,
                                 () -> new TlsPolicy("TLS1.3", "TLS1.2", List.of()))
                         .getMessage());
-        TlsPolicy unknown = new TlsPolicy("", "", List.of("ECDHE-RSA-AES128"));
+        TlsPolicy unknownSuite = new TlsPolicy("", "", List.of("ECDHE-RSA-AES128"));
         assertEquals(
                 "unexpected TLS cipher suite \"ECDHE-RSA-AES128\"",
-                assertThrows(IllegalArgumentException.class, () -> new TlsContexts(a, unknown))
+                assertThrows(
+                                IllegalArgumentException.class,
+                                () -> new TlsContexts(memberA, unknownSuite))
                         .getMessage());
         // A suite that Go defines but the JDK has removed is ignored.
         TlsPolicy withUnsupportedSuite =
                 new TlsPolicy("", "TLS1.2", List.of("TLS_ECDHE_RSA_WITH_RC4_128_SHA", suite));
-        SSLParameters parameters = new TlsContexts(a, withUnsupportedSuite).serverParameters();
+        SSLParameters parameters =
+                new TlsContexts(memberA, withUnsupportedSuite).serverParameters();
         assertTrue(List.of(parameters.getCipherSuites()).contains(suite));
-        assertEquals("CN=b TLSv1.2 " + suite, handshake(a, withUnsupportedSuite, b, old));
+        assertEquals(
+                "CN=b TLSv1.2 " + suite,
+                handshake(memberA, withUnsupportedSuite, memberB, tls12Only));
     }
 
     @Test
@@ -436,25 +470,25 @@ final class TlsContextsTest {
     void separateClientCertificateIsPresentedToServers() throws Exception {
         TlsConfig withClientCertificate =
                 new TlsConfig(
-                        a.certificate(),
-                        a.key(),
-                        b.certificate(),
-                        b.key(),
-                        a.trustedCa(),
+                        memberA.certificate(),
+                        memberA.key(),
+                        memberB.certificate(),
+                        memberB.key(),
+                        memberA.trustedCa(),
                         true,
                         Optional.empty(),
                         List.of(),
                         List.of(),
                         false,
                         false);
-        assertTrue(handshake(a, withClientCertificate).startsWith("CN=b "));
+        assertTrue(handshake(memberA, withClientCertificate).startsWith("CN=b "));
         TlsConfig withoutClientKey =
                 new TlsConfig(
-                        a.certificate(),
-                        a.key(),
-                        b.certificate(),
+                        memberA.certificate(),
+                        memberA.key(),
+                        memberB.certificate(),
                         Optional.empty(),
-                        a.trustedCa(),
+                        memberA.trustedCa(),
                         true,
                         Optional.empty(),
                         List.of(),
@@ -464,7 +498,7 @@ final class TlsContextsTest {
         assertEquals(
                 "ClientKeyFile and ClientCertFile must both be present or both absent: key: ,"
                         + " cert: "
-                        + b.certificate().get()
+                        + memberB.certificate().get()
                         + "]",
                 assertThrows(
                                 IllegalArgumentException.class,
@@ -475,10 +509,10 @@ final class TlsContextsTest {
     @Test
     @Tag("TL-01")
     void mismatchedKeyFailsAtStartup() {
-        TlsConfig mixed =
+        TlsConfig mismatchedConfig =
                 new TlsConfig(
-                        a.certificate(),
-                        b.key(),
+                        memberA.certificate(),
+                        memberB.key(),
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
@@ -492,7 +526,7 @@ final class TlsContextsTest {
                 "tls: private key does not match public key",
                 assertThrows(
                                 GeneralSecurityException.class,
-                                () -> new TlsContexts(mixed, TlsPolicy.DEFAULT))
+                                () -> new TlsContexts(mismatchedConfig, TlsPolicy.DEFAULT))
                         .getMessage());
     }
 
@@ -527,12 +561,12 @@ final class TlsContextsTest {
                 SelfSignedCertificates.loadOrGenerate(
                         certificateDirectory, List.of("elsewhere"), 1));
         assertArrayEquals(before, Files.readAllBytes(pair.certificate()));
-        TlsConfig files = TlsConfig.of(pair);
-        TlsConfig other =
+        TlsConfig config = TlsConfig.of(pair);
+        TlsConfig otherConfig =
                 TlsConfig.of(
                         SelfSignedCertificates.loadOrGenerate(
                                 directory.resolve("fixtures/other"), List.of("x"), 1));
-        String result = handshake(files, other);
+        String result = handshake(config, otherConfig);
         assertTrue(result.startsWith("anonymous TLSv1.3"), result);
         assertThrows(
                 IllegalArgumentException.class,

@@ -42,20 +42,24 @@ final class BatchApplier {
     }
 
     private void put(Keyspace keyspace, byte[] key, byte[] value) {
-        // The tombstone sentinel is an empty array, and must not be stored as a value.
-        byte[] stored = value == MemTable.TOMBSTONE ? new byte[0] : value;
+        // The tombstone sentinel is compared by identity. If the caller passes that array as an
+        // empty value, store a different one so that the key is not deleted.
+        byte[] storedValue = value == MemTable.TOMBSTONE ? new byte[0] : value;
         int oldLength = valueLength(keyspace, key);
         int id = keyspace.id();
-        liveBytes[id] += oldLength < 0 ? entryBytes(key, stored.length) : stored.length - oldLength;
-        memtable.put(keyspace, key, stored);
+        liveBytes[id] +=
+                oldLength < 0
+                        ? entryBytes(key, storedValue.length)
+                        : storedValue.length - oldLength;
+        memtable.put(keyspace, key, storedValue);
     }
 
     private void delete(Keyspace keyspace, byte[] key) {
-        MemTableValue existing = memtable.get(keyspace, key);
-        if (existing == MemTableValue.TOMBSTONE) return;
+        MemTableValue memtableValue = memtable.get(keyspace, key);
+        if (memtableValue == MemTableValue.TOMBSTONE) return;
         int baseLength =
                 memtable.isCleared(keyspace) ? -1 : valueLengthInOlderLayers(keyspace, key);
-        int oldLength = existing == null ? baseLength : existing.length();
+        int oldLength = memtableValue == null ? baseLength : memtableValue.length();
         if (oldLength < 0) return;
         liveBytes[keyspace.id()] -= entryBytes(key, oldLength);
         if (baseLength >= 0) memtable.delete(keyspace, key);
@@ -68,19 +72,19 @@ final class BatchApplier {
 
     /** Returns the length of the key's current value, or -1 if the key is absent. */
     private int valueLength(Keyspace keyspace, byte[] key) {
-        MemTableValue existing = memtable.get(keyspace, key);
-        if (existing != null) return length(existing);
+        MemTableValue memtableValue = memtable.get(keyspace, key);
+        if (memtableValue != null) return length(memtableValue);
         return memtable.isCleared(keyspace) ? -1 : valueLengthInOlderLayers(keyspace, key);
     }
 
     private int valueLengthInOlderLayers(Keyspace keyspace, byte[] key) {
-        for (Version.FrozenMemTable immutable : base.frozen()) {
-            MemTableValue existing = immutable.memtable().tree(keyspace.id()).get(key);
-            if (existing != null) return length(existing);
-            if (immutable.memtable().isCleared(keyspace.id())) return -1;
+        for (Version.FrozenMemTable frozenMemtable : base.frozen()) {
+            MemTableValue memtableValue = frozenMemtable.memtable().tree(keyspace.id()).get(key);
+            if (memtableValue != null) return length(memtableValue);
+            if (frozenMemtable.memtable().isCleared(keyspace.id())) return -1;
         }
-        SsTable.Entry hit = base.findInTables(keyspace.id(), key);
-        return hit == null ? -1 : hit.valueLength();
+        SsTable.Entry entry = base.findInTables(keyspace.id(), key);
+        return entry == null ? -1 : entry.valueLength();
     }
 
     private static int length(MemTableValue value) {

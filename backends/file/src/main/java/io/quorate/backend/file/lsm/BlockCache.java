@@ -61,12 +61,12 @@ final class BlockCache {
 
         synchronized void put(Key key, byte[] block) {
             if (heapBytes(block) > maxBytes || get(key) != null) return;
-            Long ghost = ghosts.remove(key);
-            if (ghost == null) {
+            Long ghostSize = ghosts.remove(key);
+            if (ghostSize == null) {
                 probation.put(key, block);
                 probationBytes += heapBytes(block);
             } else {
-                ghostBytes -= ghost;
+                ghostBytes -= ghostSize;
                 main.put(key, block);
                 mainBytes += heapBytes(block);
             }

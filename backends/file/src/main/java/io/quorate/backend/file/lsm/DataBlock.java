@@ -32,8 +32,8 @@ final class DataBlock {
     static final int OVERFLOW_HANDLE_BYTES = 12;
 
     /**
-     * Values of at least this size use an overflow block. For smaller ones, so many entries share a
-     * block that the extra read would cost point lookups more than it saves at startup.
+     * Values of at least this size use an overflow block. Smaller values stay inline: for them, the
+     * extra read per point lookup would outweigh the faster key scan at startup.
      */
     static final int LARGE_VALUE_BYTES = 512;
 

@@ -115,15 +115,15 @@ interface EntryIterator {
         /** Advances every child that is positioned on the current key. */
         private void advancePastCurrentKey() {
             byte[] currentKey = children[currentChild].key();
-            int kept = 0;
+            int remainingCount = 0;
             for (int i = 0; i < activeCount; i++) {
                 EntryIterator child = children[i];
                 boolean hasNext =
                         i < currentChild || !Arrays.equals(child.key(), currentKey) || child.next();
-                if (hasNext) children[kept++] = child;
+                if (hasNext) children[remainingCount++] = child;
             }
-            Arrays.fill(children, kept, activeCount, null);
-            activeCount = kept;
+            Arrays.fill(children, remainingCount, activeCount, null);
+            activeCount = remainingCount;
         }
 
         @Override

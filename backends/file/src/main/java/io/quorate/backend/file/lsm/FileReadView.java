@@ -30,13 +30,13 @@ final class FileReadView implements ReadView {
 
     @Override
     public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
-        Version retained = acquire();
+        Version retainedVersion = acquire();
         try {
-            return retained.get(keyspace.id(), key);
+            return retainedVersion.get(keyspace.id(), key);
         } catch (StorageException.FatalException | StorageException.CorruptionException e) {
             throw store.markFailed(e);
         } finally {
-            retained.resources().release();
+            retainedVersion.resources().release();
         }
     }
 
@@ -46,21 +46,22 @@ final class FileReadView implements ReadView {
             byte @Nullable [] from,
             byte @Nullable [] toExclusive,
             boolean descending) {
-        Version retained = acquire();
+        Version retainedVersion = acquire();
         try {
             return new FileCursor(
-                    retained, retained.iterator(keyspace.id(), from, toExclusive, descending));
+                    retainedVersion,
+                    retainedVersion.iterator(keyspace.id(), from, toExclusive, descending));
         } catch (StorageException.FatalException | StorageException.CorruptionException e) {
             throw store.markFailed(e);
         } finally {
-            retained.resources().release();
+            retainedVersion.resources().release();
         }
     }
 
     @Override
     public void close() {
-        Version retained = version.getAndSet(null);
-        if (retained != null) retained.resources().release();
+        Version retainedVersion = version.getAndSet(null);
+        if (retainedVersion != null) retainedVersion.resources().release();
     }
 
     /**
@@ -68,21 +69,21 @@ final class FileReadView implements ReadView {
      * concurrently.
      */
     private Version acquire() {
-        Version retained = version.get();
-        if (retained == null || !retained.resources().tryRetain()) {
+        Version retainedVersion = version.get();
+        if (retainedVersion == null || !retainedVersion.resources().tryRetain()) {
             throw new StorageException.ClosedException("read view");
         }
-        return retained;
+        return retainedVersion;
     }
 
     private final class FileCursor implements Cursor {
-        private final Version retained;
+        private final Version retainedVersion;
         private final EntryIterator iterator;
         private byte @Nullable [] key; // null if the cursor is not positioned on an entry
         private byte @Nullable [] value; // loaded lazily, so that key-only scans copy no values
 
-        FileCursor(Version retained, EntryIterator iterator) {
-            this.retained = retained;
+        FileCursor(Version retainedVersion, EntryIterator iterator) {
+            this.retainedVersion = retainedVersion;
             this.iterator = iterator;
         }
 
@@ -99,7 +100,7 @@ final class FileReadView implements ReadView {
             } catch (StorageException.FatalException | StorageException.CorruptionException e) {
                 throw store.markFailed(e);
             } finally {
-                retained.resources().release();
+                retainedVersion.resources().release();
             }
             key = null;
             return false;
@@ -121,7 +122,7 @@ final class FileReadView implements ReadView {
             } catch (StorageException.FatalException | StorageException.CorruptionException e) {
                 throw store.markFailed(e);
             } finally {
-                retained.resources().release();
+                retainedVersion.resources().release();
             }
             return value;
         }
@@ -135,7 +136,7 @@ final class FileReadView implements ReadView {
             } catch (StorageException.FatalException | StorageException.CorruptionException e) {
                 throw store.markFailed(e);
             } finally {
-                retained.resources().release();
+                retainedVersion.resources().release();
             }
         }
 

@@ -24,8 +24,8 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     private final FileStateStore store;
     private final SsTableFiles files;
     private final LogPosition position;
-    private final IoThread thread = new IoThread("quorate-state-install");
-    private final Semaphore pending = new Semaphore(MAX_PENDING_CHUNKS);
+    private final IoThread ioThread = new IoThread("quorate-state-install");
+    private final Semaphore chunkPermits = new Semaphore(MAX_PENDING_CHUNKS);
     private final long[] liveBytes = new long[Manifest.KEYSPACES];
     private SsTableFiles.@Nullable PendingTable pendingTable;
 
@@ -49,18 +49,18 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         if (prepared) {
             throw new IllegalStateException("the snapshot is already prepared; commit it");
         }
-        byte[] stored = value == MemTable.TOMBSTONE ? new byte[0] : value;
+        byte[] storedValue = value == MemTable.TOMBSTONE ? new byte[0] : value;
         try {
             if (pendingTable == null) {
-                thread.call(() -> runIo(() -> pendingTable = files.create()));
-                writer = Objects.requireNonNull(pendingTable).writer(this::write);
+                ioThread.call(() -> runIo(() -> pendingTable = files.create()));
+                writer = Objects.requireNonNull(pendingTable).writer(this::submitChunk);
             }
-            writer.add(keyspace.id(), key, stored);
+            writer.add(keyspace.id(), key, storedValue);
         } catch (IOException e) {
-            throw translate(e);
+            throw toStorageException(e);
         }
         liveBytes[keyspace.id()] +=
-                (long) key.length + stored.length + DataBlock.ENTRY_OVERHEAD_BYTES;
+                (long) key.length + storedValue.length + DataBlock.ENTRY_OVERHEAD_BYTES;
     }
 
     @Override
@@ -71,15 +71,15 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         if (pendingTable == null) return;
         try {
             long bytes = writer.finish();
-            thread.call(() -> runIo(() -> finish(bytes)));
+            ioThread.call(() -> runIo(() -> finish(bytes)));
         } catch (IOException e) {
-            throw translate(e);
+            throw toStorageException(e);
         }
     }
 
     /**
-     * Must not lock: a thread in {@link #close} holds the monitor while it waits for the I/O
-     * thread.
+     * Finishes the table on the I/O thread. Must not be synchronized: a thread in {@link #close}
+     * holds the monitor while it waits for the I/O thread, so that would deadlock.
      */
     private void finish(long bytes) throws IOException {
         if (failure != null) throw failure;
@@ -90,11 +90,11 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     @Override
     public void commit() {
         prepare();
-        thread.call(() ->
+        ioThread.call(() ->
                 runIo(() -> {
-                    SsTable installed = table;
+                    SsTable installedTable = table;
                     table = null; // the store owns the table from here on, even if the commit fails
-                    store.commitInstall(position, liveBytes, installed);
+                    store.commitInstall(position, liveBytes, installedTable);
                 }));
         markClosed();
     }
@@ -110,14 +110,14 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         } catch (StorageException.FatalException | StorageException.CorruptionException e) {
             throw store.markFailed(e);
         } catch (IOException e) {
-            throw translate(e);
+            throw toStorageException(e);
         }
     }
 
     /**
      * Converts an I/O error. A full disk fails only the install; any other error fails the store.
      */
-    private StorageException translate(IOException e) {
+    private StorageException toStorageException(IOException e) {
         StorageException exception = StorageException.of("cannot install the snapshot", e);
         return exception instanceof StorageException.FatalException
                 ? store.markFailed(exception)
@@ -128,7 +128,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     public synchronized void close() {
         if (closed) return;
         try {
-            thread.call(() -> runIo(this::discard));
+            ioThread.call(() -> runIo(this::discard));
         } catch (StorageException e) {
             // The store has reported the failure, and the next open deletes any leftover file.
         } finally {
@@ -139,7 +139,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     private synchronized void markClosed() {
         if (closed) return;
         closed = true;
-        thread.shutdown();
+        ioThread.shutdown();
         store.endInstall();
     }
 
@@ -152,16 +152,16 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     }
 
     /** Submits a chunk to the I/O thread. */
-    private void write(ByteBuffer chunk, long offset) {
-        pending.acquireUninterruptibly();
+    private void submitChunk(ByteBuffer chunk, long offset) {
+        chunkPermits.acquireUninterruptibly();
         SsTableFiles.PendingTable target = Objects.requireNonNull(pendingTable);
-        thread.execute(() -> {
+        ioThread.execute(() -> {
             try {
                 if (failure == null) runIo(() -> target.write(chunk, offset));
             } catch (StorageException e) {
                 failure = e;
             } finally {
-                pending.release();
+                chunkPermits.release();
             }
         });
         if (failure != null) throw failure;

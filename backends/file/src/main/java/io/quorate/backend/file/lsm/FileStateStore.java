@@ -57,7 +57,7 @@ public final class FileStateStore implements StateStore {
     private static final String PLUGIN_NAME = "file";
 
     /** Commits stall when frozen memtables use more than this multiple of the memtable size. */
-    private static final int MAX_IMMUTABLE_MEMTABLES = 3;
+    private static final int MAX_FROZEN_MEMTABLES = 3;
 
     private final StorageEnv env;
     private final Path directory;
@@ -81,7 +81,7 @@ public final class FileStateStore implements StateStore {
     // Guarded by lock.
     private final ArrayDeque<SyncRequest> syncRequests = new ArrayDeque<>();
     private long sequence;
-    private long epoch; // incremented by each install, which invalidates flushes in progress
+    private long installEpoch; // incremented by each install, which invalidates flushes in progress
     private StorageException.@Nullable NoSpaceException flushFailure;
     private boolean flushing;
     private boolean compacting;
@@ -135,7 +135,7 @@ public final class FileStateStore implements StateStore {
             boolean hasMarker = FormatMarker.find(io, directory).isPresent();
             if (hasMarker) checkFormat(io, directory);
             DirectoryLock.recover(io, directory);
-            Manifest manifest = readOrCreate(io, directory, hasMarker);
+            Manifest manifest = readOrCreateManifest(io, directory, hasMarker);
             if (!hasMarker) checkFormat(io, directory);
             deleteOrphanedTables(io, directory, manifest);
             SsTableFiles files =
@@ -153,20 +153,20 @@ public final class FileStateStore implements StateStore {
     }
 
     private static void checkFormat(FileIo io, Path directory) {
-        int found =
+        int foundFormat =
                 new FormatMarker(PLUGIN_NAME, StorageProvider.Part.STATE, FORMAT)
                         .verifyOrCreate(io, directory);
-        if (found == FORMAT) return;
+        if (foundFormat == FORMAT) return;
         throw new StorageException.IncompatibleFormatException(
                 directory
                         + " was written in format "
-                        + found
+                        + foundFormat
                         + " by a build before the first release; this server reads format "
                         + FORMAT
                         + ". Save a snapshot with that build and restore it with this one.");
     }
 
-    private static Manifest readOrCreate(FileIo io, Path directory, boolean hasMarker)
+    private static Manifest readOrCreateManifest(FileIo io, Path directory, boolean hasMarker)
             throws IOException {
         Path file = Manifest.path(directory);
         if (io.exists(file)) return Manifest.read(io, directory);
@@ -208,22 +208,22 @@ public final class FileStateStore implements StateStore {
         stallIfNeeded();
         commitLock.lock();
         try {
-            Version old = acquireVersion();
+            Version oldVersion = acquireVersion();
             try {
-                if (position.index() < old.applied().index()) {
+                if (position.index() < oldVersion.applied().index()) {
                     throw new IllegalArgumentException(
                             "cannot commit at index "
                                     + position.index()
                                     + ": already at index "
-                                    + old.applied().index());
+                                    + oldVersion.applied().index());
                 }
-                BatchApplier applier = new BatchApplier(old);
+                BatchApplier applier = new BatchApplier(oldVersion);
                 applier.apply(batch);
                 return publish(position, applier, durability);
             } catch (StorageException.FatalException | StorageException.CorruptionException e) {
                 throw markFailed(e);
             } finally {
-                old.resources().release();
+                oldVersion.resources().release();
             }
         } finally {
             commitLock.unlock();
@@ -234,38 +234,38 @@ public final class FileStateStore implements StateStore {
             LogPosition position, BatchApplier applier, Durability durability) {
         MemTable memtable = applier.memTable();
         boolean sync = durability == Durability.SYNC;
-        CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
-        VersionResources replaced;
+        CompletableFuture<Void> durableFuture = CompletableFuture.completedFuture(null);
+        VersionResources replacedResources;
         synchronized (lock) {
             version = currentVersion().with(position, memtable, applier.liveBytes());
-            if (!sync && version.memoryBytes() < settings.memtableBytes()) return done;
+            if (!sync && version.memoryBytes() < settings.memtableBytes()) return durableFuture;
             if (sync) {
-                done = new CompletableFuture<>();
-                replaced = freezeAndSync(done);
+                durableFuture = new CompletableFuture<>();
+                replacedResources = freezeAndSync(durableFuture);
             } else {
-                replaced = freeze();
+                replacedResources = freeze();
             }
         }
-        if (replaced != null) replaced.release();
-        return done;
+        if (replacedResources != null) replacedResources.release();
+        return durableFuture;
     }
 
     /**
-     * Arranges for {@code done} to complete once all commits so far are durable. Returns the same
-     * as {@link #freeze()}, or null if there was nothing new to freeze.
+     * Arranges for the future to complete once all commits so far are durable. Returns the old
+     * resources, as {@link #freeze()} does, or null if there was nothing new to freeze.
      */
-    private @Nullable VersionResources freezeAndSync(CompletableFuture<Void> done) {
-        VersionResources replaced = isFrozen(version) ? null : freeze();
-        syncRequests.add(new SyncRequest(sequence, done, System.nanoTime()));
+    private @Nullable VersionResources freezeAndSync(CompletableFuture<Void> durableFuture) {
+        VersionResources replacedResources = allCommitsFrozen(version) ? null : freeze();
+        syncRequests.add(new SyncRequest(sequence, durableFuture, System.nanoTime()));
         scheduleFlush();
-        return replaced;
+        return replacedResources;
     }
 
     /**
-     * Returns whether all commits are already in frozen memtables, so that repeated syncs on a full
-     * disk do not accumulate empty ones.
+     * Returns whether all commits are already in frozen memtables. A sync then skips the freeze, so
+     * that repeated syncs on a full disk do not accumulate empty memtables.
      */
-    private static boolean isFrozen(Version current) {
+    private static boolean allCommitsFrozen(Version current) {
         return current.memtable().isEmpty()
                 && !current.frozen().isEmpty()
                 && current.frozen().getFirst().applied().equals(current.applied());
@@ -277,10 +277,10 @@ public final class FileStateStore implements StateStore {
      * the lock.
      */
     private VersionResources freeze() {
-        Version old = version;
-        version = old.freeze(++sequence);
+        Version oldVersion = version;
+        version = oldVersion.freeze(++sequence);
         scheduleFlush();
-        return old.resources();
+        return oldVersion.resources();
     }
 
     private void scheduleFlush() {
@@ -298,7 +298,7 @@ public final class FileStateStore implements StateStore {
         synchronized (lock) {
             boolean retried = false;
             while (currentVersion().frozenMemoryBytes()
-                    > MAX_IMMUTABLE_MEMTABLES * settings.memtableBytes()) {
+                    > MAX_FROZEN_MEMTABLES * settings.memtableBytes()) {
                 if (!flushing) {
                     if (retried && flushFailure != null) throw withCallerStackTrace(flushFailure);
                     retried = true;
@@ -338,28 +338,28 @@ public final class FileStateStore implements StateStore {
     // ---- flush ----
 
     private void flush() {
-        Version snapshot;
+        Version flushVersion;
         long startEpoch;
         synchronized (lock) {
-            snapshot = version;
-            startEpoch = epoch;
-            boolean skip = snapshot.frozen().isEmpty() || failure != null || closed;
-            if (skip || !snapshot.resources().tryRetain()) {
+            flushVersion = version;
+            startEpoch = installEpoch;
+            boolean skip = flushVersion.frozen().isEmpty() || failure != null || closed;
+            if (skip || !flushVersion.resources().tryRetain()) {
                 endFlush(null);
                 return;
             }
         }
         try {
-            List<SyncRequest> done = flush(snapshot, startEpoch);
+            List<SyncRequest> completedRequests = flush(flushVersion, startEpoch);
             endFlush(null);
-            for (SyncRequest request : done) {
+            for (SyncRequest request : completedRequests) {
                 env.observe(StorageEnv.Timing.STATE_COMMIT, System.nanoTime() - request.startNanos);
                 request.future.complete(null);
             }
             maybeScheduleCompaction();
         } catch (StorageException.NoSpaceException e) {
-            List<SyncRequest> failed = endFlush(e);
-            for (SyncRequest request : failed) request.future.completeExceptionally(e);
+            List<SyncRequest> failedRequests = endFlush(e);
+            for (SyncRequest request : failedRequests) request.future.completeExceptionally(e);
         } catch (StorageException.ClosedException e) {
             endFlush(null); // close() waits for this task
         } catch (StorageException e) {
@@ -369,13 +369,14 @@ public final class FileStateStore implements StateStore {
         }
     }
 
-    private List<SyncRequest> flush(Version snapshot, long startEpoch) {
+    private List<SyncRequest> flush(Version flushVersion, long startEpoch) {
         try {
-            return commitFlush(snapshot.frozen(), writeTable(snapshot.frozen()), startEpoch);
+            return commitFlush(
+                    flushVersion.frozen(), writeTable(flushVersion.frozen()), startEpoch);
         } catch (IOException e) {
             throw StorageException.of("cannot write the state in " + directory, e);
         } finally {
-            snapshot.resources().release();
+            flushVersion.resources().release();
         }
     }
 
@@ -383,8 +384,8 @@ public final class FileStateStore implements StateStore {
     private @Nullable SsTable writeTable(List<Version.FrozenMemTable> memtables)
             throws IOException {
         List<SsTableCompaction.Layer> layers = new ArrayList<>();
-        for (Version.FrozenMemTable immutable : memtables) {
-            layers.add(SsTableCompaction.Layer.of(immutable.memtable()));
+        for (Version.FrozenMemTable frozenMemtable : memtables) {
+            layers.add(SsTableCompaction.Layer.of(frozenMemtable.memtable()));
         }
         return files.write(writer -> SsTableCompaction.merge(layers, false, writer, () -> closed));
     }
@@ -392,19 +393,19 @@ public final class FileStateStore implements StateStore {
     private List<SyncRequest> commitFlush(
             List<Version.FrozenMemTable> memtables, @Nullable SsTable table, long startEpoch)
             throws IOException {
-        Version.FrozenMemTable newest = memtables.getFirst();
+        Version.FrozenMemTable newestMemtable = memtables.getFirst();
         manifestLock.lock();
         try {
             synchronized (lock) {
-                if (epoch != startEpoch) {
+                if (installEpoch != startEpoch) {
                     files.discard(table);
                     return List.of();
                 }
             }
             List<SsTable> tables = new ArrayList<>(version.resources().tables());
             if (table != null) tables.addFirst(table);
-            writeManifest(newest.applied(), newest.liveBytes(), tables, table);
-            return installFlushed(newest, tables);
+            writeManifest(newestMemtable.applied(), newestMemtable.liveBytes(), tables, table);
+            return installFlushed(newestMemtable, tables);
         } finally {
             manifestLock.unlock();
         }
@@ -423,19 +424,20 @@ public final class FileStateStore implements StateStore {
         durableApplied = applied;
     }
 
-    private List<SyncRequest> installFlushed(Version.FrozenMemTable newest, List<SsTable> tables) {
-        long flushed = newest.sequence();
-        VersionResources replaced;
-        List<SyncRequest> done = new ArrayList<>();
+    private List<SyncRequest> installFlushed(
+            Version.FrozenMemTable newestMemtable, List<SsTable> tables) {
+        long flushedSequence = newestMemtable.sequence();
+        VersionResources replacedResources;
+        List<SyncRequest> completedRequests = new ArrayList<>();
         synchronized (lock) {
-            replaced = version.resources();
-            version = version.afterFlush(flushed, tables, newest.liveBytes());
-            while (!syncRequests.isEmpty() && syncRequests.peek().sequence <= flushed) {
-                done.add(syncRequests.poll());
+            replacedResources = version.resources();
+            version = version.afterFlush(flushedSequence, tables, newestMemtable.liveBytes());
+            while (!syncRequests.isEmpty() && syncRequests.peek().sequence <= flushedSequence) {
+                completedRequests.add(syncRequests.poll());
             }
         }
-        replaced.release();
-        return done;
+        replacedResources.release();
+        return completedRequests;
     }
 
     /**
@@ -443,19 +445,19 @@ public final class FileStateStore implements StateStore {
      * that must be failed.
      */
     private List<SyncRequest> endFlush(StorageException.@Nullable NoSpaceException noSpace) {
-        List<SyncRequest> failed = new ArrayList<>();
+        List<SyncRequest> failedRequests = new ArrayList<>();
         synchronized (lock) {
             flushing = false;
             flushFailure = noSpace;
             if (noSpace != null) {
-                failed.addAll(syncRequests);
+                failedRequests.addAll(syncRequests);
                 syncRequests.clear();
             } else if (!version.frozen().isEmpty() && failure == null && !closed) {
                 scheduleFlush();
             }
             lock.notifyAll();
         }
-        return failed;
+        return failedRequests;
     }
 
     // ---- compaction ----
@@ -493,16 +495,16 @@ public final class FileStateStore implements StateStore {
         Version base = acquireVersionIfUsable();
         if (base == null) return false;
         try {
-            List<SsTable> all = base.resources().tables();
+            List<SsTable> allTables = base.resources().tables();
             // Reserve space for pending memtable flushes.
             long freeBytes = env.io().usableBytes(directory) - base.memtableFileBytes();
             List<SsTable> inputs =
                     full
-                            ? all
+                            ? allTables
                             : pickCompactionInputs(
                                     base.resources(), bytes -> fits(bytes, freeBytes));
             if (inputs.isEmpty()) return false;
-            boolean bottommost = inputs.getLast() == all.getLast();
+            boolean bottommost = inputs.getLast() == allTables.getLast();
             if (inputs.size() == 1
                     && !(bottommost && SsTableCompaction.hasTombstones(inputs.getFirst()))) {
                 return false;
@@ -557,7 +559,7 @@ public final class FileStateStore implements StateStore {
 
     private boolean commitCompaction(List<SsTable> inputs, @Nullable SsTable output)
             throws IOException {
-        VersionResources replaced;
+        VersionResources replacedResources;
         manifestLock.lock();
         try {
             List<SsTable> current = version.resources().tables();
@@ -574,13 +576,13 @@ public final class FileStateStore implements StateStore {
             writeManifest(durableApplied, liveBytes, tables, output);
             for (SsTable table : inputs) table.markObsolete();
             synchronized (lock) {
-                replaced = version.resources();
+                replacedResources = version.resources();
                 version = version.afterCompaction(tables);
             }
         } finally {
             manifestLock.unlock();
         }
-        replaced.release();
+        replacedResources.release();
         return true;
     }
 
@@ -609,23 +611,23 @@ public final class FileStateStore implements StateStore {
      * Switches to the installed snapshot; writing the manifest is the commit point. Runs on the
      * installer's I/O thread.
      */
-    void commitInstall(LogPosition position, long[] liveBytes, @Nullable SsTable installed)
+    void commitInstall(LogPosition position, long[] liveBytes, @Nullable SsTable installedTable)
             throws IOException {
-        VersionResources replaced;
-        List<SyncRequest> superseded;
+        VersionResources replacedResources;
+        List<SyncRequest> supersededRequests;
         commitLock.lock();
         try {
             manifestLock.lock();
             try {
                 currentVersion();
-                List<SsTable> tables = installed == null ? List.of() : List.of(installed);
-                writeManifest(position, liveBytes, tables, installed);
+                List<SsTable> tables = installedTable == null ? List.of() : List.of(installedTable);
+                writeManifest(position, liveBytes, tables, installedTable);
                 for (SsTable table : version.resources().tables()) table.markObsolete();
                 synchronized (lock) {
-                    replaced = version.resources();
-                    epoch++;
+                    replacedResources = version.resources();
+                    installEpoch++;
                     version = Version.of(position, liveBytes, tables, this::dispose);
-                    superseded = new ArrayList<>(syncRequests);
+                    supersededRequests = new ArrayList<>(syncRequests);
                     syncRequests.clear();
                 }
             } finally {
@@ -634,8 +636,8 @@ public final class FileStateStore implements StateStore {
         } finally {
             commitLock.unlock();
         }
-        replaced.release();
-        for (SyncRequest request : superseded) request.future.complete(null);
+        replacedResources.release();
+        for (SyncRequest request : supersededRequests) request.future.complete(null);
     }
 
     // ---- maintenance and shutdown ----
@@ -654,19 +656,19 @@ public final class FileStateStore implements StateStore {
 
     @Override
     public void defragment() {
-        CompletableFuture<Void> flushed = new CompletableFuture<>();
-        VersionResources replaced;
+        CompletableFuture<Void> flushFuture = new CompletableFuture<>();
+        VersionResources replacedResources;
         commitLock.lock();
         try {
             synchronized (lock) {
                 currentVersion();
-                replaced = freezeAndSync(flushed);
+                replacedResources = freezeAndSync(flushFuture);
             }
         } finally {
             commitLock.unlock();
         }
-        if (replaced != null) replaced.release();
-        IoThread.await(flushed);
+        if (replacedResources != null) replacedResources.release();
+        IoThread.await(flushFuture);
         try {
             compactor.call(() -> compactOnce(true));
             // Wait until the flush thread has deleted the obsolete files, so that the caller sees
@@ -715,14 +717,16 @@ public final class FileStateStore implements StateStore {
     private void shutdown() {
         compactor.shutdown();
         flusher.shutdown();
-        List<SyncRequest> pending;
+        List<SyncRequest> pendingRequests;
         synchronized (lock) {
-            pending = new ArrayList<>(syncRequests);
+            pendingRequests = new ArrayList<>(syncRequests);
             syncRequests.clear();
         }
         StorageException closedError =
                 new StorageException.ClosedException("state store " + directory);
-        for (SyncRequest request : pending) request.future.completeExceptionally(closedError);
+        for (SyncRequest request : pendingRequests) {
+            request.future.completeExceptionally(closedError);
+        }
         version.resources().release();
         DirectoryLock.release(directoryLock);
     }
@@ -751,16 +755,16 @@ public final class FileStateStore implements StateStore {
     }
 
     StorageException markFailed(StorageException cause) {
-        List<SyncRequest> failed;
+        List<SyncRequest> failedRequests;
         synchronized (lock) {
             if (failure != null) return failure;
             failure = cause;
-            failed = new ArrayList<>(syncRequests);
+            failedRequests = new ArrayList<>(syncRequests);
             syncRequests.clear();
             flushing = false;
             lock.notifyAll();
         }
-        for (SyncRequest request : failed) request.future.completeExceptionally(cause);
+        for (SyncRequest request : failedRequests) request.future.completeExceptionally(cause);
         env.reportFailure(cause);
         return cause;
     }

@@ -66,10 +66,10 @@ record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<Ta
         Path path = path(directory);
         try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ)) {
             long size = channel.size();
-            if (size < FIXED_BYTES || size > MAX_BYTES) throw corrupt(path);
+            if (size < FIXED_BYTES || size > MAX_BYTES) throw corruptionError(path);
             ByteBuffer bytes = ByteBuffer.allocate((int) size);
             while (bytes.hasRemaining()) {
-                if (channel.read(bytes, bytes.position()) < 0) throw corrupt(path);
+                if (channel.read(bytes, bytes.position()) < 0) throw corruptionError(path);
             }
             return decode(bytes.flip(), path);
         }
@@ -78,7 +78,7 @@ record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<Ta
     private ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(FIXED_BYTES + 16 * tables.size());
         bytes.putLong(MAGIC).putLong(applied.index()).putLong(applied.term()).putLong(nextTableId);
-        for (long live : liveBytes) bytes.putLong(live);
+        for (long keyspaceBytes : liveBytes) bytes.putLong(keyspaceBytes);
         bytes.putInt(tables.size());
         for (TableRef table : tables) bytes.putLong(table.id).putLong(table.bytes);
         bytes.putInt(crc(bytes.array(), bytes.position()));
@@ -90,16 +90,16 @@ record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<Ta
         boolean valid =
                 bytes.getInt(crcOffset) == crc(bytes.array(), crcOffset)
                         && bytes.getLong() == MAGIC;
-        if (!valid) throw corrupt(path);
+        if (!valid) throw corruptionError(path);
         LogPosition applied = new LogPosition(bytes.getLong(), bytes.getLong());
         long nextTableId = bytes.getLong();
-        long[] live = new long[KEYSPACES];
-        for (int i = 0; i < KEYSPACES; i++) live[i] = bytes.getLong();
+        long[] liveBytes = new long[KEYSPACES];
+        for (int i = 0; i < KEYSPACES; i++) liveBytes[i] = bytes.getLong();
         int count = bytes.getInt();
-        if (16L * count != crcOffset - bytes.position()) throw corrupt(path);
+        if (16L * count != crcOffset - bytes.position()) throw corruptionError(path);
         List<TableRef> tables = new ArrayList<>();
         for (int i = 0; i < count; i++) tables.add(new TableRef(bytes.getLong(), bytes.getLong()));
-        return new Manifest(applied, nextTableId, live, tables);
+        return new Manifest(applied, nextTableId, liveBytes, tables);
     }
 
     private static int crc(byte[] bytes, int length) {
@@ -108,7 +108,7 @@ record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<Ta
         return (int) crc.getValue();
     }
 
-    private static StorageException.CorruptionException corrupt(Path path) {
+    private static StorageException.CorruptionException corruptionError(Path path) {
         return new StorageException.CorruptionException(
                 path + " is corrupt; restore this member from its peers or from a backup", null);
     }

@@ -26,15 +26,16 @@ final class MemTable {
     static final MemTable EMPTY = new MemTable(emptyTrees(0), new BitSet(), 0, 0);
 
     private final ByteTree<MemTableValue>[] trees; // indexed by keyspace ID
-    private final BitSet cleared;
+    private final BitSet clearedKeyspaces;
     private final long bytes;
-    private final long entries;
+    private final long entryCount;
 
-    private MemTable(ByteTree<MemTableValue>[] trees, BitSet cleared, long bytes, long entries) {
+    private MemTable(
+            ByteTree<MemTableValue>[] trees, BitSet clearedKeyspaces, long bytes, long entryCount) {
         this.trees = trees;
-        this.cleared = cleared;
+        this.clearedKeyspaces = clearedKeyspaces;
         this.bytes = bytes;
-        this.entries = entries;
+        this.entryCount = entryCount;
     }
 
     /** Returns the approximate size of this memtable as an SSTable. */
@@ -44,19 +45,19 @@ final class MemTable {
 
     /** Returns the approximate memory usage in bytes. */
     long memoryBytes() {
-        return bytes + entries * ENTRY_MEMORY_BYTES;
+        return bytes + entryCount * ENTRY_MEMORY_BYTES;
     }
 
     boolean isEmpty() {
-        return entries == 0 && cleared.isEmpty();
+        return entryCount == 0 && clearedKeyspaces.isEmpty();
     }
 
     int keyspaceCount() {
-        return Math.max(trees.length, cleared.length());
+        return Math.max(trees.length, clearedKeyspaces.length());
     }
 
     boolean isCleared(int keyspace) {
-        return cleared.get(keyspace);
+        return clearedKeyspaces.get(keyspace);
     }
 
     ByteTree<MemTableValue> tree(int keyspace) {
@@ -65,19 +66,19 @@ final class MemTable {
 
     @SuppressWarnings({"unchecked", "rawtypes"})
     private static ByteTree<MemTableValue>[] emptyTrees(int length) {
-        ByteTree<MemTableValue>[] created = new ByteTree[length];
-        Arrays.fill(created, ByteTree.<MemTableValue>empty());
-        return created;
+        ByteTree<MemTableValue>[] newTrees = new ByteTree[length];
+        Arrays.fill(newTrees, ByteTree.<MemTableValue>empty());
+        return newTrees;
     }
 
     /** Derives a new memtable from an existing one. */
     static final class Editor {
         private final ByteTree<MemTableValue>[] baseTrees;
-        private final BitSet cleared;
+        private final BitSet clearedKeyspaces;
         private final Slab slab;
         private ByteTree.Editor<MemTableValue>[] editors;
         private long bytes;
-        private long entries;
+        private long entryCount;
 
         /**
          * @param slab stores the values; readers of the new memtable must retain it
@@ -86,9 +87,9 @@ final class MemTable {
         Editor(MemTable base, Slab slab) {
             this.slab = slab;
             baseTrees = base.trees;
-            cleared = (BitSet) base.cleared.clone();
+            clearedKeyspaces = (BitSet) base.clearedKeyspaces.clone();
             bytes = base.bytes;
-            entries = base.entries;
+            entryCount = base.entryCount;
             editors = new ByteTree.Editor[baseTrees.length];
         }
 
@@ -98,7 +99,7 @@ final class MemTable {
         }
 
         boolean isCleared(Keyspace keyspace) {
-            return cleared.get(keyspace.id());
+            return clearedKeyspaces.get(keyspace.id());
         }
 
         void put(Keyspace keyspace, byte[] key, byte[] value) {
@@ -110,22 +111,22 @@ final class MemTable {
         }
 
         private void put(Keyspace keyspace, byte[] key, MemTableValue value) {
-            MemTableValue old = editor(keyspace).put(key, value);
+            MemTableValue oldValue = editor(keyspace).put(key, value);
             bytes += value.length();
-            if (old != null) {
-                bytes -= old.length();
+            if (oldValue != null) {
+                bytes -= oldValue.length();
             } else {
                 bytes += key.length + DataBlock.ENTRY_OVERHEAD_BYTES;
-                entries++;
+                entryCount++;
             }
         }
 
         /** Removes a key that no older layer contains, and that therefore needs no tombstone. */
         void removeWithoutTombstone(Keyspace keyspace, byte[] key) {
-            MemTableValue old = editor(keyspace).remove(key);
-            if (old == null) return;
-            bytes -= key.length + old.length() + DataBlock.ENTRY_OVERHEAD_BYTES;
-            entries--;
+            MemTableValue oldValue = editor(keyspace).remove(key);
+            if (oldValue == null) return;
+            bytes -= key.length + oldValue.length() + DataBlock.ENTRY_OVERHEAD_BYTES;
+            entryCount--;
         }
 
         void clear(Keyspace keyspace) {
@@ -136,10 +137,10 @@ final class MemTable {
                         iterator.key().length
                                 + iterator.value().length()
                                 + DataBlock.ENTRY_OVERHEAD_BYTES;
-                entries--;
+                entryCount--;
             }
             editors[keyspace.id()] = ByteTree.<MemTableValue>empty().edit();
-            cleared.set(keyspace.id());
+            clearedKeyspaces.set(keyspace.id());
         }
 
         MemTable build() {
@@ -148,7 +149,7 @@ final class MemTable {
                 if (editors[i] != null) trees[i] = editors[i].build();
                 else if (trees[i] == null) trees[i] = ByteTree.empty();
             }
-            return new MemTable(trees, cleared, bytes, entries);
+            return new MemTable(trees, clearedKeyspaces, bytes, entryCount);
         }
 
         private ByteTree.Editor<MemTableValue> editor(Keyspace keyspace) {

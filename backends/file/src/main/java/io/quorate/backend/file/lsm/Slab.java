@@ -24,31 +24,34 @@ final class Slab {
 
     private static final int MAX_CHUNK_BYTES = 1 << 20;
 
-    private final AtomicInteger references = new AtomicInteger();
+    private final AtomicInteger refCount = new AtomicInteger();
 
     // Confined to the committing thread.
     private @Nullable Arena arena; // allocated lazily
     private MemorySegment chunk = MemorySegment.NULL;
     private int chunkBytes = MIN_CHUNK_BYTES;
-    private long used;
+    private long chunkUsedBytes;
     private volatile long bytes;
 
     /** Stores a value and returns a handle to it. */
     MemTableValue store(byte[] value) {
         if (value.length < MIN_VALUE_BYTES) return new MemTableValue.OnHeap(value);
-        if (arena == null || chunk.byteSize() - used < value.length) addChunk(value.length);
-        MemorySegment.copy(value, 0, chunk, ValueLayout.JAVA_BYTE, used, value.length);
-        MemTableValue stored = new MemTableValue.OffHeap(chunk, (int) used, value.length);
-        used += value.length;
+        if (arena == null || chunk.byteSize() - chunkUsedBytes < value.length) {
+            addChunk(value.length);
+        }
+        MemorySegment.copy(value, 0, chunk, ValueLayout.JAVA_BYTE, chunkUsedBytes, value.length);
+        MemTableValue offHeapValue =
+                new MemTableValue.OffHeap(chunk, (int) chunkUsedBytes, value.length);
+        chunkUsedBytes += value.length;
         bytes += value.length;
-        return stored;
+        return offHeapValue;
     }
 
     @SuppressWarnings("MustBeClosedChecker") // The arena is closed when the slab is released.
     private void addChunk(int minBytes) {
         if (arena == null) arena = Arena.ofShared();
         chunk = arena.allocate(Math.max(minBytes, chunkBytes));
-        used = 0;
+        chunkUsedBytes = 0;
         chunkBytes = Math.min(MAX_CHUNK_BYTES, 2 * chunkBytes);
     }
 
@@ -58,11 +61,11 @@ final class Slab {
     }
 
     void retain() {
-        references.incrementAndGet();
+        refCount.incrementAndGet();
     }
 
     void release() {
         // The atomic reference count orders this after all writes by the committing thread.
-        if (references.decrementAndGet() == 0 && arena != null) arena.close();
+        if (refCount.decrementAndGet() == 0 && arena != null) arena.close();
     }
 }

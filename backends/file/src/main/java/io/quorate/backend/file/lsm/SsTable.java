@@ -18,15 +18,15 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class SsTable {
     /** The result of a point lookup: a value or a tombstone. */
-    record Entry(DataBlock readBlock, int entryIndex, DataBlock.OverflowReader overflowReader) {
+    record Entry(DataBlock block, int entryIndex, DataBlock.OverflowReader overflowReader) {
         /** Returns the value, or {@link MemTable#TOMBSTONE}. */
         byte[] value() {
-            return readBlock.value(entryIndex, overflowReader);
+            return block.value(entryIndex, overflowReader);
         }
 
         /** Returns the length of the value, or -1 for a tombstone, without I/O. */
         int valueLength() {
-            return readBlock.valueLength(entryIndex);
+            return block.valueLength(entryIndex);
         }
     }
 
@@ -39,9 +39,9 @@ final class SsTable {
     private final FileIo.Channel channel;
     private final BlockCache cache;
     private final KeyspaceIndex[] keyspaces = new KeyspaceIndex[256];
-    private long entries;
-    private long tombstones;
-    private final AtomicInteger references = new AtomicInteger();
+    private long entryCount;
+    private long tombstoneCount;
+    private final AtomicInteger refCount = new AtomicInteger();
     private volatile boolean obsolete;
 
     /** The index of the data blocks of one keyspace. */
@@ -74,12 +74,12 @@ final class SsTable {
     static SsTable open(FileIo io, Path directory, long id, long bytes, BlockCache cache)
             throws IOException {
         Path path = directory.resolve(fileName(id));
-        if (!io.exists(path)) throw corrupt(path, "is missing");
+        if (!io.exists(path)) throw corruptionError(path, "is missing");
         FileIo.Channel channel = io.open(path, FileIo.Mode.READ);
         boolean opened = false;
         try {
             if (channel.size() != bytes) {
-                throw corrupt(path, "has " + channel.size() + " bytes, expected " + bytes);
+                throw corruptionError(path, "has " + channel.size() + " bytes, expected " + bytes);
             }
             SsTable table = new SsTable(path, id, bytes, channel, cache);
             table.readIndex();
@@ -102,12 +102,12 @@ final class SsTable {
         return bytes;
     }
 
-    long entries() {
-        return entries;
+    long entryCount() {
+        return entryCount;
     }
 
-    long tombstones() {
-        return tombstones;
+    long tombstoneCount() {
+        return tombstoneCount;
     }
 
     boolean isCleared(int keyspace) {
@@ -123,7 +123,7 @@ final class SsTable {
         KeyspaceIndex blocks = keyspaces[keyspace];
         if (blocks == null || blocks.firstKeys.length == 0) return null;
         if (Arrays.compareUnsigned(key, blocks.lastKey) > 0) return null;
-        int blockIndex = blockFor(blocks, key);
+        int blockIndex = findBlockIndex(blocks, key);
         if (blockIndex < 0) return null;
         DataBlock block = readBlock(blocks, blockIndex, true);
         int entryIndex = block.search(key);
@@ -134,7 +134,7 @@ final class SsTable {
      * Returns the index of the last block whose first key is at most {@code key}, or -1 if there is
      * none.
      */
-    private static int blockFor(KeyspaceIndex blocks, byte[] key) {
+    private static int findBlockIndex(KeyspaceIndex blocks, byte[] key) {
         int low = 0;
         int high = blocks.firstKeys.length - 1;
         while (low <= high) {
@@ -172,11 +172,11 @@ final class SsTable {
      */
     void verify() throws IOException {
         readIndex();
-        long seen = 0;
+        long seenCount = 0;
         for (int keyspace = 0; keyspace < keyspaces.length; keyspace++) {
             KeyspaceIndex blocks = keyspaces[keyspace];
             if (blocks == null) continue;
-            byte[] last = null;
+            byte[] previousKey = null;
             for (int i = 0; i < blocks.firstKeys.length; i++) {
                 DataBlock block = readBlock(blocks, i, false);
                 for (int overflowIndex = 0;
@@ -185,30 +185,30 @@ final class SsTable {
                     block.readOverflow(
                             overflowIndex, (offset, length) -> bytes(offset, length, false));
                 }
-                for (int entryIndex = 0; entryIndex < block.count(); entryIndex++, seen++) {
+                for (int entryIndex = 0; entryIndex < block.count(); entryIndex++, seenCount++) {
                     byte[] key = block.key(entryIndex);
-                    if (last != null && Arrays.compareUnsigned(key, last) <= 0) {
-                        throw corrupt(
+                    if (previousKey != null && Arrays.compareUnsigned(key, previousKey) <= 0) {
+                        throw corruptionError(
                                 path,
                                 "has keys out of order in the block at offset "
                                         + blocks.offsets[i]);
                     }
-                    last = key;
+                    previousKey = key;
                 }
             }
         }
-        if (seen != entries) {
-            throw corrupt(path, "has " + seen + " entries, expected " + entries);
+        if (seenCount != entryCount) {
+            throw corruptionError(path, "has " + seenCount + " entries, expected " + entryCount);
         }
     }
 
     void retain() {
-        references.incrementAndGet();
+        refCount.incrementAndGet();
     }
 
     /** Releases a reference, and returns true if it was the last one. */
     boolean release() {
-        return references.decrementAndGet() == 0;
+        return refCount.decrementAndGet() == 0;
     }
 
     /**
@@ -228,23 +228,23 @@ final class SsTable {
     }
 
     private void readIndex() throws IOException {
-        if (bytes < SsTableWriter.FOOTER_BYTES) throw corrupt(path, "is too short");
+        if (bytes < SsTableWriter.FOOTER_BYTES) throw corruptionError(path, "is too short");
         long footerOffset = bytes - SsTableWriter.FOOTER_BYTES;
         byte[] footerBytes = read(footerOffset, SsTableWriter.FOOTER_BYTES);
         ByteBuffer footer = ByteBuffer.wrap(footerBytes);
         long indexOffset = footer.getLong();
         int indexLength = footer.getInt();
-        entries = footer.getLong();
-        tombstones = footer.getLong();
+        entryCount = footer.getLong();
+        tombstoneCount = footer.getLong();
         boolean valid =
                 footer.getLong() == SsTableWriter.MAGIC
                         && DataBlock.hasValidChecksum(footerBytes, id, footerOffset);
         if (!valid || indexOffset + indexLength != footerOffset || indexLength < 4) {
-            throw corrupt(path, "has a corrupt footer");
+            throw corruptionError(path, "has a corrupt footer");
         }
         byte[] index = read(indexOffset, indexLength);
         if (!DataBlock.hasValidChecksum(index, id, indexOffset)) {
-            throw corrupt(path, "has a corrupt index");
+            throw corruptionError(path, "has a corrupt index");
         }
         parseIndex(ByteBuffer.wrap(index, 0, indexLength - 4));
     }
@@ -272,16 +272,16 @@ final class SsTable {
 
     private void requireIndexBytes(ByteBuffer index, long count) {
         if (count < 0 || count > index.remaining()) {
-            throw corrupt(path, "has a malformed index");
+            throw corruptionError(path, "has a malformed index");
         }
     }
 
-    private byte[] key(ByteBuffer from) {
-        requireIndexBytes(from, Integer.BYTES);
-        int length = from.getInt();
-        requireIndexBytes(from, length);
+    private byte[] key(ByteBuffer buffer) {
+        requireIndexBytes(buffer, Integer.BYTES);
+        int length = buffer.getInt();
+        requireIndexBytes(buffer, length);
         byte[] key = new byte[length];
-        from.get(key);
+        buffer.get(key);
         return key;
     }
 
@@ -302,38 +302,39 @@ final class SsTable {
     private byte[] bytes(long offset, int length, boolean fillCache, boolean isDataBlock) {
         byte[] cached = fillCache ? cache.get(id, offset) : null;
         if (cached != null && cached.length == length) return cached;
-        byte[] read;
+        byte[] blockBytes;
         try {
-            read = read(offset, length);
+            blockBytes = read(offset, length);
         } catch (IOException e) {
             throw StorageException.of("cannot read " + path, e);
         }
-        if (!DataBlock.hasValidChecksum(read, id, offset)) {
-            throw corrupt(path, "has a checksum mismatch at offset " + offset);
+        if (!DataBlock.hasValidChecksum(blockBytes, id, offset)) {
+            throw corruptionError(path, "has a checksum mismatch at offset " + offset);
         }
-        if (isDataBlock && !DataBlock.isWellFormed(read)) {
-            throw corrupt(path, "has a malformed block at offset " + offset);
+        if (isDataBlock && !DataBlock.isWellFormed(blockBytes)) {
+            throw corruptionError(path, "has a malformed block at offset " + offset);
         }
-        if (fillCache) cache.put(id, offset, read);
-        return read;
+        if (fillCache) cache.put(id, offset, blockBytes);
+        return blockBytes;
     }
 
     private byte[] read(long offset, int length) throws IOException {
         if (offset < 0 || length < Integer.BYTES || offset > bytes - length) {
-            throw corrupt(
+            throw corruptionError(
                     path, "has an invalid reference to " + length + " bytes at offset " + offset);
         }
         ByteBuffer target = ByteBuffer.allocate(length);
         while (target.hasRemaining()) {
             int count = channel.read(target, offset + target.position());
             if (count < 0) {
-                throw corrupt(path, "is truncated at offset " + (offset + target.position()));
+                throw corruptionError(
+                        path, "is truncated at offset " + (offset + target.position()));
             }
         }
         return target.array();
     }
 
-    private static StorageException.CorruptionException corrupt(Path path, String problem) {
+    private static StorageException.CorruptionException corruptionError(Path path, String problem) {
         return new StorageException.CorruptionException(
                 path + " " + problem + "; restore this member from its peers or from a backup",
                 null);
@@ -372,11 +373,11 @@ final class SsTable {
                 entryIndex = descending ? block.count() : -1;
                 return;
             }
-            blockIndex = Math.max(0, blockFor(blocks, start));
+            blockIndex = Math.max(0, findBlockIndex(blocks, start));
             block = readBlock(blocks, blockIndex, fillCache);
-            int found = block.search(start);
-            int lower = found < 0 ? -found - 1 : found;
-            entryIndex = descending ? lower : lower - 1;
+            int searchResult = block.search(start);
+            int lowerBound = searchResult < 0 ? -searchResult - 1 : searchResult;
+            entryIndex = descending ? lowerBound : lowerBound - 1;
         }
 
         @Override

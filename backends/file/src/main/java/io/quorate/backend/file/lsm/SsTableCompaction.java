@@ -94,11 +94,11 @@ final class SsTableCompaction {
      */
     static int countTablesToCompact(long[] bytesNewestFirst, int maxTables) {
         if (bytesNewestFirst.length <= maxTables) return 0;
-        for (int factor = 1; ; factor *= 2) {
+        for (int sizeRatio = 1; ; sizeRatio *= 2) {
             long selectedBytes = Math.max(1, bytesNewestFirst[0]);
             int count = 1;
             while (count < bytesNewestFirst.length
-                    && bytesNewestFirst[count] / factor <= selectedBytes) {
+                    && bytesNewestFirst[count] / sizeRatio <= selectedBytes) {
                 selectedBytes += bytesNewestFirst[count];
                 count++;
             }
@@ -111,7 +111,7 @@ final class SsTableCompaction {
      * drop.
      */
     static boolean hasTombstones(SsTable oldest) {
-        if (oldest.tombstones() > 0) return true;
+        if (oldest.tombstoneCount() > 0) return true;
         for (int keyspace = 0; keyspace < Manifest.KEYSPACES; keyspace++) {
             if (oldest.isCleared(keyspace)) return true;
         }

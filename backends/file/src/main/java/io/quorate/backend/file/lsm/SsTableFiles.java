@@ -40,15 +40,15 @@ final class SsTableFiles {
 
     List<SsTable> openAll(List<Manifest.TableRef> refs) throws IOException {
         List<SsTable> tables = new ArrayList<>();
-        boolean done = false;
+        boolean success = false;
         try {
             for (Manifest.TableRef ref : refs) {
                 tables.add(SsTable.open(io, directory, ref.id(), ref.bytes(), cache));
             }
-            done = true;
+            success = true;
             return tables;
         } finally {
-            if (!done) for (SsTable table : tables) table.close();
+            if (!success) for (SsTable table : tables) table.close();
         }
     }
 
@@ -58,15 +58,15 @@ final class SsTableFiles {
      */
     @Nullable SsTable write(TableContent content) throws IOException {
         PendingTable pendingTable = create();
-        boolean done = false;
+        boolean success = false;
         try {
             SsTableWriter writer = pendingTable.writer();
             content.writeTo(writer);
             SsTable table = pendingTable.finish(writer);
-            done = table != null;
+            success = table != null;
             return table;
         } finally {
-            if (!done) pendingTable.discard();
+            if (!success) pendingTable.discard();
         }
     }
 

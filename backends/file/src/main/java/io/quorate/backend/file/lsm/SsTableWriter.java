@@ -10,12 +10,12 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Writes an SSTable from sorted entries, one keyspace after another. It buffers only one run of
+ * Writes an SSTable from sorted entries, one keyspace after another. It buffers only about 1 MiB of
  * data blocks and the first key of each block. The file layout is big-endian:
  *
  * <pre>
- * blocks  data blocks (see {@link DataBlock}), each with entries of one keyspace. They are written in
- *         runs, each after its overflow blocks, so key-only scans read contiguous MiBs.
+ * blocks  data blocks (see {@link DataBlock}), each with entries of one keyspace. They are written about
+ *         1 MiB at a time, after their overflow blocks, so that key-only scans read sequentially.
  * index   per keyspace: id u8, cleared u8, block count u32, last key,
  *         and per block: offset u64, length u32, first key (a key is length u32, bytes);
  *         followed by a CRC32C, computed as for a block
@@ -26,7 +26,7 @@ final class SsTableWriter {
     static final long MAGIC = 0x51754F7261546231L;
     static final int FOOTER_BYTES = 40;
     private static final int CHUNK_BYTES = 256 << 10;
-    private static final int RUN_BYTES = 1 << 20;
+    private static final int MAX_PENDING_BLOCK_BYTES = 1 << 20;
 
     /** Receives the bytes of the file in order. */
     interface Sink {
@@ -47,19 +47,19 @@ final class SsTableWriter {
     private byte[] block;
     private int blockLength;
     private int[] offsets = new int[64];
-    private int count;
+    private int blockEntryCount;
     private byte[] firstKey = new byte[0];
     private byte[] lastKey = new byte[0];
-    // Its finished overflow blocks, and the one being filled.
+    // The finished overflow blocks of that data block, and the overflow block being filled.
     private final List<OverflowHandle> overflowHandles = new ArrayList<>();
     private byte[] overflow;
     private int overflowLength;
     // Finished data blocks that have not been written yet.
-    private final List<byte[]> run = new ArrayList<>();
-    private int runLength;
-    private long entries;
-    private long tombstones;
-    private BitSet cleared = new BitSet();
+    private final List<byte[]> pendingBlocks = new ArrayList<>();
+    private int pendingBlockBytes;
+    private long entryCount;
+    private long tombstoneCount;
+    private BitSet clearedKeyspaces = new BitSet();
 
     /** The locations and first keys of the data blocks of one keyspace. */
     static final class KeyspaceIndex {
@@ -90,14 +90,14 @@ final class SsTableWriter {
      * Adds an entry. Keyspaces must be added in ID order, and keys in ascending order within each.
      */
     void add(int keyspace, byte[] key, byte[] valueOrTombstone) throws IOException {
-        KeyspaceIndex current = index.isEmpty() ? null : index.getLast();
-        if (current == null || current.keyspace != keyspace) {
-            if (current != null && keyspace < current.keyspace) throw notAscending();
+        KeyspaceIndex currentIndex = index.isEmpty() ? null : index.getLast();
+        if (currentIndex == null || currentIndex.keyspace != keyspace) {
+            if (currentIndex != null && keyspace < currentIndex.keyspace) throw outOfOrderError();
             finishDataBlock();
-            flushRun();
+            writePendingBlocks();
             index.add(new KeyspaceIndex(keyspace));
         } else if (Arrays.compareUnsigned(key, lastKey) <= 0) {
-            throw notAscending();
+            throw outOfOrderError();
         }
         boolean tombstone = valueOrTombstone == MemTable.TOMBSTONE;
         boolean large = valueOrTombstone.length >= DataBlock.LARGE_VALUE_BYTES;
@@ -106,9 +106,11 @@ final class SsTableWriter {
                         + key.length
                         + (large ? DataBlock.LARGE_VALUE_STUB_BYTES : valueOrTombstone.length);
         block = ensureCapacity(block, blockLength, length);
-        if (count == 0) firstKey = key;
-        if (count == offsets.length) offsets = Arrays.copyOf(offsets, 2 * count);
-        offsets[count++] = blockLength;
+        if (blockEntryCount == 0) firstKey = key;
+        if (blockEntryCount == offsets.length) {
+            offsets = Arrays.copyOf(offsets, 2 * blockEntryCount);
+        }
+        offsets[blockEntryCount++] = blockLength;
         DataBlock.putInt32(block, blockLength, key.length);
         int valueLength = large ? -valueOrTombstone.length : valueOrTombstone.length;
         DataBlock.putInt32(block, blockLength + 4, tombstone ? -1 : valueLength);
@@ -118,8 +120,8 @@ final class SsTableWriter {
         else System.arraycopy(valueOrTombstone, 0, block, valueOffset, valueOrTombstone.length);
         blockLength += length;
         lastKey = key;
-        entries++;
-        if (tombstone) tombstones++;
+        entryCount++;
+        if (tombstone) tombstoneCount++;
         if (blockLength >= blockBytes) finishDataBlock();
     }
 
@@ -160,26 +162,29 @@ final class SsTableWriter {
 
     /** Marks a keyspace as cleared, which shadows its entries in older SSTables. */
     void clear(int keyspace) {
-        cleared.set(keyspace);
+        clearedKeyspaces.set(keyspace);
     }
 
     boolean isEmpty() {
-        return entries == 0 && cleared.isEmpty();
+        return entryCount == 0 && clearedKeyspaces.isEmpty();
     }
 
     /** Writes the remaining blocks, the index and the footer, and returns the file length. */
     long finish() throws IOException {
         finishDataBlock();
-        flushRun();
+        writePendingBlocks();
         long indexOffset = position();
-        byte[] encoded = encodeIndex();
+        byte[] encodedIndex = encodeIndex();
         DataBlock.putInt32(
-                encoded,
-                encoded.length - 4,
-                DataBlock.crc(encoded, encoded.length - 4, id, indexOffset));
-        write(encoded, encoded.length);
+                encodedIndex,
+                encodedIndex.length - 4,
+                DataBlock.crc(encodedIndex, encodedIndex.length - 4, id, indexOffset));
+        write(encodedIndex, encodedIndex.length);
         ByteBuffer footer = ByteBuffer.allocate(FOOTER_BYTES);
-        footer.putLong(indexOffset).putInt(encoded.length).putLong(entries).putLong(tombstones);
+        footer.putLong(indexOffset)
+                .putInt(encodedIndex.length)
+                .putLong(entryCount)
+                .putLong(tombstoneCount);
         footer.putLong(MAGIC);
         long footerOffset = position();
         footer.putInt(DataBlock.crc(footer.array(), FOOTER_BYTES - 4, id, footerOffset));
@@ -191,7 +196,9 @@ final class SsTableWriter {
     private byte[] encodeIndex() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
-        for (int id = cleared.nextSetBit(0); id >= 0; id = cleared.nextSetBit(id + 1)) {
+        for (int id = clearedKeyspaces.nextSetBit(0);
+                id >= 0;
+                id = clearedKeyspaces.nextSetBit(id + 1)) {
             int keyspace = id;
             if (index.stream().noneMatch(existing -> existing.keyspace == keyspace)) {
                 index.add(new KeyspaceIndex(keyspace));
@@ -199,7 +206,7 @@ final class SsTableWriter {
         }
         for (KeyspaceIndex keyspaceIndex : index) {
             out.writeByte(keyspaceIndex.keyspace);
-            out.writeBoolean(cleared.get(keyspaceIndex.keyspace));
+            out.writeBoolean(clearedKeyspaces.get(keyspaceIndex.keyspace));
             out.writeInt(keyspaceIndex.firstKeys.size());
             out.writeInt(keyspaceIndex.lastKey.length);
             out.write(keyspaceIndex.lastKey);
@@ -215,14 +222,14 @@ final class SsTableWriter {
     }
 
     private void finishDataBlock() throws IOException {
-        if (count == 0) return;
+        if (blockEntryCount == 0) return;
         finishOverflowBlock();
         int extraBytes =
-                4 * count
+                4 * blockEntryCount
                         + DataBlock.OVERFLOW_HANDLE_BYTES * overflowHandles.size()
                         + DataBlock.TRAILER_BYTES;
         block = ensureCapacity(block, blockLength, extraBytes);
-        for (int i = 0; i < count; i++, blockLength += 4) {
+        for (int i = 0; i < blockEntryCount; i++, blockLength += 4) {
             DataBlock.putInt32(block, blockLength, offsets[i]);
         }
         for (OverflowHandle handle : overflowHandles) {
@@ -231,23 +238,23 @@ final class SsTableWriter {
             blockLength += DataBlock.OVERFLOW_HANDLE_BYTES;
         }
         DataBlock.putInt32(block, blockLength, overflowHandles.size());
-        DataBlock.putInt32(block, blockLength + 4, count);
+        DataBlock.putInt32(block, blockLength + 4, blockEntryCount);
         blockLength += DataBlock.TRAILER_BYTES;
-        KeyspaceIndex current = index.getLast();
-        current.firstKeys.add(firstKey);
-        current.lengths.add(blockLength);
-        current.lastKey = lastKey;
-        run.add(Arrays.copyOf(block, blockLength));
-        runLength += blockLength;
-        if (runLength >= RUN_BYTES) flushRun();
+        KeyspaceIndex currentIndex = index.getLast();
+        currentIndex.firstKeys.add(firstKey);
+        currentIndex.lengths.add(blockLength);
+        currentIndex.lastKey = lastKey;
+        pendingBlocks.add(Arrays.copyOf(block, blockLength));
+        pendingBlockBytes += blockLength;
+        if (pendingBlockBytes >= MAX_PENDING_BLOCK_BYTES) writePendingBlocks();
         overflowHandles.clear();
         blockLength = 0;
-        count = 0;
+        blockEntryCount = 0;
         if (block.length > 16 * blockBytes) block = new byte[blockBytes * 2];
     }
 
-    private void flushRun() throws IOException {
-        for (byte[] dataBlock : run) {
+    private void writePendingBlocks() throws IOException {
+        for (byte[] dataBlock : pendingBlocks) {
             long offset = position();
             int crcOffset = dataBlock.length - 4;
             DataBlock.putInt32(
@@ -255,8 +262,8 @@ final class SsTableWriter {
             index.getLast().offsets.add(offset);
             write(dataBlock, dataBlock.length);
         }
-        run.clear();
-        runLength = 0;
+        pendingBlocks.clear();
+        pendingBlockBytes = 0;
     }
 
     private static byte[] ensureCapacity(byte[] bytes, int used, int extraBytes) {
@@ -276,24 +283,24 @@ final class SsTableWriter {
     private void write(byte[] bytes, int length) throws IOException {
         int written = 0;
         while (written < length) {
-            int step = Math.min(chunk.remaining(), length - written);
-            chunk.put(bytes, written, step);
-            written += step;
+            int copyLength = Math.min(chunk.remaining(), length - written);
+            chunk.put(bytes, written, copyLength);
+            written += copyLength;
             if (!chunk.hasRemaining()) flushChunk();
         }
     }
 
     private void flushChunk() throws IOException {
         if (chunk.position() == 0) return;
-        ByteBuffer full = chunk.flip();
-        int length = full.remaining();
+        ByteBuffer filledChunk = chunk.flip();
+        int length = filledChunk.remaining();
         // The sink may retain the buffer.
         chunk = ByteBuffer.allocate(CHUNK_BYTES);
-        sink.write(full, chunkOffset);
+        sink.write(filledChunk, chunkOffset);
         chunkOffset += length;
     }
 
-    private static IllegalArgumentException notAscending() {
+    private static IllegalArgumentException outOfOrderError() {
         return new IllegalArgumentException("keyspace IDs and keys must be in ascending order");
     }
 }

@@ -82,8 +82,8 @@ record Version(
      */
     Version afterFlush(long sequence, List<SsTable> tables, long[] tableLiveBytes) {
         List<FrozenMemTable> remaining = new ArrayList<>();
-        for (FrozenMemTable immutable : frozen) {
-            if (immutable.sequence > sequence) remaining.add(immutable);
+        for (FrozenMemTable frozenMemtable : frozen) {
+            if (frozenMemtable.sequence > sequence) remaining.add(frozenMemtable);
         }
         return with(memtable, slab, remaining, tables, tableLiveBytes);
     }
@@ -101,7 +101,7 @@ record Version(
             long[] newLiveBytes) {
         List<Slab> slabs = new ArrayList<>(newFrozen.size() + 1);
         slabs.add(newSlab);
-        for (FrozenMemTable immutable : newFrozen) slabs.add(immutable.slab);
+        for (FrozenMemTable frozenMemtable : newFrozen) slabs.add(frozenMemtable.slab);
         VersionResources newResources = resources.successor(tables, newLiveBytes, slabs);
         return new Version(applied, liveBytes, newMemtable, newSlab, newFrozen, newResources);
     }
@@ -118,19 +118,19 @@ record Version(
 
     /** Returns the value of a key, or null if it is absent. */
     byte @Nullable [] get(int keyspace, byte[] key) {
-        MemTableValue found = memtable.tree(keyspace).get(key);
-        if (found != null) return unlessTombstone(found.bytes());
+        MemTableValue memtableValue = memtable.tree(keyspace).get(key);
+        if (memtableValue != null) return nullIfTombstone(memtableValue.bytes());
         if (memtable.isCleared(keyspace)) return null;
-        for (FrozenMemTable immutable : frozen) {
-            found = immutable.memtable.tree(keyspace).get(key);
-            if (found != null) return unlessTombstone(found.bytes());
-            if (immutable.memtable.isCleared(keyspace)) return null;
+        for (FrozenMemTable frozenMemtable : frozen) {
+            memtableValue = frozenMemtable.memtable.tree(keyspace).get(key);
+            if (memtableValue != null) return nullIfTombstone(memtableValue.bytes());
+            if (frozenMemtable.memtable.isCleared(keyspace)) return null;
         }
         SsTable.Entry entry = findInTables(keyspace, key);
-        return entry == null ? null : unlessTombstone(entry.value());
+        return entry == null ? null : nullIfTombstone(entry.value());
     }
 
-    private static byte @Nullable [] unlessTombstone(byte[] value) {
+    private static byte @Nullable [] nullIfTombstone(byte[] value) {
         return value == MemTable.TOMBSTONE ? null : value;
     }
 
@@ -144,10 +144,10 @@ record Version(
         // A full scan would evict the working set from the block cache.
         boolean fillCache = from != null || toExclusive != null;
         boolean includeOlder =
-                addMemTable(iterators, memtable, keyspace, from, toExclusive, descending);
+                addMemTableIterator(iterators, memtable, keyspace, from, toExclusive, descending);
         for (int i = 0; includeOlder && i < frozen.size(); i++) {
             includeOlder =
-                    addMemTable(
+                    addMemTableIterator(
                             iterators,
                             frozen.get(i).memtable,
                             keyspace,
@@ -171,7 +171,7 @@ record Version(
      * Adds an iterator over the memtable, and returns false if the memtable shadows all older
      * layers.
      */
-    private static boolean addMemTable(
+    private static boolean addMemTableIterator(
             List<EntryIterator> iterators,
             MemTable memtable,
             int keyspace,
@@ -188,7 +188,7 @@ record Version(
 
     long memtableFileBytes() {
         long sum = memtable.fileBytes();
-        for (FrozenMemTable immutable : frozen) sum += immutable.memtable.fileBytes();
+        for (FrozenMemTable frozenMemtable : frozen) sum += frozenMemtable.memtable.fileBytes();
         return sum;
     }
 
@@ -203,7 +203,7 @@ record Version(
 
     long frozenMemoryBytes() {
         long sum = 0;
-        for (FrozenMemTable immutable : frozen) sum += immutable.memoryBytes();
+        for (FrozenMemTable frozenMemtable : frozen) sum += frozenMemtable.memoryBytes();
         return sum;
     }
 

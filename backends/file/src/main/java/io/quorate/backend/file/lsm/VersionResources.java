@@ -15,7 +15,7 @@ final class VersionResources {
     private final List<Slab> slabs;
     private final long tableBytes;
     private final Consumer<SsTable> onUnreferenced;
-    private final AtomicInteger references = new AtomicInteger(1);
+    private final AtomicInteger refCount = new AtomicInteger(1);
 
     /**
      * Creates an instance with one reference, owned by the caller.
@@ -73,9 +73,9 @@ final class VersionResources {
     /** Adds a reference, unless the count has already reached zero. */
     boolean tryRetain() {
         while (true) {
-            int count = references.get();
+            int count = refCount.get();
             if (count == 0) return false;
-            if (references.compareAndSet(count, count + 1)) return true;
+            if (refCount.compareAndSet(count, count + 1)) return true;
         }
     }
 
@@ -84,7 +84,7 @@ final class VersionResources {
      * not hold a lock.
      */
     void release() {
-        if (references.decrementAndGet() > 0) return;
+        if (refCount.decrementAndGet() > 0) return;
         for (Slab slab : slabs) slab.release();
         for (SsTable table : tables) if (table.release()) onUnreferenced.accept(table);
     }

@@ -67,16 +67,16 @@ final class AppendCompleter {
     }
 
     private void run() {
-        for (Completion completion = next(); completion != null; completion = next()) {
+        for (Completion completion = takeNext(); completion != null; completion = takeNext()) {
             completion.complete();
         }
     }
 
     /**
-     * Returns the next completion, or null after close. Calling this marks the previous one as
-     * done.
+     * Returns the next completion, or null after close. Calling this method marks the previous
+     * completion as done.
      */
-    private synchronized Completion next() {
+    private synchronized Completion takeNext() {
         completing = !queue.isEmpty();
         while (queue.isEmpty() && !closing) {
             try {

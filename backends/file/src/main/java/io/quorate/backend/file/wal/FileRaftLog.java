@@ -39,8 +39,8 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class FileRaftLog implements RaftLog {
     /**
-     * In format 2 the {@link WalHeadMarker} is mandatory. A log in format 1 gets one at its next
-     * write.
+     * The on-disk format version. In format 2 the {@link WalHeadMarker} is mandatory. A log in
+     * format 1 gets a head marker at its next write.
      */
     private static final int FORMAT = 2;
 
@@ -59,12 +59,12 @@ public final class FileRaftLog implements RaftLog {
 
     // Confined to the writer thread, and to the opening thread before the writer starts.
     private final WalWatermark watermark;
-    private @Nullable WalSegment current; // null until the first batch of a new log
+    private @Nullable WalSegment currentSegment; // null until the first batch of a new log
     // Null in a format 1 directory that has no head marker yet.
     private @Nullable WalHeadMarker head;
     // A segment may exist on disk that records the current segment's end offset.
     private boolean mustRoll;
-    private long offset;
+    private long writeOffset;
     private long groupNumber;
     // If positive, a RESUME record must first invalidate a failed or torn group.
     private long resumeGroup;
@@ -74,7 +74,7 @@ public final class FileRaftLog implements RaftLog {
     // The remaining fields are guarded by lock.
     private final Object lock = new Object();
     private final ArrayDeque<WalSegment> segments = new ArrayDeque<>(); // oldest first
-    private WalGroup staging = new WalGroup(); // the group that the writer takes next
+    private WalGroup stagingGroup = new WalGroup(); // the group that the writer takes next
     // Batches that did not fit the staging group.
     private final ArrayDeque<WalBatch> backlog = new ArrayDeque<>();
     private long backlogBytes;
@@ -107,20 +107,20 @@ public final class FileRaftLog implements RaftLog {
         hardState = recovered.hardState();
         durableIndex = index.lastIndex();
         segments.addAll(recovered.chain());
-        current = segments.peekLast();
+        currentSegment = segments.peekLast();
         head = headMarker;
-        offset = recovered.end();
+        writeOffset = recovered.end();
         groupNumber = recovered.group();
         resumeGroup = recovered.mustResume() ? recovered.highestGroup() + 1 : 0;
         logState = new WalState(recovered);
         preallocator = createPreallocator(settings, recovered);
         boolean durable = false;
         try {
-            if (current != null) syncRecoveredTail();
-            if (current != null && resumeGroup == 0) {
-                staging.open(current, offset, groupNumber + 1, logState);
+            if (currentSegment != null) syncRecoveredTail();
+            if (currentSegment != null && resumeGroup == 0) {
+                stagingGroup.open(currentSegment, writeOffset, groupNumber + 1, logState);
             }
-            segmentFreeBytes = staging.segmentFreeBytes();
+            segmentFreeBytes = stagingGroup.segmentFreeBytes();
             durable = true;
         } finally {
             if (!durable) closeFiles();
@@ -172,13 +172,14 @@ public final class FileRaftLog implements RaftLog {
         WalHeadMarker head = WalHeadMarker.find(io, directory);
         if (FormatMarker.find(io, directory).isPresent()) {
             int format = marker.verifyOrCreate(io, directory);
-            if (head == null && format == FORMAT) throw missingFile(directory, "*.head");
+            if (head == null && format == FORMAT) throw missingFileError(directory, "*.head");
             DirectoryLock.recover(io, directory);
             return head;
         }
-        boolean used = head != null && !head.equals(WalHeadMarker.EMPTY);
-        if (used || io.list(directory).stream().anyMatch(path -> WalSegment.parseId(path) != 0)) {
-            throw missingFile(directory, "STAMP");
+        boolean hasWrittenSegment = head != null && !head.equals(WalHeadMarker.EMPTY);
+        if (hasWrittenSegment
+                || io.list(directory).stream().anyMatch(path -> WalSegment.parseId(path) != 0)) {
+            throw missingFileError(directory, "STAMP");
         }
         DirectoryLock.recover(io, directory);
         if (head == null) WalHeadMarker.EMPTY.write(io, directory, null);
@@ -186,7 +187,7 @@ public final class FileRaftLog implements RaftLog {
         return WalHeadMarker.EMPTY;
     }
 
-    private static StorageException missingFile(Path directory, String file) {
+    private static StorageException missingFileError(Path directory, String file) {
         return new StorageException.CorruptionException(
                 "the Raft log in "
                         + directory
@@ -200,17 +201,19 @@ public final class FileRaftLog implements RaftLog {
             WalSettings settings, WalRecovery.Result recovered) throws IOException {
         long highestId = 0;
         for (WalSegment segment : recovered.chain()) highestId = Math.max(highestId, segment.id);
-        for (WalSegment segment : recovered.unused()) highestId = Math.max(highestId, segment.id);
-        SegmentPreallocator created =
+        for (WalSegment segment : recovered.unusedSegments()) {
+            highestId = Math.max(highestId, segment.id);
+        }
+        SegmentPreallocator newPreallocator =
                 new SegmentPreallocator(
                         env.io(),
                         directory,
                         settings.segmentBytes(),
-                        current == null ? 0 : current.bytes,
+                        currentSegment == null ? 0 : currentSegment.bytes,
                         highestId + 1,
                         this::markFailed);
-        for (WalSegment segment : recovered.unused()) created.release(segment);
-        return created;
+        for (WalSegment segment : recovered.unusedSegments()) newPreallocator.release(segment);
+        return newPreallocator;
     }
 
     /**
@@ -219,7 +222,7 @@ public final class FileRaftLog implements RaftLog {
      */
     @SuppressWarnings("NullAway") // called only while there is a current segment
     private void syncRecoveredTail() throws IOException {
-        current.sync();
+        currentSegment.sync();
         if (resumeGroup > 0) writeResume();
     }
 
@@ -303,8 +306,8 @@ public final class FileRaftLog implements RaftLog {
     @Override
     public CompletableFuture<Void> append(
             List<LogEntry> entries, @Nullable HardState newHardState) {
-        List<LogEntry> added = List.copyOf(entries);
-        long bytes = WalBatch.bytes(added, newHardState);
+        List<LogEntry> newEntries = List.copyOf(entries);
+        long bytes = WalBatch.bytes(newEntries, newHardState);
         if (bytes > MAX_BATCH_BYTES) {
             throw new IllegalArgumentException(
                     "the batch has " + bytes + " bytes, but the limit is " + MAX_BATCH_BYTES);
@@ -313,11 +316,12 @@ public final class FileRaftLog implements RaftLog {
         synchronized (lock) {
             requireUsable();
             // An empty batch is durable as soon as the previous one is.
-            if (added.isEmpty() && newHardState == null) return lastFuture.copy();
-            requireContiguous(added);
+            if (newEntries.isEmpty() && newHardState == null) return lastFuture.copy();
+            requireContiguous(newEntries);
             WalBatch.UndoState undoState = undoState();
-            LogIndex.Suffix replaced = addToIndex(added);
-            WalBatch batch = WalBatch.append(added, newHardState, bytes, undoState, replaced);
+            LogIndex.Suffix replacedSuffix = addToIndex(newEntries);
+            WalBatch batch =
+                    WalBatch.append(newEntries, newHardState, bytes, undoState, replacedSuffix);
             if (newHardState != null) hardState = newHardState;
             enqueue(batch);
             return batch.future;
@@ -338,35 +342,35 @@ public final class FileRaftLog implements RaftLog {
         if (allocationFailure != null) throw allocationFailure;
     }
 
-    private LogIndex.@Nullable Suffix addToIndex(List<LogEntry> added) {
-        if (added.isEmpty()) return null;
-        long first = added.getFirst().index();
-        LogIndex.Suffix replaced = null;
-        if (index.contains(first)) {
-            replaced = index.truncateSuffix(first);
-            durableIndex = Math.min(durableIndex, first - 1);
+    private LogIndex.@Nullable Suffix addToIndex(List<LogEntry> newEntries) {
+        if (newEntries.isEmpty()) return null;
+        long firstIndex = newEntries.getFirst().index();
+        LogIndex.Suffix replacedSuffix = null;
+        if (index.contains(firstIndex)) {
+            replacedSuffix = index.truncateSuffix(firstIndex);
+            durableIndex = Math.min(durableIndex, firstIndex - 1);
         }
-        for (LogEntry entry : added) index.add(entry);
+        for (LogEntry entry : newEntries) index.add(entry);
         index.evict(durableIndex);
-        return replaced;
+        return replacedSuffix;
     }
 
-    private void requireContiguous(List<LogEntry> added) {
-        if (added.isEmpty()) return;
-        long next = added.getFirst().index();
-        if (next > index.lastIndex() + 1) {
+    private void requireContiguous(List<LogEntry> newEntries) {
+        if (newEntries.isEmpty()) return;
+        long nextIndex = newEntries.getFirst().index();
+        if (nextIndex > index.lastIndex() + 1) {
             throw new IllegalArgumentException(
-                    "entry " + next + " leaves a gap after " + index.lastIndex());
+                    "entry " + nextIndex + " leaves a gap after " + index.lastIndex());
         }
         long lastCommitted = Math.min(hardState.commit(), index.lastIndex());
-        if (next <= Math.max(index.baseIndex(), lastCommitted)) {
+        if (nextIndex <= Math.max(index.baseIndex(), lastCommitted)) {
             throw new IllegalArgumentException(
-                    "entry " + next + " would replace a committed entry");
+                    "entry " + nextIndex + " would replace a committed entry");
         }
-        for (LogEntry entry : added) {
-            if (entry.index() != next++) {
+        for (LogEntry entry : newEntries) {
+            if (entry.index() != nextIndex++) {
                 throw new IllegalArgumentException(
-                        "expected entry " + (next - 1) + ", but got " + entry.index());
+                        "expected entry " + (nextIndex - 1) + ", but got " + entry.index());
             }
         }
     }
@@ -374,19 +378,19 @@ public final class FileRaftLog implements RaftLog {
     private void enqueue(WalBatch batch) {
         // The writer waits on the lock only while it is idle.
         if (isIdle()) lock.notifyAll();
-        if (backlog.isEmpty() && staging.canAdd(batch.bytes)) {
-            staging.add(batch, index);
+        if (backlog.isEmpty() && stagingGroup.canAdd(batch.bytes)) {
+            stagingGroup.add(batch, index);
         } else {
             backlog.add(batch);
             backlogBytes += batch.bytes;
         }
-        segmentFreeBytes = staging.segmentFreeBytes() - backlogBytes;
+        segmentFreeBytes = stagingGroup.segmentFreeBytes() - backlogBytes;
         if (batch.truncatesLog()) pendingTruncations++;
         lastFuture = batch.future;
     }
 
     private boolean isIdle() {
-        return staging.isEmpty() && backlog.isEmpty();
+        return stagingGroup.isEmpty() && backlog.isEmpty();
     }
 
     @Override
@@ -402,9 +406,9 @@ public final class FileRaftLog implements RaftLog {
             for (long i = from; i < toExclusive; i++) {
                 totalBytes += index.dataLength(i);
                 if (totalBytes > maxBytes && i > from) break;
-                LogEntry cached = index.cached(i);
-                entries.add(cached);
-                if (cached == null) {
+                LogEntry cachedEntry = index.cached(i);
+                entries.add(cachedEntry);
+                if (cachedEntry == null) {
                     locations.add(WalEntryReader.EntryLocation.of(index, i, (int) (i - from)));
                 }
             }
@@ -528,8 +532,8 @@ public final class FileRaftLog implements RaftLog {
     // ---- writer thread ----
 
     private void writeLoop() {
-        WalGroup next = null;
-        while (next != null || awaitWork()) next = commitGroup(next);
+        WalGroup nextGroup = null;
+        while (nextGroup != null || awaitWork()) nextGroup = commitGroup(nextGroup);
     }
 
     /** Waits until there is something to write. Returns false once the log is closing and idle. */
@@ -551,11 +555,11 @@ public final class FileRaftLog implements RaftLog {
 
     /** Seals and returns the staging group, and starts a new one at its end offset. */
     private WalGroup takeStagedGroup() {
-        WalGroup writeGroup = staging;
+        WalGroup writeGroup = stagingGroup;
         writeGroup.seal();
-        staging = Objects.requireNonNull(spareGroup);
+        stagingGroup = Objects.requireNonNull(spareGroup);
         spareGroup = null;
-        staging.open(
+        stagingGroup.open(
                 writeGroup.segment(),
                 writeGroup.end(),
                 writeGroup.number() + 1,
@@ -565,11 +569,11 @@ public final class FileRaftLog implements RaftLog {
     }
 
     private void stageBacklog() {
-        while (!backlog.isEmpty() && staging.canAdd(backlog.peek().bytes)) {
+        while (!backlog.isEmpty() && stagingGroup.canAdd(backlog.peek().bytes)) {
             backlogBytes -= backlog.peek().bytes;
-            staging.add(backlog.poll(), index);
+            stagingGroup.add(backlog.poll(), index);
         }
-        segmentFreeBytes = staging.segmentFreeBytes() - backlogBytes;
+        segmentFreeBytes = stagingGroup.segmentFreeBytes() - backlogBytes;
     }
 
     /**
@@ -604,7 +608,7 @@ public final class FileRaftLog implements RaftLog {
     private WalGroup nextGroup() throws IOException {
         synchronized (lock) {
             if (failure != null) throw failure;
-            if (!staging.isEmpty()) return takeStagedGroup();
+            if (!stagingGroup.isEmpty()) return takeStagedGroup();
         }
         return openStagingGroup();
     }
@@ -615,19 +619,23 @@ public final class FileRaftLog implements RaftLog {
      * a new segment, as needed.
      */
     private WalGroup openStagingGroup() throws IOException {
-        if (resumeGroup > 0 && current != null) writeResume();
-        long needed;
+        if (resumeGroup > 0 && currentSegment != null) writeResume();
+        long neededBytes;
         synchronized (lock) {
-            needed = backlog.peek().bytes;
+            neededBytes = backlog.peek().bytes;
         }
-        if (current == null || mustRoll || offset + needed > current.bytes) rollSegment(needed);
+        if (currentSegment == null
+                || mustRoll
+                || writeOffset + neededBytes > currentSegment.bytes) {
+            rollSegment(neededBytes);
+        }
         synchronized (lock) {
-            staging.open(
-                    Objects.requireNonNull(current),
-                    offset,
+            stagingGroup.open(
+                    Objects.requireNonNull(currentSegment),
+                    writeOffset,
                     Math.max(groupNumber, resumeGroup) + 1,
                     logState);
-            staging.reserve(needed);
+            stagingGroup.reserve(neededBytes);
             stageBacklog();
             return takeStagedGroup();
         }
@@ -640,11 +648,14 @@ public final class FileRaftLog implements RaftLog {
      */
     private void rollSegment(long batchBytes) throws IOException {
         WalSegment segment = preallocator.take(batchBytes + WalFormat.SEGMENT_HEADER_BYTES);
-        long number = Math.max(groupNumber, resumeGroup) + 1;
-        long[] start = logState.toSegmentHeader(current == null ? 0 : current.id, offset).longs();
+        long headerGroupNumber = Math.max(groupNumber, resumeGroup) + 1;
+        long[] headerValues =
+                logState.toSegmentHeader(
+                                currentSegment == null ? 0 : currentSegment.id, writeOffset)
+                        .toValues();
         ByteBuffer record = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
-        long flags = WalFormat.groupField(number, true, true);
-        WalFormat.putControl(record, 0, segment.id, flags, WalFormat.SEGMENT_HEADER, start);
+        long flags = WalFormat.groupField(headerGroupNumber, true, true);
+        WalFormat.putControl(record, 0, segment.id, flags, WalFormat.SEGMENT_HEADER, headerValues);
         try {
             segment.write(record.flip(), 0);
         } catch (FileIo.DiskFullException e) {
@@ -656,9 +667,9 @@ public final class FileRaftLog implements RaftLog {
             segments.add(segment);
         }
         sync(segment);
-        current = segment;
-        offset = WalFormat.SEGMENT_HEADER_BYTES;
-        groupNumber = number;
+        currentSegment = segment;
+        writeOffset = WalFormat.SEGMENT_HEADER_BYTES;
+        groupNumber = headerGroupNumber;
         resumeGroup = 0;
         mustRoll = false;
         preallocator.prepareAsync();
@@ -667,35 +678,35 @@ public final class FileRaftLog implements RaftLog {
     /** Updates the head marker to the current segment, before the first batch is written to it. */
     @SuppressWarnings("NullAway") // called only while there is a current segment
     private void advanceHead() {
-        if (head != null && head.segmentId() == current.id) return;
-        WalHeadMarker next = new WalHeadMarker(current.id, current.bytes);
+        if (head != null && head.segmentId() == currentSegment.id) return;
+        WalHeadMarker newHeadMarker = new WalHeadMarker(currentSegment.id, currentSegment.bytes);
         try {
-            next.write(env.io(), directory, head);
+            newHeadMarker.write(env.io(), directory, head);
         } catch (IOException e) {
             throw StorageException.of("cannot write the head marker in " + directory, e);
         }
-        head = next;
+        head = newHeadMarker;
     }
 
     /**
      * Writes a {@link WalFormat#RESUME} record, which invalidates what a torn or failed group left
-     * after {@link #offset}.
+     * after {@link #writeOffset}.
      */
     @SuppressWarnings("NullAway") // called only while there is a current segment
     private void writeResume() throws IOException {
-        if (current.bytes - offset < WalFormat.controlBytes(0)) {
+        if (currentSegment.bytes - writeOffset < WalFormat.controlBytes(0)) {
             return; // no record fits, so there is nothing to invalidate
         }
         ByteBuffer record = ByteBuffer.allocate(WalFormat.controlBytes(0));
         long flags = WalFormat.groupField(resumeGroup, true, true);
-        WalFormat.putControl(record, offset, current.id, flags, WalFormat.RESUME);
+        WalFormat.putControl(record, writeOffset, currentSegment.id, flags, WalFormat.RESUME);
         try {
-            current.write(record.flip(), offset);
+            currentSegment.write(record.flip(), writeOffset);
         } catch (FileIo.DiskFullException e) {
-            throw StorageException.of("cannot write " + current.path, e);
+            throw StorageException.of("cannot write " + currentSegment.path, e);
         }
-        current.sync();
-        offset += WalFormat.controlBytes(0);
+        currentSegment.sync();
+        writeOffset += WalFormat.controlBytes(0);
         groupNumber = resumeGroup;
         resumeGroup = 0;
     }
@@ -733,34 +744,34 @@ public final class FileRaftLog implements RaftLog {
      * Advances the durable index after an fsync, completes the group's futures and releases
      * compacted segments. Returns the next group if one is staged.
      */
-    private @Nullable WalGroup completeGroup(WalGroup synced) {
-        List<WalBatch> batches = synced.batches();
-        groupNumber = synced.number();
+    private @Nullable WalGroup completeGroup(WalGroup syncedGroup) {
+        List<WalBatch> batches = syncedGroup.batches();
+        groupNumber = syncedGroup.number();
         resumeGroup = 0;
-        offset = synced.end();
-        List<WalSegment> released = new ArrayList<>();
-        WalGroup next = null;
+        writeOffset = syncedGroup.end();
+        List<WalSegment> releasedSegments = new ArrayList<>();
+        WalGroup nextGroup = null;
         boolean moreToWrite;
         synchronized (lock) {
-            synced.updateMaxIndexes(segments);
-            logState = synced.logState();
+            syncedGroup.updateMaxIndexes(segments);
+            logState = syncedGroup.logState();
             durableIndex = logState.lastIndex();
-            pendingTruncations -= synced.truncations();
+            pendingTruncations -= syncedGroup.truncationCount();
             if (pendingTruncations > 0) applyPendingTruncations();
             while (segments.size() > 1 && segments.peek().maxIndex <= logState.baseIndex()) {
-                released.add(segments.poll());
+                releasedSegments.add(segments.poll());
             }
-            synced.clear();
-            spareGroup = synced;
+            syncedGroup.clear();
+            spareGroup = syncedGroup;
             moreToWrite = !isIdle();
-            if (failure == null && !staging.isEmpty()) next = takeStagedGroup();
+            if (failure == null && !stagingGroup.isEmpty()) nextGroup = takeStagedGroup();
         }
         if (moreToWrite) completer.completeAsync(batches, null);
         else completer.complete(batches, null);
-        for (WalSegment segment : released) {
+        for (WalSegment segment : releasedSegments) {
             segment.runWhenUnreferenced(() -> preallocator.release(segment));
         }
-        return next;
+        return nextGroup;
     }
 
     /** Lowers the durable index for pending batches that replace entries which were just synced. */
@@ -768,7 +779,7 @@ public final class FileRaftLog implements RaftLog {
         for (WalBatch batch : pendingBatches()) {
             if (batch.controlKind == WalFormat.RESET) {
                 durableIndex = batch.controlValues[0];
-            } else if (batch.replaced != null) {
+            } else if (batch.replacedSuffix != null) {
                 durableIndex = Math.min(durableIndex, batch.entries.getFirst().index() - 1);
             }
         }
@@ -776,37 +787,37 @@ public final class FileRaftLog implements RaftLog {
 
     /** Returns the batches that the writer has not taken yet, oldest first. */
     private List<WalBatch> pendingBatches() {
-        List<WalBatch> pending = new ArrayList<>(staging.batches());
+        List<WalBatch> pending = new ArrayList<>(stagingGroup.batches());
         pending.addAll(backlog);
         return pending;
     }
 
     /** Rolls back all batches that are not on disk, newest first, and fails their futures. */
     private void rollBack(List<WalBatch> batches, StorageException.NoSpaceException cause) {
-        List<WalBatch> failed;
+        List<WalBatch> failedBatches;
         synchronized (lock) {
-            failed = drainPending(batches);
-            for (WalBatch batch : failed.reversed()) undo(batch);
+            failedBatches = drainPending(batches);
+            for (WalBatch batch : failedBatches.reversed()) undo(batch);
             durableIndex = index.lastIndex();
-            segmentFreeBytes = current == null ? 0 : current.bytes - offset;
+            segmentFreeBytes = currentSegment == null ? 0 : currentSegment.bytes - writeOffset;
             lastFuture = CompletableFuture.completedFuture(null);
         }
-        completer.complete(failed, cause);
+        completer.complete(failedBatches, cause);
     }
 
     /**
-     * Removes all pending batches and returns them, preceded by {@code first}. The staging group is
-     * left without a file position.
+     * Removes all pending batches and returns them, preceded by the given in-flight batches. The
+     * staging group is left without a file position.
      */
-    private List<WalBatch> drainPending(List<WalBatch> first) {
-        List<WalBatch> all = new ArrayList<>(first);
-        all.addAll(pendingBatches());
-        staging.clear();
+    private List<WalBatch> drainPending(List<WalBatch> inFlightBatches) {
+        List<WalBatch> drainedBatches = new ArrayList<>(inFlightBatches);
+        drainedBatches.addAll(pendingBatches());
+        stagingGroup.clear();
         if (spareGroup == null) spareGroup = new WalGroup();
         backlog.clear();
         backlogBytes = 0;
         pendingTruncations = 0;
-        return all;
+        return drainedBatches;
     }
 
     private void undo(WalBatch batch) {
@@ -815,9 +826,9 @@ public final class FileRaftLog implements RaftLog {
         }
         if (batch.controlKind == WalFormat.RESET) index = batch.undoState.index();
         if (!batch.entries.isEmpty()) {
-            long first = batch.entries.getFirst().index();
-            if (index.contains(first)) index.truncateSuffix(first);
-            if (batch.replaced != null) index.restore(batch.replaced);
+            long firstIndex = batch.entries.getFirst().index();
+            if (index.contains(firstIndex)) index.truncateSuffix(firstIndex);
+            if (batch.replacedSuffix != null) index.restore(batch.replacedSuffix);
         }
         hardState = batch.undoState.hardState();
         identity = batch.undoState.identity();
@@ -830,11 +841,11 @@ public final class FileRaftLog implements RaftLog {
                         : new StorageException.FatalException(
                                 Objects.requireNonNull(cause.getMessage()), cause);
         markFailed(fatal);
-        List<WalBatch> failed;
+        List<WalBatch> failedBatches;
         synchronized (lock) {
-            failed = drainPending(batches);
+            failedBatches = drainPending(batches);
         }
-        completer.complete(failed, fatal);
+        completer.complete(failedBatches, fatal);
     }
 
     private StorageException markFailed(StorageException cause) {

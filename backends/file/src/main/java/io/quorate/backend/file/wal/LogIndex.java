@@ -20,13 +20,13 @@ final class LogIndex {
     private int[] offsets = new int[64];
     private LogEntry[] cached = new LogEntry[64];
     private long cachedBytes;
-    private long firstCached = 1; // entries below this index are not cached
+    private long firstCachedIndex = 1; // entries below this index are not cached
 
     LogIndex(long maxCacheBytes, long baseIndex, long baseTerm) {
         this.maxCacheBytes = maxCacheBytes;
         this.baseIndex = baseIndex;
         this.baseTerm = baseTerm;
-        firstCached = baseIndex + 1;
+        firstCachedIndex = baseIndex + 1;
     }
 
     /**
@@ -91,7 +91,7 @@ final class LogIndex {
         segments[slot] = segment;
         offsets[slot] = offset;
         count++;
-        firstCached = lastIndex() + 1;
+        firstCachedIndex = lastIndex() + 1;
     }
 
     /** Records the file location of an entry, unless the entry has been replaced. */
@@ -105,11 +105,11 @@ final class LogIndex {
 
     /** Evicts the oldest durable entries from the cache until it is within its size limit. */
     void evict(long durableIndex) {
-        while (cachedBytes > maxCacheBytes && firstCached <= durableIndex) {
-            int slot = slotOf(firstCached);
+        while (cachedBytes > maxCacheBytes && firstCachedIndex <= durableIndex) {
+            int slot = slotOf(firstCachedIndex);
             if (cached[slot] != null) cachedBytes -= lengths[slot];
             cached[slot] = null;
-            firstCached++;
+            firstCachedIndex++;
         }
     }
 
@@ -117,7 +117,7 @@ final class LogIndex {
     Suffix truncateSuffix(long index) {
         int from = slotOf(index);
         int to = head + count;
-        Suffix dropped =
+        Suffix removedSuffix =
                 new Suffix(
                         Arrays.copyOfRange(terms, from, to),
                         Arrays.copyOfRange(lengths, from, to),
@@ -128,8 +128,8 @@ final class LogIndex {
         Arrays.fill(segments, from, to, null);
         Arrays.fill(cached, from, to, null);
         count = from - head;
-        firstCached = Math.min(firstCached, index);
-        return dropped;
+        firstCachedIndex = Math.min(firstCachedIndex, index);
+        return removedSuffix;
     }
 
     /** Appends entries that {@link #truncateSuffix} removed. */
@@ -149,16 +149,16 @@ final class LogIndex {
     /** Removes the entries up to and including {@code index}, which must be present. */
     void truncatePrefix(long index) {
         long term = term(index);
-        int dropped = (int) (index - baseIndex);
-        int to = head + dropped;
+        int removedCount = (int) (index - baseIndex);
+        int to = head + removedCount;
         for (int i = head; i < to; i++) if (cached[i] != null) cachedBytes -= lengths[i];
         Arrays.fill(segments, head, to, null);
         Arrays.fill(cached, head, to, null);
         head = to;
-        count -= dropped;
+        count -= removedCount;
         baseIndex = index;
         baseTerm = term;
-        firstCached = Math.max(firstCached, index + 1);
+        firstCachedIndex = Math.max(firstCachedIndex, index + 1);
     }
 
     private int slotOf(long index) {

@@ -42,7 +42,7 @@ final class SegmentPreallocator {
     private final ArrayDeque<Spare> spares = new ArrayDeque<>();
     private long nextId;
     private long nextBytes; // minimum size of the next segment; at most segmentBytes
-    private @Nullable WalSegment next;
+    private @Nullable WalSegment nextSegment;
     private boolean preparing;
     private @Nullable StorageException failure; // why the next segment could not be prepared
     private long idleBytes; // total size of the spares and the next segment
@@ -66,13 +66,13 @@ final class SegmentPreallocator {
         this.nextId = nextId;
         this.failureHandler = failureHandler;
         nextBytes = Math.min(segmentBytes / FIRST_SEGMENT_DIVISOR, MAX_FIRST_SEGMENT_BYTES);
-        if (lastBytes > 0) growAfter(lastBytes);
+        if (lastBytes > 0) growNextSegmentSize(lastBytes);
         thread = new IoThread("quorate-log-files");
     }
 
     /** Starts preparing the next segment, unless it is ready or in progress. */
     synchronized void prepareAsync() {
-        if (next != null || preparing) return;
+        if (nextSegment != null || preparing) return;
         preparing = true;
         failure = null;
         thread.execute(this::prepareNext);
@@ -97,33 +97,33 @@ final class SegmentPreallocator {
      * Returns the next segment, of at least {@code minBytes}. Blocks while it is being prepared.
      */
     WalSegment take(long minBytes) throws IOException {
-        WalSegment tooSmall;
+        WalSegment undersizedSegment;
         long id;
         long bytes;
         synchronized (this) {
             prepareAsync();
             while (preparing) waitForChange();
-            if (next == null) throw failure;
-            WalSegment prepared = next;
-            next = null;
-            idleBytes -= prepared.bytes;
-            if (prepared.bytes >= minBytes) {
-                growAfter(prepared.bytes);
-                return prepared;
+            if (nextSegment == null) throw failure;
+            WalSegment preparedSegment = nextSegment;
+            nextSegment = null;
+            idleBytes -= preparedSegment.bytes;
+            if (preparedSegment.bytes >= minBytes) {
+                growNextSegmentSize(preparedSegment.bytes);
+                return preparedSegment;
             }
-            tooSmall = prepared;
+            undersizedSegment = preparedSegment;
             // Keep IDs ascending: above the discarded segment, and below any that is prepared
             // later.
             id = nextId++;
             // Round up to a multiple of 4 KiB, which leaves some space for the next group.
             bytes = Math.max(nextBytes, minBytes + 4095 & ~4095L);
-            growAfter(bytes);
+            growNextSegmentSize(bytes);
         }
-        release(tooSmall);
+        release(undersizedSegment);
         return thread.call(() -> allocate(id, bytes, null));
     }
 
-    private void growAfter(long bytes) {
+    private void growNextSegmentSize(long bytes) {
         nextBytes = Math.min(segmentBytes, Math.max(nextBytes, bytes * GROWTH_FACTOR));
     }
 
@@ -147,26 +147,26 @@ final class SegmentPreallocator {
     void close() throws IOException {
         thread.shutdown();
         synchronized (this) {
-            if (next != null) next.close();
-            next = null;
+            if (nextSegment != null) nextSegment.close();
+            nextSegment = null;
         }
     }
 
     private void prepareNext() {
-        List<Spare> tooSmall = new ArrayList<>();
+        List<Spare> undersizedSpares = new ArrayList<>();
         Spare spare;
         long id;
         long bytes;
         synchronized (this) {
-            spare = pollSpare(tooSmall);
+            spare = pollSpare(undersizedSpares);
             id = nextId++;
             bytes = nextBytes;
         }
-        WalSegment created = null;
+        WalSegment newSegment = null;
         StorageException error = null;
         try {
-            for (Spare small : tooSmall) delete(small.path);
-            created = allocate(id, bytes, spare);
+            for (Spare undersizedSpare : undersizedSpares) delete(undersizedSpare.path);
+            newSegment = allocate(id, bytes, spare);
         } catch (StorageException e) {
             error = e;
         } catch (RuntimeException | Error e) {
@@ -176,23 +176,23 @@ final class SegmentPreallocator {
         // Report first, so that the log has already failed when waiting threads see the error.
         if (error instanceof StorageException.FatalException) failureHandler.accept(error);
         synchronized (this) {
-            next = created;
+            nextSegment = newSegment;
             failure = error;
             preparing = false;
-            if (created != null) idleBytes += created.bytes;
+            if (newSegment != null) idleBytes += newSegment.bytes;
             notifyAll();
         }
     }
 
     /**
-     * Returns a spare that is large enough, or null. Smaller spares are moved to {@code tooSmall}
-     * for deletion.
+     * Returns a spare file that is large enough, or null. Smaller spare files are moved to the
+     * given list for deletion.
      */
-    private @Nullable Spare pollSpare(List<Spare> tooSmall) {
+    private @Nullable Spare pollSpare(List<Spare> undersizedSpares) {
         for (Spare spare = spares.poll(); spare != null; spare = spares.poll()) {
             idleBytes -= spare.bytes;
             if (spare.bytes >= nextBytes) return spare;
-            tooSmall.add(spare);
+            undersizedSpares.add(spare);
         }
         return null;
     }
@@ -219,16 +219,16 @@ final class SegmentPreallocator {
 
     private void create(Path path, long bytes) throws IOException {
         Path tempFile = path.resolveSibling(path.getFileName() + ".tmp");
-        boolean done = false;
+        boolean success = false;
         try {
             try (FileIo.Channel channel = io.open(tempFile, FileIo.Mode.CREATE_NEW)) {
                 channel.preallocate(bytes);
                 channel.sync(true);
             }
             io.rename(tempFile, path);
-            done = true;
+            success = true;
         } finally {
-            if (!done && io.exists(tempFile)) io.delete(tempFile);
+            if (!success && io.exists(tempFile)) io.delete(tempFile);
         }
     }
 

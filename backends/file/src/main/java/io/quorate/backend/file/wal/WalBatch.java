@@ -22,7 +22,7 @@ final class WalBatch {
     final long[] controlValues;
     final long bytes;
     final UndoState undoState;
-    final LogIndex.@Nullable Suffix replaced; // null if no entries are replaced
+    final LogIndex.@Nullable Suffix replacedSuffix; // null if no entries are replaced
     final CompletableFuture<Void> future = new CompletableFuture<>();
 
     /** The state of the log before this batch, used for rollback. */
@@ -35,14 +35,14 @@ final class WalBatch {
             long[] controlValues,
             long bytes,
             UndoState undoState,
-            LogIndex.@Nullable Suffix replaced) {
+            LogIndex.@Nullable Suffix replacedSuffix) {
         this.entries = entries;
         this.hardState = hardState;
         this.controlKind = controlKind;
         this.controlValues = controlValues;
         this.bytes = bytes;
         this.undoState = undoState;
-        this.replaced = replaced;
+        this.replacedSuffix = replacedSuffix;
     }
 
     /**
@@ -55,8 +55,9 @@ final class WalBatch {
             @Nullable HardState hardState,
             long bytes,
             UndoState undoState,
-            LogIndex.@Nullable Suffix replaced) {
-        return new WalBatch(entries, hardState, (byte) 0, NO_VALUES, bytes, undoState, replaced);
+            LogIndex.@Nullable Suffix replacedSuffix) {
+        return new WalBatch(
+                entries, hardState, (byte) 0, NO_VALUES, bytes, undoState, replacedSuffix);
     }
 
     static WalBatch control(byte kind, UndoState undoState, long... values) {
@@ -75,7 +76,7 @@ final class WalBatch {
 
     /** Returns whether this batch removes existing entries, and so may lower the durable index. */
     boolean truncatesLog() {
-        return replaced != null || controlKind == WalFormat.RESET;
+        return replacedSuffix != null || controlKind == WalFormat.RESET;
     }
 
     int recordCount() {

@@ -9,7 +9,7 @@ import java.util.List;
 
 /** Reads entries from WAL segments, coalescing adjacent entries into one read. */
 final class WalEntryReader {
-    private static final int MAX_RUN_BYTES = 4 << 20;
+    private static final int MAX_COALESCED_READ_BYTES = 4 << 20;
 
     /** Largest gap between two entries that is cheaper to read through than to skip. */
     private static final int MAX_GAP_BYTES = 1 << 10;
@@ -49,33 +49,34 @@ final class WalEntryReader {
     static void read(List<EntryLocation> locations, List<LogEntry> entries) {
         for (int i = 0; i < locations.size(); ) {
             int end = i + 1;
-            while (end < locations.size() && extendsRun(locations, i, end)) end++;
-            readRun(locations.subList(i, end), entries);
+            while (end < locations.size() && canCoalesce(locations, i, end)) end++;
+            readCoalesced(locations.subList(i, end), entries);
             i = end;
         }
     }
 
-    private static boolean extendsRun(List<EntryLocation> locations, int first, int next) {
+    private static boolean canCoalesce(List<EntryLocation> locations, int first, int next) {
         EntryLocation previous = locations.get(next - 1);
         EntryLocation location = locations.get(next);
         int gap = location.offset - previous.end();
         return location.segment == previous.segment
                 && gap >= 0
                 && gap <= MAX_GAP_BYTES
-                && location.end() - locations.get(first).offset <= MAX_RUN_BYTES;
+                && location.end() - locations.get(first).offset <= MAX_COALESCED_READ_BYTES;
     }
 
-    private static void readRun(List<EntryLocation> run, List<LogEntry> entries) {
-        WalSegment segment = run.getFirst().segment;
-        int start = run.getFirst().offset;
-        ByteBuffer bytes = ByteBuffer.allocate(run.getLast().end() - start);
+    private static void readCoalesced(
+            List<EntryLocation> adjacentLocations, List<LogEntry> entries) {
+        WalSegment segment = adjacentLocations.getFirst().segment;
+        int start = adjacentLocations.getFirst().offset;
+        ByteBuffer bytes = ByteBuffer.allocate(adjacentLocations.getLast().end() - start);
         try {
             segment.readFully(bytes, start);
         } catch (IOException e) {
             throw StorageException.of("cannot read " + segment.path, e);
         }
         bytes.flip();
-        for (EntryLocation location : run) {
+        for (EntryLocation location : adjacentLocations) {
             entries.set(location.resultIndex, decode(bytes, start, location));
         }
     }

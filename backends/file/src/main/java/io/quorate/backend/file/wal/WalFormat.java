@@ -34,7 +34,7 @@ import java.util.zip.CRC32C;
 final class WalFormat {
     static final int HEADER_BYTES = 32;
     static final int ENTRY_PREFIX_BYTES = 16;
-    private static final int MAX_LONGS = 12;
+    private static final int MAX_CONTROL_VALUES = 12;
 
     // Record kinds.
     static final byte ENTRY = 1;
@@ -66,8 +66,8 @@ final class WalFormat {
         return HEADER_BYTES + (payloadBytes + 7 & ~7L);
     }
 
-    static int controlBytes(int longs) {
-        return (int) recordBytes(8L + 8L * longs);
+    static int controlBytes(int valueCount) {
+        return (int) recordBytes(8L + 8L * valueCount);
     }
 
     /** Size of a {@link #SEGMENT_HEADER} record. */
@@ -89,7 +89,7 @@ final class WalFormat {
             HardState hardState,
             long baseIndex,
             long baseTerm) {
-        long[] longs() {
+        long[] toValues() {
             return new long[] {
                 previousId,
                 previousEnd,
@@ -105,8 +105,8 @@ final class WalFormat {
             };
         }
 
-        static SegmentHeader read(ByteBuffer file, int record) {
-            long[] values = WalFormat.longs(file, record, 11);
+        static SegmentHeader read(ByteBuffer file, int recordOffset) {
+            long[] values = WalFormat.readValues(file, recordOffset, 11);
             return new SegmentHeader(
                     values[0],
                     values[1],
@@ -143,7 +143,9 @@ final class WalFormat {
             long group,
             byte kind,
             long... values) {
-        if (values.length > MAX_LONGS) throw new IllegalArgumentException("too many values");
+        if (values.length > MAX_CONTROL_VALUES) {
+            throw new IllegalArgumentException("too many values");
+        }
         int start = buffer.position();
         int length = 8 + 8 * values.length;
         buffer.putInt(length).putInt(0).putLong(segmentId).putLong(group).putLong(0);
@@ -197,19 +199,20 @@ final class WalFormat {
      * range.
      */
     static boolean isWellFormed(ByteBuffer buffer, int offset) {
-        int longs = buffer.getInt(offset) / Long.BYTES - 1;
+        int valueCount = buffer.getInt(offset) / Long.BYTES - 1;
         return switch (kind(buffer, offset)) {
             case ENTRY -> dataLength(buffer, offset) >= 0;
-            case HARD_STATE -> longs >= 3;
-            case IDENTITY -> longs >= 2;
-            case BASE, RESET -> longs >= 2 && isIndex(longs(buffer, offset, 1)[0]);
+            case HARD_STATE -> valueCount >= 3;
+            case IDENTITY -> valueCount >= 2;
+            case BASE, RESET -> valueCount >= 2 && isValidIndex(readValues(buffer, offset, 1)[0]);
             case SEGMENT_HEADER ->
-                    longs >= 11 && isIndex(SegmentHeader.read(buffer, offset).lastIndex());
+                    valueCount >= 11
+                            && isValidIndex(SegmentHeader.read(buffer, offset).lastIndex());
             default -> true;
         };
     }
 
-    private static boolean isIndex(long number) {
+    private static boolean isValidIndex(long number) {
         return number >= 0 && number < Long.MAX_VALUE;
     }
 
@@ -257,7 +260,7 @@ final class WalFormat {
         return data;
     }
 
-    static long[] longs(ByteBuffer buffer, int offset, int count) {
+    static long[] readValues(ByteBuffer buffer, int offset, int count) {
         long[] values = new long[count];
         for (int i = 0; i < count; i++) {
             values[i] = buffer.getLong(offset + HEADER_BYTES + 8 + 8 * i);

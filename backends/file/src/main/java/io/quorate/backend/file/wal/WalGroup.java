@@ -33,7 +33,7 @@ final class WalGroup {
 
     private long maxIndex; // highest entry index since the last reset
     private boolean containsReset;
-    private int truncations;
+    private int truncationCount;
 
     /**
      * Assigns a file position to an empty group.
@@ -48,7 +48,7 @@ final class WalGroup {
         logState = new WalState(previousState);
         maxIndex = 0;
         containsReset = false;
-        truncations = 0;
+        truncationCount = 0;
     }
 
     boolean isOpen() {
@@ -86,8 +86,8 @@ final class WalGroup {
     }
 
     /** Returns the number of batches for which {@link WalBatch#truncatesLog()} is true. */
-    int truncations() {
-        return truncations;
+    int truncationCount() {
+        return truncationCount;
     }
 
     /** Updates the highest entry index of the log's segments, after this group has been synced. */
@@ -130,20 +130,20 @@ final class WalGroup {
     void add(WalBatch batch, LogIndex index) {
         batches.add(batch);
         logState.apply(batch);
-        if (batch.truncatesLog()) truncations++;
+        if (batch.truncatesLog()) truncationCount++;
         if (batch.controlKind == WalFormat.RESET) {
             containsReset = true;
             maxIndex = 0;
         }
         if (!batch.entries.isEmpty()) maxIndex = Math.max(maxIndex, logState.lastIndex());
-        int records = batch.recordCount();
+        int remainingRecords = batch.recordCount();
         for (LogEntry entry : batch.entries) {
             index.setLocation(entry, segment(), (int) end());
-            putEntry(entry, --records == 0);
+            putEntry(entry, --remainingRecords == 0);
         }
         if (batch.hardState != null) {
             HardState state = batch.hardState;
-            boolean last = --records == 0;
+            boolean last = --remainingRecords == 0;
             putControl(WalFormat.HARD_STATE, last, state.term(), state.vote(), state.commit());
         }
         if (batch.controlKind != 0) putControl(batch.controlKind, true, batch.controlValues);
@@ -195,9 +195,9 @@ final class WalGroup {
      * @throws OutOfMemoryError if the allocation fails; the group is then unchanged
      */
     void reserve(long bytes) {
-        long needed = buffer.position() + bytes;
-        if (needed <= buffer.capacity()) return;
-        long rounded = Math.max(needed, Math.min(2L * buffer.capacity(), MAX_GROUP_BYTES));
-        buffer = ByteBuffer.allocateDirect((int) rounded).put(buffer.flip());
+        long neededBytes = buffer.position() + bytes;
+        if (neededBytes <= buffer.capacity()) return;
+        long newCapacity = Math.max(neededBytes, Math.min(2L * buffer.capacity(), MAX_GROUP_BYTES));
+        buffer = ByteBuffer.allocateDirect((int) newCapacity).put(buffer.flip());
     }
 }

@@ -24,17 +24,18 @@ import java.util.regex.Pattern;
 public record WalHeadMarker(long segmentId, long segmentBytes) {
     public static final WalHeadMarker EMPTY = new WalHeadMarker(0, 0);
 
-    private static final Pattern NAME = Pattern.compile("([0-7][0-9a-f]{15})-([0-9]{1,18})\\.head");
+    private static final Pattern FILE_NAME_PATTERN =
+            Pattern.compile("([0-7][0-9a-f]{15})-([0-9]{1,18})\\.head");
 
     /** Returns the marker with the highest segment id, or null if the directory has none. */
     public static @Nullable WalHeadMarker find(FileIo io, Path directory) throws IOException {
         WalHeadMarker newest = null;
         for (Path path : io.list(directory)) {
-            Matcher name = NAME.matcher(path.getFileName().toString());
-            if (!name.matches()) continue;
+            Matcher matcher = FILE_NAME_PATTERN.matcher(path.getFileName().toString());
+            if (!matcher.matches()) continue;
             newest =
                     new WalHeadMarker(
-                            Long.parseLong(name.group(1), 16), Long.parseLong(name.group(2)));
+                            Long.parseLong(matcher.group(1), 16), Long.parseLong(matcher.group(2)));
         }
         return newest;
     }

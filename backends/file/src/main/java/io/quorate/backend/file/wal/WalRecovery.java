@@ -43,7 +43,7 @@ final class WalRecovery {
     private final long maxCacheBytes;
 
     private final List<WalSegment> chain = new ArrayList<>();
-    private final List<WalSegment> unused = new ArrayList<>();
+    private final List<WalSegment> unusedSegments = new ArrayList<>();
     private LogIndex index;
     private @Nullable LogIdentity identity;
     private HardState hardState = HardState.EMPTY;
@@ -61,7 +61,7 @@ final class WalRecovery {
      * The recovered log.
      *
      * @param chain the segments of the log, oldest first; empty for a new log
-     * @param unused the segments that are not part of the log
+     * @param unusedSegments the segments that are not part of the log
      * @param end the offset in the last segment at which to append
      * @param group the number of the last accepted group, or 0 if there is none
      * @param mustResume whether a {@link WalFormat#RESUME} record must first invalidate a torn tail
@@ -69,7 +69,7 @@ final class WalRecovery {
      */
     record Result(
             List<WalSegment> chain,
-            List<WalSegment> unused,
+            List<WalSegment> unusedSegments,
             LogIndex index,
             @Nullable LogIdentity identity,
             HardState hardState,
@@ -89,13 +89,13 @@ final class WalRecovery {
             FileIo io, Path directory, @Nullable WalHeadMarker head, long maxCacheBytes)
             throws IOException {
         WalRecovery recovery = new WalRecovery(io, directory, maxCacheBytes);
-        boolean done = false;
+        boolean success = false;
         try {
             Result result = recovery.run(head);
-            done = true;
+            success = true;
             return result;
         } finally {
-            if (!done) recovery.closeAll();
+            if (!success) recovery.closeAll();
         }
     }
 
@@ -106,18 +106,19 @@ final class WalRecovery {
             WalSegment segment = chain.get(i);
             load(segment, segment.bytes);
             if (i + 1 < chain.size()) {
-                WalFormat.SegmentHeader next = Objects.requireNonNull(readHeader(chain.get(i + 1)));
-                replaySealed(segment, i == 0, next);
+                WalFormat.SegmentHeader nextHeader =
+                        Objects.requireNonNull(readHeader(chain.get(i + 1)));
+                replaySealed(segment, i == 0, nextHeader);
             } else {
                 replayNewest(segment, i == 0);
             }
         }
-        for (WalSegment other : unused) checkUnused(other);
+        for (WalSegment other : unusedSegments) checkUnused(other);
         applyBase();
         boolean mustResume = !chain.isEmpty() && (hasTornTail || !groupEnded);
         return new Result(
                 chain,
-                unused,
+                unusedSegments,
                 index,
                 identity,
                 hardState,
@@ -128,26 +129,26 @@ final class WalRecovery {
     }
 
     private void findChain() throws IOException {
-        Map<Long, WalSegment> byId = new HashMap<>();
+        Map<Long, WalSegment> segmentsById = new HashMap<>();
         WalSegment newest = null;
         for (Path path : io.list(directory)) {
             long id = WalSegment.parseId(path);
             if (id == 0) continue;
             WalSegment segment = new WalSegment(io, path, id);
-            unused.add(segment);
+            unusedSegments.add(segment);
             if (readHeader(segment) == null) continue;
-            byId.put(id, segment);
+            segmentsById.put(id, segment);
             if (newest == null || id > newest.id) newest = segment;
         }
         for (WalSegment current = newest; current != null; ) {
             chain.addFirst(current);
-            unused.remove(current);
+            unusedSegments.remove(current);
             // Each segment is visited once, so a cycle ends the chain just as a missing segment
             // does.
-            byId.remove(current.id);
-            current = byId.get(Objects.requireNonNull(readHeader(current)).previousId());
+            segmentsById.remove(current.id);
+            current = segmentsById.get(Objects.requireNonNull(readHeader(current)).previousId());
         }
-        unused.sort(Comparator.comparingLong(segment -> segment.id));
+        unusedSegments.sort(Comparator.comparingLong(segment -> segment.id));
     }
 
     /**
@@ -184,41 +185,46 @@ final class WalRecovery {
     /** Returns the header record of a segment, or null if it is not intact. */
     private WalFormat.@Nullable SegmentHeader readHeader(WalSegment segment) throws IOException {
         if (segment.bytes < WalFormat.SEGMENT_HEADER_BYTES) return null;
-        ByteBuffer first = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
-        segment.readFully(first, 0);
-        first.flip();
-        boolean intact = WalFormat.isIntact(first, 0, 0, segment.id);
-        if (!intact || WalFormat.kind(first, 0) != WalFormat.SEGMENT_HEADER) return null;
-        return WalFormat.SegmentHeader.read(first, 0);
+        ByteBuffer headerBuffer = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
+        segment.readFully(headerBuffer, 0);
+        headerBuffer.flip();
+        boolean intact = WalFormat.isIntact(headerBuffer, 0, 0, segment.id);
+        if (!intact || WalFormat.kind(headerBuffer, 0) != WalFormat.SEGMENT_HEADER) return null;
+        return WalFormat.SegmentHeader.read(headerBuffer, 0);
     }
 
     private void load(WalSegment segment, long bytes) throws IOException {
-        if (bytes > Integer.MAX_VALUE - 64) throw corrupt(segment, 0, "is too large");
+        if (bytes > Integer.MAX_VALUE - 64) throw corruptionError(segment, 0, "is too large");
         if (buffer.capacity() < bytes) buffer = ByteBuffer.allocate((int) bytes);
         buffer.clear().limit((int) bytes);
         segment.readFully(buffer, 0);
         buffer.flip();
     }
 
-    private void replaySealed(WalSegment segment, boolean first, WalFormat.SegmentHeader next) {
-        long expected = next.previousEnd();
-        if (next.previousId() != segment.id || expected < 0 || expected > buffer.limit()) {
-            throw corrupt(segment, 0, "does not match the header of the next segment");
+    private void replaySealed(
+            WalSegment segment, boolean isFirstSegment, WalFormat.SegmentHeader nextHeader) {
+        long expectedEnd = nextHeader.previousEnd();
+        if (nextHeader.previousId() != segment.id
+                || expectedEnd < 0
+                || expectedEnd > buffer.limit()) {
+            throw corruptionError(segment, 0, "does not match the header of the next segment");
         }
-        buffer.limit((int) expected);
-        int validEnd = replay(segment, first);
-        if (validEnd != expected || end != expected) {
-            throw corrupt(segment, validEnd, "is corrupt: later segments have valid records");
+        buffer.limit((int) expectedEnd);
+        int validEnd = replay(segment, isFirstSegment);
+        if (validEnd != expectedEnd || end != expectedEnd) {
+            throw corruptionError(
+                    segment, validEnd, "is corrupt: later segments have valid records");
         }
     }
 
-    private void replayNewest(WalSegment segment, boolean first) throws IOException {
-        int validEnd = replay(segment, first);
+    private void replayNewest(WalSegment segment, boolean isFirstSegment) throws IOException {
+        int validEnd = replay(segment, isFirstSegment);
         hasTornTail = validEnd > end;
         requireNoLaterGroup(segment, validEnd);
-        long synced = WalWatermark.read(io, directory, segment.id);
-        if (end < synced) {
-            throw corrupt(segment, validEnd, "is corrupt: it was synced up to offset " + synced);
+        long syncedOffset = WalWatermark.read(io, directory, segment.id);
+        if (end < syncedOffset) {
+            throw corruptionError(
+                    segment, validEnd, "is corrupt: it was synced up to offset " + syncedOffset);
         }
     }
 
@@ -239,7 +245,7 @@ final class WalRecovery {
             if (!WalFormat.isIntact(buffer, offset, offset, segment.id)) continue;
             long number = WalFormat.groupNumber(buffer, offset);
             if (number > maxTornGroup) {
-                throw corrupt(
+                throw corruptionError(
                         segment,
                         from,
                         "is corrupt: a valid record that was written later follows at offset "
@@ -254,20 +260,20 @@ final class WalRecovery {
      * Replays the complete batches in the buffer, and returns the offset of the first invalid
      * record.
      */
-    private int replay(WalSegment segment, boolean first) {
+    private int replay(WalSegment segment, boolean isFirstSegment) {
         int offset = 0;
         int batchStart = 0;
         end = 0;
         while (WalFormat.isIntact(buffer, offset, offset, segment.id) && isInSequence(offset)) {
             group = WalFormat.groupNumber(buffer, offset);
             groupEnded = WalFormat.isEndOfGroup(buffer, offset);
-            int next = offset + (int) WalFormat.recordBytes(buffer.getInt(offset));
+            int nextOffset = offset + (int) WalFormat.recordBytes(buffer.getInt(offset));
             if (WalFormat.isEndOfBatch(buffer, offset)) {
-                replayBatch(segment, batchStart, next, first);
-                batchStart = next;
-                end = next;
+                replayBatch(segment, batchStart, nextOffset, isFirstSegment);
+                batchStart = nextOffset;
+                end = nextOffset;
             }
-            offset = next;
+            offset = nextOffset;
         }
         return offset;
     }
@@ -282,29 +288,30 @@ final class WalRecovery {
         };
     }
 
-    private void replayBatch(WalSegment segment, int from, int to, boolean first) {
+    private void replayBatch(WalSegment segment, int from, int to, boolean isFirstSegment) {
         for (int offset = from; offset < to; ) {
             if (!WalFormat.isWellFormed(buffer, offset)) {
-                throw corrupt(segment, offset, "has a malformed record");
+                throw corruptionError(segment, offset, "has a malformed record");
             }
             switch (WalFormat.kind(buffer, offset)) {
                 case WalFormat.ENTRY -> replayEntry(segment, offset);
                 case WalFormat.HARD_STATE -> {
-                    long[] values = WalFormat.longs(buffer, offset, 3);
+                    long[] values = WalFormat.readValues(buffer, offset, 3);
                     hardState = new HardState(values[0], values[1], values[2]);
                 }
                 case WalFormat.IDENTITY -> {
-                    long[] values = WalFormat.longs(buffer, offset, 2);
+                    long[] values = WalFormat.readValues(buffer, offset, 2);
                     identity = new LogIdentity(values[0], values[1]);
                 }
                 case WalFormat.BASE -> {
-                    long[] values = WalFormat.longs(buffer, offset, 2);
-                    raiseBase(values[0], values[1]);
+                    long[] values = WalFormat.readValues(buffer, offset, 2);
+                    advanceBase(values[0], values[1]);
                 }
                 case WalFormat.RESET -> replayReset(offset);
-                case WalFormat.SEGMENT_HEADER -> replayHeader(segment, offset, first);
+                case WalFormat.SEGMENT_HEADER -> replayHeader(segment, offset, isFirstSegment);
                 case WalFormat.RESUME -> {}
-                default -> throw corrupt(segment, offset, "has a record of an unknown kind");
+                default ->
+                        throw corruptionError(segment, offset, "has a record of an unknown kind");
             }
             offset += (int) WalFormat.recordBytes(buffer.getInt(offset));
         }
@@ -313,7 +320,7 @@ final class WalRecovery {
     private void replayEntry(WalSegment segment, int offset) {
         long entryIndex = WalFormat.index(buffer, offset);
         if (entryIndex > index.lastIndex() + 1 || entryIndex < 1) {
-            throw corrupt(
+            throw corruptionError(
                     segment,
                     offset,
                     "has entry " + entryIndex + " after entry " + index.lastIndex());
@@ -331,7 +338,7 @@ final class WalRecovery {
     }
 
     private void replayReset(int offset) {
-        long[] values = WalFormat.longs(buffer, offset, 2);
+        long[] values = WalFormat.readValues(buffer, offset, 2);
         baseIndex = values[0];
         baseTerm = values[1];
         index = new LogIndex(maxCacheBytes, baseIndex, baseTerm);
@@ -339,16 +346,16 @@ final class WalRecovery {
         for (WalSegment segment : chain) segment.maxIndex = 0;
     }
 
-    private void replayHeader(WalSegment segment, int offset, boolean first) {
+    private void replayHeader(WalSegment segment, int offset, boolean isFirstSegment) {
         WalFormat.SegmentHeader header = WalFormat.SegmentHeader.read(buffer, offset);
-        if (first) {
+        if (isFirstSegment) {
             identity = header.identity();
             hardState = header.hardState();
             index = new LogIndex(maxCacheBytes, header.lastIndex(), 0);
             baseIndex = header.baseIndex();
             baseTerm = header.baseTerm();
         } else if (header.lastIndex() != index.lastIndex()) {
-            throw corrupt(
+            throw corruptionError(
                     segment,
                     offset,
                     "has a header that follows entry "
@@ -358,7 +365,7 @@ final class WalRecovery {
         }
     }
 
-    private void raiseBase(long newIndex, long newTerm) {
+    private void advanceBase(long newIndex, long newTerm) {
         if (newIndex <= baseIndex) return;
         baseIndex = newIndex;
         baseTerm = newTerm;
@@ -381,16 +388,16 @@ final class WalRecovery {
                     null);
         }
         if (index.baseTerm() != baseTerm) {
-            LogIndex rebuilt = new LogIndex(maxCacheBytes, baseIndex, baseTerm);
+            LogIndex rebuiltIndex = new LogIndex(maxCacheBytes, baseIndex, baseTerm);
             for (long i = baseIndex + 1; i <= index.lastIndex(); i++) {
-                rebuilt.addOnDisk(
+                rebuiltIndex.addOnDisk(
                         index.term(i), index.dataLength(i), index.segment(i), index.offset(i));
             }
-            index = rebuilt;
+            index = rebuiltIndex;
         }
     }
 
-    private static StorageException.CorruptionException corrupt(
+    private static StorageException.CorruptionException corruptionError(
             WalSegment segment, int offset, String problem) {
         return new StorageException.CorruptionException(
                 segment.path
@@ -404,7 +411,7 @@ final class WalRecovery {
 
     private void closeAll() {
         for (WalSegment segment : chain) closeQuietly(segment);
-        for (WalSegment segment : unused) closeQuietly(segment);
+        for (WalSegment segment : unusedSegments) closeQuietly(segment);
     }
 
     /**

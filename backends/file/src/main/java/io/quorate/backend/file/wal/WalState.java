@@ -57,9 +57,9 @@ final class WalState {
         }
     }
 
-    private void setBase(long[] control) {
-        baseIndex = control[0];
-        baseTerm = control[1];
+    private void setBase(long[] controlValues) {
+        baseIndex = controlValues[0];
+        baseTerm = controlValues[1];
     }
 
     /**

@@ -47,7 +47,10 @@ final class WalWatermark implements AutoCloseable {
         return valid && record.getLong(0) == segmentId ? record.getLong(Long.BYTES) : 0;
     }
 
-    /** Records that the segment is durable up to {@code end}. A full disk keeps the old bound. */
+    /**
+     * Records that the segment is durable up to {@code end}. If the disk is full, the old bound
+     * remains.
+     */
     void advance(long segmentId, long end) throws IOException {
         record.clear().putLong(segmentId).putLong(end).putInt(checksum(record)).flip();
         try {
@@ -57,7 +60,8 @@ final class WalWatermark implements AutoCloseable {
             }
             file.write(record, 0);
         } catch (FileIo.DiskFullException e) {
-            // The records are durable, so their append must succeed.
+            // Ignored: the log records are already durable, so their append must not fail because
+            // of the watermark.
         }
     }
 

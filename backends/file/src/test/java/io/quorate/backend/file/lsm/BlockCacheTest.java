@@ -13,34 +13,37 @@ class BlockCacheTest {
 
     private final BlockCache cache = new BlockCache((long) CAPACITY_BLOCKS * BLOCK.length);
 
-    private void read(long table, int blocks) {
-        for (int i = 0; i < blocks; i++) {
-            if (cache.get(table, i) == null) cache.put(table, i, BLOCK);
+    private void readBlocks(long tableId, int blockCount) {
+        for (int i = 0; i < blockCount; i++) {
+            if (cache.get(tableId, i) == null) cache.put(tableId, i, BLOCK);
         }
     }
 
-    private long countCached(long table, int blocks) {
-        return IntStream.range(0, blocks).filter(i -> cache.get(table, i) != null).count();
+    private long countCached(long tableId, int blockCount) {
+        return IntStream.range(0, blockCount).filter(i -> cache.get(tableId, i) != null).count();
     }
 
     @Test
     void fullScanDoesNotEvictWorkingSet() {
-        read(1, 1000);
-        read(2, 1000);
-        read(1, 1000);
-        read(3, 5 * CAPACITY_BLOCKS);
+        readBlocks(1, 1000);
+        readBlocks(2, 1000);
+        readBlocks(1, 1000);
+        readBlocks(3, 5 * CAPACITY_BLOCKS);
         assertEquals(1000, countCached(1, 1000));
         assertTrue(countCached(3, 5 * CAPACITY_BLOCKS) <= CAPACITY_BLOCKS / 32);
     }
 
     @Test
     void repeatedReadsFillCacheUpToCapacity() {
-        for (int table = 0; table < 10; table++) {
-            read(table, 1000);
-            read(table, 1000);
+        for (int tableId = 0; tableId < 10; tableId++) {
+            readBlocks(tableId, 1000);
+            readBlocks(tableId, 1000);
         }
-        long cached = IntStream.range(0, 10).mapToLong(table -> countCached(table, 1000)).sum();
-        assertTrue(cached > CAPACITY_BLOCKS * 0.9 && cached <= CAPACITY_BLOCKS, cached + " blocks");
+        long cachedBlocks =
+                IntStream.range(0, 10).mapToLong(tableId -> countCached(tableId, 1000)).sum();
+        assertTrue(
+                cachedBlocks > CAPACITY_BLOCKS * 0.9 && cachedBlocks <= CAPACITY_BLOCKS,
+                cachedBlocks + " blocks");
         assertEquals(0, countCached(0, 1000));
     }
 }

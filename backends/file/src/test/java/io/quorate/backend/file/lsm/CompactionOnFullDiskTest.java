@@ -41,12 +41,12 @@ class CompactionOnFullDiskTest {
         while (tableCount() < 2 * MAX_TABLES) commitWithSpaceForOneTable(store);
         disk.setCapacity(Long.MAX_VALUE);
         // The compaction runs in the background.
-        long remaining = tableCount();
-        while (remaining > MAX_TABLES + 1 && System.nanoTime() < deadline) {
+        long remainingTables = tableCount();
+        while (remainingTables > MAX_TABLES + 1 && System.nanoTime() < deadline) {
             sync(store);
-            remaining = tableCount();
+            remainingTables = tableCount();
         }
-        assertTrue(remaining <= MAX_TABLES + 1, remaining + " SSTables remain");
+        assertTrue(remainingTables <= MAX_TABLES + 1, remainingTables + " SSTables remain");
         store.close();
         assertEquals(List.of(), env.reportedFailures());
     }

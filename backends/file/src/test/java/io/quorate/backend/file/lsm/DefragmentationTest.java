@@ -31,7 +31,7 @@ class DefragmentationTest {
     private static final Keyspace KEYS = new Keyspace(0, "key");
 
     private final CountDownLatch compactionStarted = new CountDownLatch(1);
-    private final CountDownLatch released = new CountDownLatch(1);
+    private final CountDownLatch resumeCompaction = new CountDownLatch(1);
     private long index;
 
     @TempDir Path directory;
@@ -47,15 +47,15 @@ class DefragmentationTest {
         for (int i = 0; i < 3; i++) put(store, i, Durability.SYNC);
         CompletableFuture<Void> defragmentation = CompletableFuture.runAsync(store::defragment);
         await(compactionStarted);
-        try (ReadView before = store.view()) {
+        try (ReadView earlierView = store.view()) {
             put(store, 3, Durability.LAZY);
             put(store, 4, Durability.SYNC);
-            assertArrayEquals(value(0), before.get(KEYS, key(0)));
-            assertNull(before.get(KEYS, key(4)));
+            assertArrayEquals(value(0), earlierView.get(KEYS, key(0)));
+            assertNull(earlierView.get(KEYS, key(4)));
         }
         assertContainsKeys(store, 5);
         assertFalse(defragmentation.isDone());
-        released.countDown();
+        resumeCompaction.countDown();
         defragmentation.join();
         assertContainsKeys(store, 5);
         store.close();
@@ -78,7 +78,7 @@ class DefragmentationTest {
                                         .getName()
                                         .equals("quorate-state-merge")) {
                                     compactionStarted.countDown();
-                                    released.await();
+                                    resumeCompaction.await();
                                 }
                                 file.write((ByteBuffer) writeArgs[0], (long) writeArgs[1]);
                                 return null;

@@ -63,11 +63,11 @@ class LargeValueTest {
     }
 
     private void install(StateStore store) {
-        try (SnapshotInstaller install = store.beginInstall(new LogPosition(1, 1))) {
+        try (SnapshotInstaller installer = store.beginInstall(new LogPosition(1, 1))) {
             for (int number = 0; number < RECORDS; number++) {
-                install.put(KEYS, key(number), value(number));
+                installer.put(KEYS, key(number), value(number));
             }
-            install.commit();
+            installer.commit();
         }
     }
 
@@ -128,11 +128,11 @@ class LargeValueTest {
     }
 
     /** A file system that counts the bytes read, and fails reads on demand. */
-    private record CountingFileIo(FileIo io, AtomicLong read, AtomicBoolean failReads)
+    private record CountingFileIo(FileIo io, AtomicLong bytesRead, AtomicBoolean failReads)
             implements FileIo {
         @Override
         public Channel open(Path path, Mode mode) throws IOException {
-            return new CountingChannel(io.open(path, mode), read, failReads);
+            return new CountingChannel(io.open(path, mode), bytesRead, failReads);
         }
 
         @Override
@@ -171,13 +171,14 @@ class LargeValueTest {
         }
     }
 
-    private record CountingChannel(FileIo.Channel file, AtomicLong read, AtomicBoolean failReads)
+    private record CountingChannel(
+            FileIo.Channel file, AtomicLong bytesRead, AtomicBoolean failReads)
             implements FileIo.Channel {
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
             if (failReads.get()) throw new IOException("Input/output error (simulated)");
             int count = file.read(target, position);
-            read.addAndGet(Math.max(0, count));
+            bytesRead.addAndGet(Math.max(0, count));
             return count;
         }
 

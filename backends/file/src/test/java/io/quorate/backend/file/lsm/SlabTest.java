@@ -20,18 +20,18 @@ class SlabTest {
     void storesValuesOfAllSizes() {
         Random random = new Random(1);
         List<byte[]> values = new ArrayList<>();
-        List<MemTableValue> stored = new ArrayList<>();
+        List<MemTableValue> storedValues = new ArrayList<>();
         for (int length : new int[] {0, 1, 63, 64, 65, 300, 16 << 10, 100_000, 3 << 20, 64}) {
             byte[] value = new byte[length];
             random.nextBytes(value);
             values.add(value);
-            stored.add(slab.store(value));
+            storedValues.add(slab.store(value));
         }
         for (int i = 0; i < values.size(); i++) {
-            assertArrayEquals(values.get(i), stored.get(i).bytes());
+            assertArrayEquals(values.get(i), storedValues.get(i).bytes());
         }
-        assertInstanceOf(MemTableValue.OnHeap.class, stored.getFirst());
-        assertInstanceOf(MemTableValue.OffHeap.class, stored.getLast());
+        assertInstanceOf(MemTableValue.OnHeap.class, storedValues.getFirst());
+        assertInstanceOf(MemTableValue.OffHeap.class, storedValues.getLast());
     }
 
     @Test

@@ -42,13 +42,13 @@ class SegmentPreallocatorTest {
         try (RaftLog log = open(Map.of())) {
             log.append(List.of(entry(1, 100)), null).join();
         }
-        assertEquals(List.of(1L << 20, 4L << 20), sizes());
+        assertEquals(List.of(1L << 20, 4L << 20), segmentSizes());
     }
 
     @Test
     @Timeout(60)
     void allocationErrorPropagatesToWaitingThread() throws IOException {
-        FileIo broken =
+        FileIo failingIo =
                 (FileIo)
                         Proxy.newProxyInstance(
                                 FileIo.class.getClassLoader(),
@@ -57,14 +57,14 @@ class SegmentPreallocatorTest {
                                     if (method.getName().equals("exists")) return false;
                                     throw new OutOfMemoryError(method.getName());
                                 });
-        List<StorageException> reported = new CopyOnWriteArrayList<>();
+        List<StorageException> reportedFailures = new CopyOnWriteArrayList<>();
         SegmentPreallocator preallocator =
-                new SegmentPreallocator(broken, directory, 1024, 0, 1, reported::add);
+                new SegmentPreallocator(failingIo, directory, 1024, 0, 1, reportedFailures::add);
         StorageException.FatalException thrown =
                 assertThrows(StorageException.FatalException.class, () -> preallocator.take(100));
         assertInstanceOf(OutOfMemoryError.class, thrown.getCause());
         preallocator.close();
-        assertEquals(List.of(thrown), reported);
+        assertEquals(List.of(thrown), reportedFailures);
     }
 
     @Test
@@ -72,15 +72,16 @@ class SegmentPreallocatorTest {
         try (RaftLog log = open(SETTINGS)) {
             appendTo(log, 400, 500);
         }
-        assertEquals(List.of(1L << 10, 4L << 10, 16L << 10, 64L << 10), sizes().subList(0, 4));
-        assertEquals(64L << 10, new TreeSet<>(sizes()).last());
+        assertEquals(
+                List.of(1L << 10, 4L << 10, 16L << 10, 64L << 10), segmentSizes().subList(0, 4));
+        assertEquals(64L << 10, new TreeSet<>(segmentSizes()).last());
     }
 
     @Test
     void segmentGrowthContinuesAcrossRestarts() throws IOException {
-        for (int last = 1; last <= 120; last += 7) {
+        for (int lastIndex = 1; lastIndex <= 120; lastIndex += 7) {
             try (RaftLog log = open(SETTINGS)) {
-                appendTo(log, last, 600);
+                appendTo(log, lastIndex, 600);
             }
             try (RaftLog log = open(SETTINGS)) {
                 List<LogEntry> entries = log.read(1, log.lastIndex() + 1, Long.MAX_VALUE);
@@ -90,7 +91,7 @@ class SegmentPreallocatorTest {
                 }
             }
         }
-        assertEquals(64L << 10, new TreeSet<>(sizes()).last());
+        assertEquals(64L << 10, new TreeSet<>(segmentSizes()).last());
     }
 
     @Test
@@ -110,18 +111,20 @@ class SegmentPreallocatorTest {
     @Test
     void deletesSmallSegmentsAndRecyclesFullSizeOnes() throws IOException {
         try (RaftLog log = open(SETTINGS)) {
-            for (int last = 100; last <= 1000; last += 100) {
-                appendTo(log, last, 1000);
-                log.append(List.of(), new HardState(1, 0, last)).join();
-                log.compact(last - 10);
+            for (int lastIndex = 100; lastIndex <= 1000; lastIndex += 100) {
+                appendTo(log, lastIndex, 1000);
+                log.append(List.of(), new HardState(1, 0, lastIndex)).join();
+                log.compact(lastIndex - 10);
             }
             log.append(List.of(entry(1001, 10)), null).join();
         }
         try (RaftLog log = open(SETTINGS)) {
             assertEquals(1001, log.lastIndex());
         }
-        assertTrue(sizes().stream().allMatch(size -> size == 64L << 10), sizes()::toString);
-        assertTrue(sizes().size() <= 6, sizes()::toString);
+        assertTrue(
+                segmentSizes().stream().allMatch(size -> size == 64L << 10),
+                segmentSizes()::toString);
+        assertTrue(segmentSizes().size() <= 6, segmentSizes()::toString);
     }
 
     private RaftLog open(Map<String, String> settings) {
@@ -129,8 +132,8 @@ class SegmentPreallocatorTest {
                 .openLog(TestStorageEnv.forDirectory(directory).with(settings));
     }
 
-    private void appendTo(RaftLog log, int last, int bytes) {
-        for (long i = log.lastIndex() + 1; i <= last; i++) {
+    private void appendTo(RaftLog log, int lastIndex, int bytes) {
+        for (long i = log.lastIndex() + 1; i <= lastIndex; i++) {
             log.append(List.of(entry(i, bytes)), null).join();
         }
     }
@@ -146,7 +149,7 @@ class SegmentPreallocatorTest {
     }
 
     /** Returns the segment sizes in ID order. */
-    private List<Long> sizes() throws IOException {
+    private List<Long> segmentSizes() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> WalSegment.parseId(file) > 0)
                     .sorted()

@@ -23,11 +23,11 @@ class WalFuzzTest {
     private static final Path DIRECTORY = Path.of("/log");
     private static final int SEGMENT_BYTES = 512;
 
-    private final UnaryOperator<byte[]> corrupt = FuzzInputs.corrupt(validSegments());
+    private final UnaryOperator<byte[]> corruptor = FuzzInputs.corrupt(validSegments());
 
     @FuzzTarget(rejects = StorageException.CorruptionException.class, maxLength = 24)
     void segments(byte[] input) throws IOException {
-        ByteBuffer bytes = ByteBuffer.wrap(corrupt.apply(input));
+        ByteBuffer bytes = ByteBuffer.wrap(corruptor.apply(input));
         var disk = new SimulatedDisk();
         for (int id = 1; id <= 2; id++) {
             ByteBuffer segment = bytes.slice((id - 1) * SEGMENT_BYTES, SEGMENT_BYTES);
@@ -65,21 +65,21 @@ class WalFuzzTest {
     }
 
     private static byte[] validSegments() {
-        ByteBuffer both = ByteBuffer.allocate(2 * SEGMENT_BYTES);
-        ByteBuffer first = both.slice(0, SEGMENT_BYTES);
-        control(first, 1, 1, WalFormat.SEGMENT_HEADER, new long[11]);
-        control(first, 1, 2, WalFormat.IDENTITY, 7, 1);
-        control(first, 1, 3, WalFormat.RESET, 1, 1);
-        entry(first, 1, 4, 2);
-        entry(first, 1, 5, 3);
-        ByteBuffer second = both.slice(SEGMENT_BYTES, SEGMENT_BYTES);
-        control(
-                second,
+        ByteBuffer bothSegments = ByteBuffer.allocate(2 * SEGMENT_BYTES);
+        ByteBuffer firstSegment = bothSegments.slice(0, SEGMENT_BYTES);
+        putControl(firstSegment, 1, 1, WalFormat.SEGMENT_HEADER, new long[11]);
+        putControl(firstSegment, 1, 2, WalFormat.IDENTITY, 7, 1);
+        putControl(firstSegment, 1, 3, WalFormat.RESET, 1, 1);
+        putEntry(firstSegment, 1, 4, 2);
+        putEntry(firstSegment, 1, 5, 3);
+        ByteBuffer secondSegment = bothSegments.slice(SEGMENT_BYTES, SEGMENT_BYTES);
+        putControl(
+                secondSegment,
                 2,
                 6,
                 WalFormat.SEGMENT_HEADER,
                 1,
-                first.position(),
+                firstSegment.position(),
                 3,
                 1,
                 7,
@@ -89,13 +89,13 @@ class WalFuzzTest {
                 1,
                 1,
                 1);
-        entry(second, 2, 7, 4);
-        control(second, 2, 8, WalFormat.HARD_STATE, 1, 1, 4);
-        control(second, 2, 9, WalFormat.BASE, 2, 1);
-        return both.array();
+        putEntry(secondSegment, 2, 7, 4);
+        putControl(secondSegment, 2, 8, WalFormat.HARD_STATE, 1, 1, 4);
+        putControl(secondSegment, 2, 9, WalFormat.BASE, 2, 1);
+        return bothSegments.array();
     }
 
-    private static void control(
+    private static void putControl(
             ByteBuffer buffer, long segment, long group, byte kind, long... values) {
         WalFormat.putControl(
                 buffer,
@@ -106,7 +106,7 @@ class WalFuzzTest {
                 values);
     }
 
-    private static void entry(ByteBuffer buffer, long segment, long group, long index) {
+    private static void putEntry(ByteBuffer buffer, long segment, long group, long index) {
         long groupField = WalFormat.groupField(group, true, true);
         WalFormat.putEntry(
                 buffer, buffer.position(), segment, groupField, index, 1, 0, new byte[] {'x'});

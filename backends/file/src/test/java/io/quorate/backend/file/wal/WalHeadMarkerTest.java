@@ -39,10 +39,13 @@ class WalHeadMarkerTest {
             append(log, 10);
             Path segment = DIRECTORY.resolve(WalSegment.fileName(1));
             AtomicInteger fsyncs = new AtomicInteger();
-            disk.injectFaults((call, path) -> {
+            disk.injectFaults((operation, path) -> {
                 // The next segment is prepared on another thread.
-                boolean writer = Thread.currentThread().getName().equals("quorate-log-writer");
-                if (call.isSync() && (writer || path.equals(segment))) fsyncs.incrementAndGet();
+                boolean isWriterThread =
+                        Thread.currentThread().getName().equals("quorate-log-writer");
+                if (operation.isSync() && (isWriterThread || path.equals(segment))) {
+                    fsyncs.incrementAndGet();
+                }
             });
             for (int i = 0; i < 100; i++) append(log, 10);
             assertEquals(100, fsyncs.get());
@@ -73,12 +76,12 @@ class WalHeadMarkerTest {
         try (RaftLog log = open(disk)) {
             for (int i = 0; i < 5; i++) append(log, 10);
         }
-        long synced = WalWatermark.read(disk, DIRECTORY, 1);
-        assertTrue(synced > WalFormat.SEGMENT_HEADER_BYTES);
+        long syncedOffset = WalWatermark.read(disk, DIRECTORY, 1);
+        assertTrue(syncedOffset > WalFormat.SEGMENT_HEADER_BYTES);
         Path segment = DIRECTORY.resolve(WalSegment.fileName(1));
-        for (long from = synced - 48; from >= 0; from -= 8) {
+        for (long from = syncedOffset - 48; from >= 0; from -= 8) {
             try (FileIo.Channel file = disk.open(segment, FileIo.Mode.READ_WRITE)) {
-                file.write(ByteBuffer.allocate((int) (synced - from)), from);
+                file.write(ByteBuffer.allocate((int) (syncedOffset - from)), from);
             }
             assertThrows(
                     StorageException.CorruptionException.class, () -> open(disk), "from " + from);
@@ -88,18 +91,18 @@ class WalHeadMarkerTest {
     /** On a copy-on-write file system, a write to a preallocated segment can fail partway. */
     @Test
     void appendAfterAFailedSegmentSwitchSurvivesARestart() {
-        AtomicBoolean full = new AtomicBoolean();
+        AtomicBoolean diskFull = new AtomicBoolean();
         TestStorageEnv env =
-                TestStorageEnv.forDirectory(DIRECTORY).withFileIo(failingAfterWrites(full));
+                TestStorageEnv.forDirectory(DIRECTORY).withFileIo(failingAfterWrites(diskFull));
         // Each large entry needs its own segment. The failed segment has the full size, so it is
         // recycled instead of deleted.
         try (RaftLog log = new FileStorageProvider().openLog(env.with("segment-bytes", "64KiB"))) {
             append(log, 40_000);
             append(log, 40_000);
-            full.set(true);
-            Exception failed = assertThrows(CompletionException.class, () -> append(log, 40_000));
-            assertInstanceOf(StorageException.NoSpaceException.class, failed.getCause());
-            full.set(false);
+            diskFull.set(true);
+            Exception error = assertThrows(CompletionException.class, () -> append(log, 40_000));
+            assertInstanceOf(StorageException.NoSpaceException.class, error.getCause());
+            diskFull.set(false);
             append(log, 10);
         }
         try (RaftLog log = open(disk)) {
@@ -108,8 +111,11 @@ class WalHeadMarkerTest {
         }
     }
 
-    /** While {@code full} is set, a write stores its first bytes and then reports a full disk. */
-    private FileIo failingAfterWrites(AtomicBoolean full) {
+    /**
+     * Returns a file system on which, while the flag is set, a write stores its first bytes and
+     * then reports a full disk.
+     */
+    private FileIo failingAfterWrites(AtomicBoolean diskFull) {
         return intercept(
                 FileIo.class,
                 disk,
@@ -122,9 +128,11 @@ class WalHeadMarkerTest {
                             "write",
                             (_, writeArgs) -> {
                                 ByteBuffer bytes = (ByteBuffer) writeArgs[0];
-                                if (full.get()) bytes.limit(Math.min(bytes.limit(), 4096));
+                                if (diskFull.get()) bytes.limit(Math.min(bytes.limit(), 4096));
                                 file.write(bytes, (long) writeArgs[1]);
-                                if (full.get()) throw new FileIo.DiskFullException("full", null);
+                                if (diskFull.get()) {
+                                    throw new FileIo.DiskFullException("full", null);
+                                }
                                 return null;
                             });
                 });

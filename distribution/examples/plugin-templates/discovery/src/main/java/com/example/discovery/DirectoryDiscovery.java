@@ -60,12 +60,12 @@ public final class DirectoryDiscovery implements DiscoveryProvider {
         }
         List<Path> slots =
                 LongStream.range(0, size).mapToObj(i -> Path.of(path, "slot-" + i)).toList();
-        String self =
+        String localEntry =
                 env.peerUrls().stream()
                         .map(url -> env.name() + "=" + url)
                         .collect(Collectors.joining(","));
         try {
-            claimSlot(Path.of(path), slots, self);
+            claimSlot(Path.of(path), slots, localEntry);
             StringJoiner members = new StringJoiner(",");
             for (Path slot : slots) {
                 while (!Files.exists(slot)) Thread.sleep(POLL_INTERVAL);
@@ -88,16 +88,17 @@ public final class DirectoryDiscovery implements DiscoveryProvider {
     }
 
     /** Claims the first free slot. Idempotent: a member that retries finds its own slot. */
-    private static void claimSlot(Path directory, List<Path> slots, String self)
+    private static void claimSlot(Path directory, List<Path> slots, String localEntry)
             throws IOException {
-        Path tempFile = Files.writeString(directory.resolve("draft-" + UUID.randomUUID()), self);
+        Path tempFile =
+                Files.writeString(directory.resolve("draft-" + UUID.randomUUID()), localEntry);
         try {
             for (Path slot : slots) {
                 try {
                     Files.createLink(slot, tempFile);
                     return;
                 } catch (FileAlreadyExistsException e) {
-                    if (Files.readString(slot).equals(self)) return;
+                    if (Files.readString(slot).equals(localEntry)) return;
                 }
             }
         } finally {

@@ -38,10 +38,10 @@ final class HeapStore implements StateStore {
     private final AutoCloseable lock;
     private final IoThread thread;
     private final Journal journal;
-    private final List<Op> unwritten = new ArrayList<>();
+    private final List<Op> unsyncedOps = new ArrayList<>();
     private final AtomicReference<SnapshotInstaller> installer = new AtomicReference<>();
     private volatile State state;
-    private volatile LogPosition durable;
+    private volatile LogPosition durableApplied;
     private volatile StorageException failure;
     private volatile boolean closed;
 
@@ -98,8 +98,8 @@ final class HeapStore implements StateStore {
     }
 
     private void markDurable() {
-        unwritten.clear();
-        durable = state.applied();
+        unsyncedOps.clear();
+        durableApplied = state.applied();
     }
 
     @Override
@@ -110,7 +110,7 @@ final class HeapStore implements StateStore {
                     "cannot commit at " + position + ": already at " + applied());
         }
         state = state.with(new ChangeSet(position, batch.ops()));
-        unwritten.addAll(batch.ops());
+        unsyncedOps.addAll(batch.ops());
         try {
             if (durability == Durability.SYNC) sync();
             return CompletableFuture.completedFuture(null);
@@ -120,7 +120,7 @@ final class HeapStore implements StateStore {
     }
 
     private void sync() {
-        runIo(() -> journal.append(new ChangeSet(state.applied(), unwritten)));
+        runIo(() -> journal.append(new ChangeSet(state.applied(), unsyncedOps)));
         markDurable();
         try {
             if (journal.bytes() > 2 * state.bytes() + SLACK_BYTES) defragment();
@@ -143,7 +143,7 @@ final class HeapStore implements StateStore {
     @Override
     public LogPosition durableApplied() {
         currentState();
-        return durable;
+        return durableApplied;
     }
 
     @Override
@@ -189,8 +189,8 @@ final class HeapStore implements StateStore {
                         .thenComparing(Put::key, Arrays::compareUnsigned);
 
         private final ChangeSet records;
-        private Put last;
-        private Journal.StagedFile staged;
+        private Put lastRecord;
+        private Journal.StagedFile stagedFile;
 
         Installer(LogPosition position) {
             records = new ChangeSet(position, new ArrayList<>());
@@ -204,25 +204,25 @@ final class HeapStore implements StateStore {
         public void put(Keyspace keyspace, byte[] key, byte[] value) {
             requireOpen();
             Put record = new Put(keyspace, key, value);
-            if (last != null && ORDER.compare(last, record) >= 0) {
+            if (lastRecord != null && ORDER.compare(lastRecord, record) >= 0) {
                 throw new IllegalArgumentException(
                         "keyspace IDs and keys must be in ascending order");
             }
             records.ops().add(record);
-            last = record;
+            lastRecord = record;
         }
 
         @Override
         public void prepare() {
             requireOpen();
-            if (staged == null) runIo(() -> staged = journal.stage("install", records));
+            if (stagedFile == null) runIo(() -> stagedFile = journal.stage("install", records));
         }
 
         @Override
         public void commit() {
             prepare();
             synchronized (HeapStore.this) {
-                runIo(() -> journal.replace(staged));
+                runIo(() -> journal.replace(stagedFile));
                 state = State.EMPTY.with(records);
                 markDurable();
             }
@@ -232,8 +232,10 @@ final class HeapStore implements StateStore {
         @Override
         public void close() {
             synchronized (HeapStore.this) {
-                boolean abandoned = installer.compareAndSet(this, null) && staged != null;
-                if (abandoned && !closed && failure == null) runIo(() -> journal.discard(staged));
+                boolean abandoned = installer.compareAndSet(this, null) && stagedFile != null;
+                if (abandoned && !closed && failure == null) {
+                    runIo(() -> journal.discard(stagedFile));
+                }
             }
         }
     }

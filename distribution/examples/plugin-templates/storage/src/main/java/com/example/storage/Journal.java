@@ -57,37 +57,39 @@ final class Journal {
     State replay() throws IOException {
         long head = head().orElseThrow(() -> corrupt(directory + " has no " + HEAD + " file"));
         List<Path> files = files().stream().filter(file -> number(file) <= head).toList();
-        long first =
+        long firstNumber =
                 files.stream()
                         .filter(file -> file.toString().endsWith(BASE))
                         .mapToLong(Journal::number)
                         .max()
                         .orElse(1);
         State state = State.EMPTY;
-        long next = first;
-        long total = 0;
+        long nextNumber = firstNumber;
+        long totalBytes = 0;
         for (Path file : files) {
             // A crash may have prevented the deletion of older files.
-            if (number(file) < first) continue;
-            if (number(file) != next++) throw corrupt("the file before " + file + " is missing");
+            if (number(file) < firstNumber) continue;
+            if (number(file) != nextNumber++) {
+                throw corrupt("the file before " + file + " is missing");
+            }
             ByteBuffer content = read(file);
-            total += content.limit();
+            totalBytes += content.limit();
             state =
                     state.with(
                             ChangeSet.decode(content)
                                     .orElseThrow(() -> corrupt(file + " is corrupt")));
         }
-        if (next <= head) throw corrupt("file " + head + " of " + directory + " is missing");
+        if (nextNumber <= head) throw corrupt("file " + head + " of " + directory + " is missing");
         lastNumber = head;
-        bytes = total;
+        bytes = totalBytes;
         return state;
     }
 
     /** Appends a delta file, which is durable on return. */
     void append(ChangeSet changes) throws IOException {
-        StagedFile staged = stage("delta", changes);
-        publish(staged, DELTA);
-        bytes += staged.bytes();
+        StagedFile stagedFile = stage("delta", changes);
+        publish(stagedFile, DELTA);
+        bytes += stagedFile.bytes();
     }
 
     /** Replaces all files with a new base file. The change is durable on return. */
@@ -101,30 +103,30 @@ final class Journal {
 
     StagedFile stage(String name, ChangeSet changes) throws IOException {
         ByteBuffer content = changes.encode();
-        StagedFile staged =
+        StagedFile stagedFile =
                 new StagedFile(
                         directory.resolve(name + DirectoryLock.TEMP_SUFFIX), content.limit());
-        discard(staged);
-        try (FileIo.Channel file = io.open(staged.path(), FileIo.Mode.CREATE_NEW)) {
+        discard(stagedFile);
+        try (FileIo.Channel file = io.open(stagedFile.path(), FileIo.Mode.CREATE_NEW)) {
             file.write(content, 0);
             file.sync(true);
         } catch (FileIo.DiskFullException e) {
-            discard(staged);
+            discard(stagedFile);
             throw e;
         }
-        return staged;
+        return stagedFile;
     }
 
-    void discard(StagedFile staged) throws IOException {
-        if (io.exists(staged.path())) io.delete(staged.path());
+    void discard(StagedFile stagedFile) throws IOException {
+        if (io.exists(stagedFile.path())) io.delete(stagedFile.path());
     }
 
-    private void publish(StagedFile staged, String suffix) throws IOException {
+    private void publish(StagedFile stagedFile, String suffix) throws IOException {
         // A crash or a full disk may have left a file that was never committed.
         for (Path file : files()) {
             if (number(file) > lastNumber) io.delete(file);
         }
-        io.rename(staged.path(), directory.resolve((lastNumber + 1) + suffix));
+        io.rename(stagedFile.path(), directory.resolve((lastNumber + 1) + suffix));
         io.syncDirectory(directory);
         io.rename(directory.resolve(lastNumber + HEAD), directory.resolve((lastNumber + 1) + HEAD));
         lastNumber++;

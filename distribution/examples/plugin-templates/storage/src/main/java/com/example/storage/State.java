@@ -32,25 +32,25 @@ record State(LogPosition applied, Map<Integer, ByteTree<byte[]>> trees, long byt
         Map<Integer, ByteTree.Editor<byte[]>> editors = new HashMap<>();
         Function<Keyspace, ByteTree.Editor<byte[]>> editorFor =
                 keyspace -> editors.computeIfAbsent(keyspace.id(), id -> tree(keyspace).edit());
-        long total = bytes;
+        long totalBytes = bytes;
         for (Op op : changes.ops()) {
             switch (op) {
                 case Put(var keyspace, var key, var value) ->
-                        total +=
+                        totalBytes +=
                                 size(key, value)
                                         - size(key, editorFor.apply(keyspace).put(key, value));
                 case Delete(var keyspace, var key) ->
-                        total -= size(key, editorFor.apply(keyspace).remove(key));
+                        totalBytes -= size(key, editorFor.apply(keyspace).remove(key));
                 case Clear(var keyspace) -> {
                     var iterator = editorFor.apply(keyspace).build().iterator(null, null, false);
-                    while (iterator.next()) total -= size(iterator.key(), iterator.value());
+                    while (iterator.next()) totalBytes -= size(iterator.key(), iterator.value());
                     editors.put(keyspace.id(), ByteTree.<byte[]>empty().edit());
                 }
             }
         }
-        Map<Integer, ByteTree<byte[]>> changed = new HashMap<>(trees);
-        editors.forEach((id, editor) -> changed.put(id, editor.build()));
-        return new State(changes.applied(), changed, total);
+        Map<Integer, ByteTree<byte[]>> newTrees = new HashMap<>(trees);
+        editors.forEach((id, editor) -> newTrees.put(id, editor.build()));
+        return new State(changes.applied(), newTrees, totalBytes);
     }
 
     private static long size(byte[] key, byte[] value) {

@@ -41,6 +41,6 @@ public final class MarkedTransport implements TransportProvider {
     public Transport open(TransportEnv env, TransportHandler handler) {
         Settings settings = env.settings();
         int dscp = (int) settings.getLong("dscp", EXPEDITED_FORWARDING, 0, 63);
-        return FramedTransport.open(env, settings, handler, new MarkedCarrier(dscp));
+        return FramedTransport.open(env, settings, handler, new MarkedPipeFactory(dscp));
     }
 }

@@ -19,7 +19,7 @@ final class Csv {
         while (true) {
             if (index < text.length() && text.charAt(index) == '"') {
                 StringBuilder field = new StringBuilder();
-                index = quotedField(text, index + 1, field);
+                index = parseQuotedField(text, index + 1, field);
                 fields.add(field.toString());
             } else {
                 int end = text.indexOf(',', index);
@@ -34,7 +34,7 @@ final class Csv {
         }
     }
 
-    private static int quotedField(String text, int from, StringBuilder field) {
+    private static int parseQuotedField(String text, int from, StringBuilder field) {
         int index = from;
         while (index < text.length()) {
             char c = text.charAt(index++);

@@ -58,12 +58,12 @@ public final class FlagSet {
         if (body.startsWith("-") || body.startsWith("=")) {
             throw new UsageException("bad flag syntax: " + arg);
         }
-        int equals = body.indexOf('=');
-        String name = equals < 0 ? body : body.substring(0, equals);
+        int equalsIndex = body.indexOf('=');
+        String name = equalsIndex < 0 ? body : body.substring(0, equalsIndex);
         Flag flag = byName.get(name);
         if (flag == null) throw new UsageException("unknown flag: --" + name);
-        if (equals >= 0) {
-            values.set(flag, body.substring(equals + 1));
+        if (equalsIndex >= 0) {
+            values.set(flag, body.substring(equalsIndex + 1));
         } else if (flag.isBoolean()) {
             values.set(flag, "true");
         } else if (index < args.size()) {
@@ -117,7 +117,7 @@ public final class FlagSet {
 
     /** Returns the arguments before {@code --} that are neither flags nor flag values. */
     public List<String> positionalArgs(List<String> args) {
-        List<String> positional = new ArrayList<>();
+        List<String> positionalArgs = new ArrayList<>();
         int index = 0;
         while (index < args.size()) {
             String arg = args.get(index++);
@@ -127,10 +127,10 @@ public final class FlagSet {
                 if (args.size() - index <= 1) break;
                 index++;
             } else if (!arg.isEmpty() && !arg.startsWith("-")) {
-                positional.add(arg);
+                positionalArgs.add(arg);
             }
         }
-        return positional;
+        return positionalArgs;
     }
 
     /** Returns the arguments without the first positional occurrence of {@code target}. */

@@ -85,22 +85,22 @@ public final class FlagValues {
     }
 
     /** Returns a copy in which the flag is set to the given value. */
-    public FlagValues with(Flag flag, String getString) throws UsageException {
-        Map<String, Value> merged = new HashMap<>(values);
-        merged.put(flag.name(), parseValue(flag, getString, null));
-        return new FlagValues(merged, arguments);
+    public FlagValues with(Flag flag, String text) throws UsageException {
+        Map<String, Value> newValues = new HashMap<>(values);
+        newValues.put(flag.name(), parseValue(flag, text, null));
+        return new FlagValues(newValues, arguments);
     }
 
-    private static Value parseValue(Flag flag, String getString, @Nullable Value previous)
+    private static Value parseValue(Flag flag, String text, @Nullable Value previous)
             throws UsageException {
         try {
             if (flag.type() != FlagType.STRINGS) {
-                return new Value(flag, flag.type().canonicalize(getString), List.of(), true);
+                return new Value(flag, flag.type().canonicalize(text), List.of(), true);
             }
-            List<String> getList = new ArrayList<>();
-            if (previous != null && previous.explicit()) getList.addAll(previous.list());
-            getList.addAll(flag.type().parseList(getString));
-            return new Value(flag, "[" + String.join(",", getList) + "]", getList, true);
+            List<String> elements = new ArrayList<>();
+            if (previous != null && previous.explicit()) elements.addAll(previous.list());
+            elements.addAll(flag.type().parseList(text));
+            return new Value(flag, "[" + String.join(",", elements) + "]", elements, true);
         } catch (InvalidValueException e) {
             String name =
                     flag.shorthand().isEmpty()
@@ -108,7 +108,7 @@ public final class FlagValues {
                             : "-" + flag.shorthand() + ", --" + flag.name();
             throw new UsageException(
                     "invalid argument "
-                            + GoFormat.quote(getString)
+                            + GoFormat.quote(text)
                             + " for "
                             + GoFormat.quote(name)
                             + " flag: "

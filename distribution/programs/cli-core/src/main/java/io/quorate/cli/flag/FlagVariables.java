@@ -41,19 +41,19 @@ public record FlagVariables<F extends FlagSpec>(
             Predicate<F> isSetOnCommandLine,
             Set<String> otherVariables) {
         Map<F, String> values = new LinkedHashMap<>();
-        Set<String> known = new HashSet<>(otherVariables);
-        Set<String> shadowed = new HashSet<>();
+        Set<String> knownVariables = new HashSet<>(otherVariables);
+        Set<String> shadowedVariables = new HashSet<>();
         for (F flag : flags) {
             String variable = variableName(prefix, flag.name());
             String value = environment.getOrDefault(variable, "");
-            if (isSetOnCommandLine.test(flag)) shadowed.add(variable);
-            else if (!value.isEmpty() && known.add(variable)) values.put(flag, value);
+            if (isSetOnCommandLine.test(flag)) shadowedVariables.add(variable);
+            else if (!value.isEmpty() && knownVariables.add(variable)) values.put(flag, value);
         }
         Map<String, String> unknown = new TreeMap<>();
         for (Map.Entry<String, String> entry : new TreeMap<>(environment).entrySet()) {
             String variable = entry.getKey();
-            if (known.contains(variable)) continue;
-            if (shadowed.contains(variable)) {
+            if (knownVariables.contains(variable)) continue;
+            if (shadowedVariables.contains(variable)) {
                 return new FlagVariables<>(values, unknown, Optional.of(variable));
             }
             if (variable.startsWith(prefix + "_")) unknown.put(variable, entry.getValue());

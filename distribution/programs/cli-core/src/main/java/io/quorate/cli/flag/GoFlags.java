@@ -58,13 +58,13 @@ public record GoFlags<F extends FlagSpec>(
             if (flag.isEmpty() && HELP_NAMES.contains(name)) {
                 return new GoFlags<>(assignments, List.of(), true);
             }
-            if (flag.isEmpty()) throw unknown(name, hint.apply(name));
+            if (flag.isEmpty()) throw unknownFlagError(name, hint.apply(name));
             if (equals >= 0) {
-                assignments.add(validated(flag.get(), body.substring(equals + 1)));
+                assignments.add(validatedAssignment(flag.get(), body.substring(equals + 1)));
             } else if (flag.get().isBoolean()) {
-                assignments.add(validated(flag.get(), "true"));
+                assignments.add(validatedAssignment(flag.get(), "true"));
             } else if (index < args.size()) {
-                assignments.add(validated(flag.get(), args.get(index++)));
+                assignments.add(validatedAssignment(flag.get(), args.get(index++)));
             } else {
                 throw new UsageException("flag needs an argument: -" + name);
             }
@@ -72,12 +72,12 @@ public record GoFlags<F extends FlagSpec>(
         return new GoFlags<>(assignments, args.subList(index, args.size()), false);
     }
 
-    private static UsageException unknown(String name, String hint) {
+    private static UsageException unknownFlagError(String name, String hint) {
         String message = "flag provided but not defined: -" + name;
         return new UsageException(hint.isEmpty() ? message : message + "\n" + hint);
     }
 
-    private static <F extends FlagSpec> Assignment<F> validated(F flag, String text)
+    private static <F extends FlagSpec> Assignment<F> validatedAssignment(F flag, String text)
             throws UsageException {
         try {
             flag.validate(text);

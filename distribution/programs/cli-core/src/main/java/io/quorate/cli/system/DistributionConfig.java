@@ -41,7 +41,7 @@ public record DistributionConfig(List<String> labels, List<Default> defaults) {
         List<String> labels = new ArrayList<>();
         List<Default> defaults = new ArrayList<>();
         Path file = home.get().resolve(FILE);
-        for (String line : lines(file)) {
+        for (String line : readLines(file)) {
             if (line.isBlank() || line.startsWith("#")) continue;
             int equals = line.indexOf('=');
             if (line.startsWith("--") && equals > 0) {
@@ -56,7 +56,7 @@ public record DistributionConfig(List<String> labels, List<Default> defaults) {
         return new DistributionConfig(labels, defaults);
     }
 
-    private static List<String> lines(Path file) throws IOException {
+    private static List<String> readLines(Path file) throws IOException {
         try {
             return Files.readAllLines(file);
         } catch (IOException e) {

@@ -37,7 +37,7 @@ public final class SystemdNotify {
      * @param socket a socket path, or {@code @name} for an abstract address
      * @throws IOException if the datagram cannot be sent
      */
-    public static void ready(String socket) throws IOException {
+    public static void notifyReady(String socket) throws IOException {
         new SystemdNotify().send(socket, "READY=1");
     }
 
@@ -66,7 +66,7 @@ public final class SystemdNotify {
                                     .invokeExact(errno, AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
             if (descriptor < 0) throw errnoException("socket", errno);
             try {
-                long sent =
+                long bytesSent =
                         (long)
                                 downcall(
                                                 "sendto",
@@ -85,13 +85,13 @@ public final class SystemdNotify {
                                                 MSG_NOSIGNAL,
                                                 address,
                                                 FAMILY_BYTES + path.length);
-                if (sent != message.length()) throw errnoException("sendto " + socket, errno);
+                if (bytesSent != message.length()) throw errnoException("sendto " + socket, errno);
             } finally {
-                int closed =
+                int closeResult =
                         (int)
                                 downcall("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT)
                                         .invokeExact(errno, descriptor);
-                assert closed == 0;
+                assert closeResult == 0;
             }
         } catch (IOException | RuntimeException | Error e) {
             throw e;

@@ -29,12 +29,14 @@ public final class Table {
 
     /** Returns the table as a byte string that ends with a newline. */
     public String render() {
-        int[] widths = widths();
+        int[] widths = columnWidths();
         StringBuilder out = new StringBuilder();
         appendBorder(out, widths, "┌", "┬", "┐");
-        List<String> centred = new ArrayList<>();
-        for (int i = 0; i < widths.length; i++) centred.add(centre(headings.get(i), widths[i]));
-        appendRow(out, centred);
+        List<String> centredHeadings = new ArrayList<>();
+        for (int i = 0; i < widths.length; i++) {
+            centredHeadings.add(centre(headings.get(i), widths[i]));
+        }
+        appendRow(out, centredHeadings);
         if (!rows.isEmpty()) appendBorder(out, widths, "├", "┼", "┤");
         for (List<String> row : rows) {
             List<String> cells = new ArrayList<>();
@@ -49,7 +51,7 @@ public final class Table {
         return out.toString();
     }
 
-    private int[] widths() {
+    private int[] columnWidths() {
         int[] widths = new int[headings.size()];
         for (int i = 0; i < widths.length; i++) {
             widths[i] = headings.get(i).length();

@@ -14,7 +14,7 @@ import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 
 class TerminalTest {
-    /** Stands for an interactive terminal, where reading past the current line would block. */
+    /** Simulates an interactive terminal, where reading past the current line would block. */
     private static final InputStream BLOCKING_INPUT =
             new InputStream() {
                 @Override
@@ -25,11 +25,11 @@ class TerminalTest {
 
     @Test
     void readWordDoesNotReadPastLine() throws IOException {
-        InputStream typed =
+        InputStream typedInput =
                 new ByteArrayInputStream("secret\n".getBytes(StandardCharsets.US_ASCII));
         assertEquals(
                 "secret",
-                terminalWithInput(new SequenceInputStream(typed, BLOCKING_INPUT)).readWord());
+                terminalWithInput(new SequenceInputStream(typedInput, BLOCKING_INPUT)).readWord());
     }
 
     /** etcdctl 3.7.3 reads the same passwords from these inputs. */

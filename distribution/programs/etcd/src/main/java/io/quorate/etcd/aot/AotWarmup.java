@@ -50,18 +50,20 @@ public final class AotWarmup {
         Path directory = Files.createTempDirectory("quorate-warmup");
         List<EtcdServer> servers = new ArrayList<>();
         try {
-            SelfSignedCertificates.CertificateFiles keys =
+            SelfSignedCertificates.CertificateFiles certificateFiles =
                     SelfSignedCertificates.loadOrGenerate(
                             directory.resolve("keys"), List.of("127.0.0.1"), 1);
-            List<Member> members = onFreePorts();
+            List<Member> members = allocateMembers();
             for (Member member : members) {
-                servers.add(EtcdServer.start(config(member, members, keys, directory)));
+                servers.add(
+                        EtcdServer.start(
+                                serverConfig(member, members, certificateFiles, directory)));
             }
             servers.forEach(server -> server.ready().join());
-            runWorkload(members, keys);
+            runWorkload(members, certificateFiles);
         } catch (IOException | RuntimeException e) {
-            // An election or a timeout on a loaded machine. A partial run still yields a useful
-            // cache.
+            // Caused by an election or a timeout on a loaded machine. A partial run still yields a
+            // useful cache.
             Log.process().warn("AOT training run ended early", "error", e);
         } finally {
             servers.forEach(EtcdServer::close);
@@ -69,14 +71,14 @@ public final class AotWarmup {
         }
     }
 
-    private static ServerConfig config(
+    private static ServerConfig serverConfig(
             Member member,
-            List<Member> all,
-            SelfSignedCertificates.CertificateFiles keys,
+            List<Member> members,
+            SelfSignedCertificates.CertificateFiles certificateFiles,
             Path directory)
             throws UsageException {
-        String cluster =
-                all.stream()
+        String initialCluster =
+                members.stream()
                         .map(peer -> peer.name + "=" + peer.peerUrl)
                         .collect(Collectors.joining(","));
         List<String> flags =
@@ -84,25 +86,26 @@ public final class AotWarmup {
                         "--name=" + member.name,
                         "--data-dir=" + directory.resolve(member.name),
                         "--listen-client-urls=" + member.plainUrl + "," + member.secureUrl,
-                        "--cert-file=" + keys.certificate(),
-                        "--key-file=" + keys.key(),
+                        "--cert-file=" + certificateFiles.certificate(),
+                        "--key-file=" + certificateFiles.key(),
                         "--advertise-client-urls=" + member.plainUrl,
                         "--listen-peer-urls=" + member.peerUrl,
                         "--initial-advertise-peer-urls=" + member.peerUrl,
-                        "--initial-cluster=" + cluster);
+                        "--initial-cluster=" + initialCluster);
         ParsedFlags values = CommandLine.parse(flags).values();
         return ServerConfigFactory.build(values, false, Optional.empty(), Log.process());
     }
 
     /** Runs one TLS client and one plaintext client per member, concurrently. */
     private static void runWorkload(
-            List<Member> members, SelfSignedCertificates.CertificateFiles keys) throws Exception {
+            List<Member> members, SelfSignedCertificates.CertificateFiles certificateFiles)
+            throws Exception {
         List<CompletableFuture<Void>> clients = new ArrayList<>();
-        ClientTlsConfig tls = ClientTlsConfig.trusting(keys.certificate());
+        ClientTlsConfig tls = ClientTlsConfig.trusting(certificateFiles.certificate());
         for (Member member : members) {
-            clients.add(client(ClientConfig.of(member.plainUrl), member.name + "/plain/"));
+            clients.add(startClient(ClientConfig.of(member.plainUrl), member.name + "/plain/"));
             clients.add(
-                    client(
+                    startClient(
                             ClientConfig.of(member.secureUrl).withTls(tls),
                             member.name + "/secure/"));
         }
@@ -111,14 +114,17 @@ public final class AotWarmup {
         io.quorate.proxy.ProxyWarmup.run(members.getFirst().plainUrl);
     }
 
-    private static CompletableFuture<Void> client(ClientConfig config, String prefix) {
+    private static CompletableFuture<Void> startClient(ClientConfig config, String prefix) {
         return CompletableFuture.runAsync(
                 () -> WarmupWorkload.runGrpc(config.withTimeouts(TIMEOUT, TIMEOUT), prefix),
                 Thread.ofVirtual()::start);
     }
 
-    /** Allocates ports while holding all of them open, so that none is allocated twice. */
-    private static List<Member> onFreePorts() throws IOException {
+    /**
+     * Creates the members on free ports. All ports are held open until the end, so that none is
+     * allocated twice.
+     */
+    private static List<Member> allocateMembers() throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         try {
             List<Member> members = new ArrayList<>();
@@ -126,9 +132,9 @@ public final class AotWarmup {
                 members.add(
                         new Member(
                                 "m" + i,
-                                freeUrl("http", sockets),
-                                freeUrl("https", sockets),
-                                freeUrl("http", sockets)));
+                                reserveUrl("http", sockets),
+                                reserveUrl("https", sockets),
+                                reserveUrl("http", sockets)));
             }
             return members;
         } finally {
@@ -136,7 +142,7 @@ public final class AotWarmup {
         }
     }
 
-    private static String freeUrl(String scheme, List<ServerSocket> sockets) throws IOException {
+    private static String reserveUrl(String scheme, List<ServerSocket> sockets) throws IOException {
         sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
         return scheme + "://127.0.0.1:" + sockets.getLast().getLocalPort();
     }

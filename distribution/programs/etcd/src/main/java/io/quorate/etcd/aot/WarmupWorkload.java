@@ -40,7 +40,7 @@ final class WarmupWorkload {
                         .build();
         try (Client client = Client.connect(config);
                 Watch watch = client.watch(watchRequest)) {
-            long lease = client.leases().grant(3600).getID();
+            long leaseId = client.leases().grant(3600).getID();
             for (int round = 0; round < ROUNDS; round++) {
                 String key = prefix + round % KEYS;
                 PutRequest put =
@@ -49,20 +49,23 @@ final class WarmupWorkload {
                 watch.next();
                 client.kv().get(key);
                 if (round % 3 == 0) {
-                    client.kv().txn(update(put.toBuilder().setLease(lease).build(), revision));
+                    client.kv()
+                            .txn(
+                                    conditionalPut(
+                                            put.toBuilder().setLease(leaseId).build(), revision));
                     watch.next();
                     client.kv().prefix(prefix);
                 }
             }
-            client.leases().keepAliveOnce(lease);
-            client.leases().revoke(lease);
+            client.leases().keepAliveOnce(leaseId);
+            client.leases().revoke(leaseId);
             client.kv().delete(prefix + 1);
             client.maintenance().status();
             client.cluster().list(true);
         }
     }
 
-    private static TxnRequest update(PutRequest put, long revision) {
+    private static TxnRequest conditionalPut(PutRequest put, long revision) {
         return TxnRequest.newBuilder()
                 .addCompare(
                         Compare.newBuilder()
@@ -74,11 +77,11 @@ final class WarmupWorkload {
     }
 
     /** Queries the HTTP endpoints and the JSON gateway. */
-    static void runHttp(String member) throws IOException {
-        for (String path : List.of("/version", "/health", "/metrics")) get(member + path);
+    static void runHttp(String clientUrl) throws IOException {
+        for (String path : List.of("/version", "/health", "/metrics")) get(clientUrl + path);
         for (int round = 0; round < JSON_ROUNDS; round++) {
-            post(member + "/v3/kv/put", "{\"key\":\"a2V5\",\"value\":\"dmFsdWU=\"}");
-            post(member + "/v3/kv/range", "{\"key\":\"a2V5\"}");
+            post(clientUrl + "/v3/kv/put", "{\"key\":\"a2V5\",\"value\":\"dmFsdWU=\"}");
+            post(clientUrl + "/v3/kv/range", "{\"key\":\"a2V5\"}");
         }
     }
 

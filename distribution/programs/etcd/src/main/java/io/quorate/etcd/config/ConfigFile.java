@@ -76,12 +76,14 @@ public final class ConfigFile {
      */
     public static ParsedFlags read(Path path, Log log) {
         ConfigFile file = new ConfigFile(path, log);
-        Optional<Node> root = file.compose();
-        if (root.isPresent() && !isNull(root.get())) file.readBlock("", file.mapping(root.get()));
+        Optional<Node> root = file.parseYaml();
+        if (root.isPresent() && !isNull(root.get())) {
+            file.readBlock("", file.requireMapping(root.get()));
+        }
         return file.values;
     }
 
-    private Optional<Node> compose() {
+    private Optional<Node> parseYaml() {
         String text;
         try {
             text = java.nio.file.Files.readString(path);
@@ -132,36 +134,36 @@ public final class ConfigFile {
         }
     }
 
-    private MappingNode mapping(Node root) {
+    private MappingNode requireMapping(Node root) {
         if (root instanceof MappingNode mapping) return mapping;
         throw new ConfigException(
                 "error unmarshaling JSON: "
                         + path
                         + ": cannot unmarshal "
-                        + kind(root)
+                        + typeName(root)
                         + " into a configuration; expected YAML such as \"name: a\" (a file of"
                         + " NAME=\"value\" lines belongs in systemd's EnvironmentFile)");
     }
 
     private void readBlock(String prefix, MappingNode block) {
         for (NodeTuple entry : block.getValue()) {
-            String key = key(prefix, entry.getKeyNode());
-            String lower = key.toLowerCase(Locale.ROOT);
-            warnIfDuplicate(lower, entry.getKeyNode());
+            String key = keyPath(prefix, entry.getKeyNode());
+            String lowerCaseKey = key.toLowerCase(Locale.ROOT);
+            warnIfDuplicate(lowerCaseKey, entry.getKeyNode());
             Node value = entry.getValueNode();
-            if (isBlock(lower) && value instanceof MappingNode inner) {
-                readBlock(lower + ".", inner);
-            } else if (isBlock(lower)) {
+            if (isBlock(lowerCaseKey) && value instanceof MappingNode nestedBlock) {
+                readBlock(lowerCaseKey + ".", nestedBlock);
+            } else if (isBlock(lowerCaseKey)) {
                 if (!isNull(value)) throw typeMismatch(key, value, "a block of keys");
             } else {
-                Optional<ServerFlag> flag = flag(lower);
+                Optional<ServerFlag> flag = findFlag(lowerCaseKey);
                 if (flag.isEmpty()) warnUnknownKey(key, entry.getKeyNode());
-                if (flag.isPresent() && !isNull(value)) set(flag.get(), lower, value);
+                if (flag.isPresent() && !isNull(value)) set(flag.get(), lowerCaseKey, value);
             }
         }
     }
 
-    private static String key(String prefix, Node node) {
+    private static String keyPath(String prefix, Node node) {
         return prefix + (node instanceof ScalarNode scalar ? scalar.getValue() : "?");
     }
 
@@ -169,9 +171,9 @@ public final class ConfigFile {
         return NESTED_KEYS.keySet().stream().anyMatch(path -> path.startsWith(key + "."));
     }
 
-    private static Optional<ServerFlag> flag(String key) {
-        String inBlock = NESTED_KEYS.get(key);
-        if (inBlock != null) return ServerFlags.find(inBlock);
+    private static Optional<ServerFlag> findFlag(String key) {
+        String flagName = NESTED_KEYS.get(key);
+        if (flagName != null) return ServerFlags.find(flagName);
         if (NESTED_KEYS.containsValue(key) || COMMAND_LINE_ONLY.contains(key)) {
             return Optional.empty();
         }
@@ -180,16 +182,18 @@ public final class ConfigFile {
 
     private void set(ServerFlag flag, String key, Node value) {
         switch (flag.type()) {
-            case BOOL -> set(flag, key, bool(key, value));
-            case UNSIGNED, UNSIGNED_32, INTEGER -> set(flag, key, integer(flag, key, value));
-            case DURATION -> set(flag, key, integer(flag, key, value) + "ns");
-            case LIST -> set(flag, key, list(key, value));
-            case SETTINGS -> settings(flag, key, value);
+            case BOOL -> set(flag, key, readBoolean(key, value));
+            case UNSIGNED, UNSIGNED_32, INTEGER -> set(flag, key, readInteger(flag, key, value));
+            case DURATION -> set(flag, key, readInteger(flag, key, value) + "ns");
+            case LIST -> set(flag, key, readList(key, value));
+            case SETTINGS -> readSettings(flag, key, value);
             case COMMA_SEPARATED ->
                     set(
                             flag,
                             key,
-                            NESTED_KEYS.containsKey(key) ? list(key, value) : text(key, value));
+                            NESTED_KEYS.containsKey(key)
+                                    ? readList(key, value)
+                                    : readString(key, value));
             case STRING,
                     PASSWORD,
                     USER,
@@ -201,7 +205,7 @@ public final class ConfigFile {
                     LOG_LEVEL,
                     FEATURE_GATES,
                     IGNORED ->
-                    set(flag, key, text(key, value));
+                    set(flag, key, readString(key, value));
         }
     }
 
@@ -226,14 +230,14 @@ public final class ConfigFile {
         }
     }
 
-    private String text(String key, Node value) {
-        if (value instanceof ScalarNode scalar && kind(value).equals("string")) {
+    private String readString(String key, Node value) {
+        if (value instanceof ScalarNode scalar && typeName(value).equals("string")) {
             return scalar.getValue();
         }
         throw typeMismatch(key, value, "a string; enclose the value in quotes");
     }
 
-    private String bool(String key, Node value) {
+    private String readBoolean(String key, Node value) {
         if (value instanceof ScalarNode scalar) {
             YamlScalar parsed = YamlScalar.of(scalar);
             if (parsed.kind() == YamlScalar.Kind.BOOL) return parsed.text();
@@ -241,7 +245,7 @@ public final class ConfigFile {
         throw typeMismatch(key, value, "true or false");
     }
 
-    private String integer(ServerFlag flag, String key, Node value) {
+    private String readInteger(ServerFlag flag, String key, Node value) {
         String expected =
                 flag.type() == Type.DURATION ? "an integer number of nanoseconds" : "an integer";
         if (!(value instanceof ScalarNode scalar) || !YamlScalar.of(scalar).isInteger()) {
@@ -254,14 +258,14 @@ public final class ConfigFile {
         return text;
     }
 
-    private String list(String key, Node value) {
+    private String readList(String key, Node value) {
         if (!(value instanceof SequenceNode sequence)) throw typeMismatch(key, value, "a list");
         List<String> elements = new ArrayList<>();
-        for (Node element : sequence.getValue()) elements.add(text(key, element));
+        for (Node element : sequence.getValue()) elements.add(readString(key, element));
         return String.join(",", elements);
     }
 
-    private void settings(ServerFlag flag, String key, Node value) {
+    private void readSettings(ServerFlag flag, String key, Node value) {
         String expected = "a map from plugin name to a map of settings";
         if (!(value instanceof MappingNode plugins)) throw typeMismatch(key, value, expected);
         for (NodeTuple plugin : plugins.getValue()) {
@@ -272,23 +276,24 @@ public final class ConfigFile {
                 if (!(pair.getValueNode() instanceof ScalarNode scalar)) {
                     throw typeMismatch(key, pair.getValueNode(), expected);
                 }
-                String name = key("", plugin.getKeyNode()) + "." + key("", pair.getKeyNode());
+                String name =
+                        keyPath("", plugin.getKeyNode()) + "." + keyPath("", pair.getKeyNode());
                 set(flag, key, name + "=" + scalar.getValue());
             }
         }
     }
 
     private ConfigException typeMismatch(String key, Node value, String expected) {
-        String displayed =
+        String displayedValue =
                 value instanceof ScalarNode scalar ? " " + redact(key, scalar.getValue()) : "";
         return new ConfigException(
                 "error unmarshaling JSON: "
                         + path
                         + " line "
-                        + line(value)
+                        + lineNumber(value)
                         + ": cannot unmarshal "
-                        + kind(value)
-                        + displayed
+                        + typeName(value)
+                        + displayedValue
                         + " into "
                         + key
                         + ", which must be "
@@ -296,40 +301,43 @@ public final class ConfigFile {
     }
 
     private static String redact(String key, String text) {
-        Optional<ServerFlag> flag = flag(key);
+        Optional<ServerFlag> flag = findFlag(key);
         // A scalar in place of a map may be a misplaced password.
-        boolean secret =
-                flag.map(known -> known.type() == Type.SETTINGS)
+        boolean isSecret =
+                flag.map(knownFlag -> knownFlag.type() == Type.SETTINGS)
                         .orElse(key.startsWith("discovery-config"));
-        return secret ? Redaction.MASK : flag.map(known -> known.redact(text)).orElse(text);
+        return isSecret
+                ? Redaction.MASK
+                : flag.map(knownFlag -> knownFlag.redact(text)).orElse(text);
     }
 
     private void warnUnknownKey(String key, Node node) {
-        List<String> known = new ArrayList<>(NESTED_KEYS.keySet());
+        List<String> knownKeys = new ArrayList<>(NESTED_KEYS.keySet());
         for (ServerFlag flag : ServerFlags.ALL) {
-            if (flag(flag.name()).isPresent()) known.add(flag.name());
+            if (findFlag(flag.name()).isPresent()) knownKeys.add(flag.name());
         }
-        String lower = key.toLowerCase(Locale.ROOT);
-        Optional<String> inBlock =
+        String lowerCaseKey = key.toLowerCase(Locale.ROOT);
+        Optional<String> nestedKey =
                 NESTED_KEYS.entrySet().stream()
-                        .filter(entry -> entry.getValue().equals(lower))
+                        .filter(entry -> entry.getValue().equals(lowerCaseKey))
                         .map(Map.Entry::getKey)
                         .findFirst();
-        Optional<String> nearest = inBlock.or(() -> ClosestMatch.find(lower, known));
+        Optional<String> nearestKey =
+                nestedKey.or(() -> ClosestMatch.find(lowerCaseKey, knownKeys));
         log.warn(
                 "ignoring unknown key in configuration file",
                 "path",
                 path.toString(),
                 "line",
-                line(node),
+                lineNumber(node),
                 "key",
                 key,
                 "nearest-known-key",
-                nearest.orElse(""));
+                nearestKey.orElse(""));
     }
 
     private void warnIfDuplicate(String key, Node node) {
-        Integer previousLine = lineByKey.put(key, line(node));
+        Integer previousLine = lineByKey.put(key, lineNumber(node));
         if (previousLine == null) return;
         log.warn(
                 "duplicate key in configuration file; using the last value",
@@ -340,10 +348,10 @@ public final class ConfigFile {
                 "line",
                 previousLine,
                 "effective-line",
-                line(node));
+                lineNumber(node));
     }
 
-    private static int line(Node node) {
+    private static int lineNumber(Node node) {
         return node.getStartMark().map(mark -> mark.getLine() + 1).orElse(0);
     }
 
@@ -353,14 +361,14 @@ public final class ConfigFile {
     }
 
     /** Returns the type of a node as Go's JSON errors name it. */
-    private static String kind(Node node) {
+    private static String typeName(Node node) {
         if (node instanceof MappingNode) return "object";
         if (node instanceof SequenceNode) return "array";
         return YamlScalar.of((ScalarNode) node).kind().name().toLowerCase(Locale.ROOT);
     }
 
     private static Map<String, String> nestedKeys() {
-        Map<String, String> blocks = new HashMap<>();
+        Map<String, String> flagsByKey = new HashMap<>();
         for (String key :
                 List.of(
                         "cert-file",
@@ -370,19 +378,20 @@ public final class ConfigFile {
                         "client-cert-auth",
                         "trusted-ca-file",
                         "auto-tls")) {
-            blocks.put("client-transport-security." + key, key);
-            blocks.put("peer-transport-security." + key, "peer-" + key);
+            flagsByKey.put("client-transport-security." + key, key);
+            flagsByKey.put("peer-transport-security." + key, "peer-" + key);
         }
-        blocks.put("client-transport-security.allowed-hostname", "client-cert-allowed-hostname");
-        blocks.put("peer-transport-security.allowed-cn", "peer-cert-allowed-cn");
-        blocks.put("peer-transport-security.allowed-hostname", "peer-cert-allowed-hostname");
-        blocks.put(
+        flagsByKey.put(
+                "client-transport-security.allowed-hostname", "client-cert-allowed-hostname");
+        flagsByKey.put("peer-transport-security.allowed-cn", "peer-cert-allowed-cn");
+        flagsByKey.put("peer-transport-security.allowed-hostname", "peer-cert-allowed-hostname");
+        flagsByKey.put(
                 "peer-transport-security.skip-client-san-verification",
                 "peer-skip-client-san-verification");
-        blocks.put("socket-options.reuse-port", "socket-reuse-port");
-        blocks.put("socket-options.reuse-address", "socket-reuse-address");
+        flagsByKey.put("socket-options.reuse-port", "socket-reuse-port");
+        flagsByKey.put("socket-options.reuse-address", "socket-reuse-address");
         String discovery = "discovery-config.";
-        blocks.put(discovery + "token", "discovery-token");
+        flagsByKey.put(discovery + "token", "discovery-token");
         for (String key :
                 List.of(
                         "endpoints",
@@ -390,7 +399,7 @@ public final class ConfigFile {
                         "request-timeout",
                         "keepalive-time",
                         "keepalive-timeout")) {
-            blocks.put(discovery + "client." + key, "discovery-" + key);
+            flagsByKey.put(discovery + "client." + key, "discovery-" + key);
         }
         for (String key :
                 List.of(
@@ -399,10 +408,10 @@ public final class ConfigFile {
                         "cacert",
                         "insecure-transport",
                         "insecure-skip-tls-verify")) {
-            blocks.put(discovery + "client.secure." + key, "discovery-" + key);
+            flagsByKey.put(discovery + "client.secure." + key, "discovery-" + key);
         }
-        blocks.put(discovery + "client.auth.username", "discovery-user");
-        blocks.put(discovery + "client.auth.password", "discovery-password");
-        return Map.copyOf(blocks);
+        flagsByKey.put(discovery + "client.auth.username", "discovery-user");
+        flagsByKey.put(discovery + "client.auth.password", "discovery-password");
+        return Map.copyOf(flagsByKey);
     }
 }

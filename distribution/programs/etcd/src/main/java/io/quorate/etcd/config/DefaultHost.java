@@ -21,10 +21,10 @@ final class DefaultHost {
     static Optional<String> find() {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(new InetSocketAddress(InetAddress.getByAddress(REMOTE_ADDRESS), 9));
-            InetAddress local = socket.getLocalAddress();
-            return local.isAnyLocalAddress() || local.isLoopbackAddress()
+            InetAddress localAddress = socket.getLocalAddress();
+            return localAddress.isAnyLocalAddress() || localAddress.isLoopbackAddress()
                     ? Optional.empty()
-                    : Optional.of(local.getHostAddress());
+                    : Optional.of(localAddress.getHostAddress());
         } catch (IOException | UncheckedIOException e) {
             return Optional.empty();
         }

@@ -94,16 +94,15 @@ record DiscoverySelection(String plugin, Map<String, String> settings) {
      *     incomplete
      */
     static void check(ParsedFlags values) {
-        List<DiscoveryMethod> requested = requestedMethods(values);
-        if (requested.size() > 1) {
+        List<DiscoveryMethod> methods = requestedMethods(values);
+        if (methods.size() > 1) {
             throw new ConfigException(
                     "multiple discovery or bootstrap flags are set. Choose one of"
                             + " \"initial-cluster\", "
-                            + (requested.contains(DiscoveryMethod.URL) ? "\"discovery\", " : "")
+                            + (methods.contains(DiscoveryMethod.URL) ? "\"discovery\", " : "")
                             + "\"discovery-endpoints\" or \"discovery-srv\"");
         }
-        if (requested.contains(DiscoveryMethod.TOKEN)
-                == values.string("discovery-token").isEmpty()) {
+        if (methods.contains(DiscoveryMethod.TOKEN) == values.string("discovery-token").isEmpty()) {
             throw new ConfigException(
                     "both --discovery-token and --discovery-endpoints must be set");
         }

@@ -19,7 +19,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Applies the flag defaults of a custom distribution beneath the user's configuration.
+ * Applies the flag defaults of a custom distribution, with lower precedence than the user's
+ * configuration.
  *
  * <p>A default is skipped if the user sets the same flag or makes a conflicting choice: a plugin
  * other than the one that the setting belongs to, or another discovery method.
@@ -38,10 +39,10 @@ public final class DistributionDefaults {
         try {
             DistributionConfig distribution = DistributionConfig.load(home);
             for (Default entry : distribution.defaults()) {
-                boolean help =
+                boolean helpRequested =
                         CommandLine.parse(List.of("--" + entry.flag() + "=" + entry.value()))
-                                .help();
-                if (help || FLAGS_WITHOUT_DEFAULT.contains(entry.flag())) {
+                                .helpRequested();
+                if (helpRequested || FLAGS_WITHOUT_DEFAULT.contains(entry.flag())) {
                     throw new ConfigException(
                             "--" + entry.flag() + " cannot have a default; remove it");
                 }
@@ -56,16 +57,18 @@ public final class DistributionDefaults {
     }
 
     /**
-     * Applies and logs the defaults that no flag, environment variable or configuration file
-     * overrides.
+     * Applies and logs the defaults that are not overridden by a flag, an environment variable or
+     * the configuration file.
      */
     public static void apply(DistributionConfig distribution, ParsedFlags values, Log log) {
         if (distribution.defaults().isEmpty()) return;
-        Set<String> overridden = new HashSet<>(values.names());
-        overridden.addAll(values.defaultOverrides().keySet());
-        overridden.addAll(DiscoverySelection.conflictingFlags(values));
+        Set<String> overriddenFlags = new HashSet<>(values.names());
+        overriddenFlags.addAll(values.defaultOverrides().keySet());
+        overriddenFlags.addAll(DiscoverySelection.conflictingFlags(values));
         for (Default entry : distribution.defaults()) {
-            if (!isSetting(entry) && !overridden.contains(entry.flag())) set(entry, values, log);
+            if (!isSetting(entry) && !overriddenFlags.contains(entry.flag())) {
+                set(entry, values, log);
+            }
         }
         // Plugin settings come last, once it is known which plugins are in use.
         for (Default entry : distribution.defaults()) {
@@ -82,9 +85,9 @@ public final class DistributionDefaults {
         String text = setting.value();
         String plugin = text.substring(0, text.indexOf('.'));
         String key = text.substring(plugin.length() + 1, text.indexOf('='));
-        Map<String, String> explicit =
+        Map<String, String> explicitSettings =
                 values.settings(setting.flag()).getOrDefault(plugin, Map.of());
-        return isUsed(plugin, setting.flag(), values) && !explicit.containsKey(key);
+        return isUsed(plugin, setting.flag(), values) && !explicitSettings.containsKey(key);
     }
 
     private static boolean isUsed(String plugin, String flag, ParsedFlags values) {

@@ -108,20 +108,20 @@ public final class ServerConfigFactory {
                     "--advertise-client-urls is required when --listen-client-urls is set"
                             + " explicitly");
         }
-        checkModes();
+        checkCompactionFlags();
         rejectUnsupportedFlags();
         rejectPublishedCredentials();
         String name = values.string("name");
         warnIfDefaultName(name);
         TlsPolicy tlsPolicy = tlsPolicy();
         warnAboutIgnoredFlags();
-        Addresses detected = detectHost(addresses);
+        Addresses effectiveAddresses = advertiseDefaultHost(addresses);
         return new ServerConfig(
                 name,
                 dataDir(name),
                 path("wal-dir"),
-                detected,
-                bootstrap(name, detected),
+                effectiveAddresses,
+                bootstrap(name, effectiveAddresses),
                 raft,
                 limits(),
                 maintenance(),
@@ -141,7 +141,7 @@ public final class ServerConfigFactory {
                         values.bool("memory-mlock"),
                         values.integer("bootstrap-defrag-threshold-megabytes")),
                 new Policies(audit(), requestLimits()),
-                FeatureGates.list(gates()));
+                FeatureGates.list(featureGates()));
     }
 
     /**
@@ -169,12 +169,12 @@ public final class ServerConfigFactory {
         Optional<RotatingFile.RotationConfig> rotation = Optional.empty();
         if (values.bool("enable-log-rotation")) {
             checkRotationOutputs(values.list("log-outputs"));
-            rotation = Optional.of(rotation("log-rotation-config-json"));
+            rotation = Optional.of(rotationConfig("log-rotation-config-json"));
         }
         log.configure(settings, values.list("log-outputs"), rotation);
     }
 
-    private RotatingFile.RotationConfig rotation(String flag) {
+    private RotatingFile.RotationConfig rotationConfig(String flag) {
         try {
             return RotatingFile.RotationConfig.parse(values.string(flag));
         } catch (IllegalArgumentException e) {
@@ -183,12 +183,13 @@ public final class ServerConfigFactory {
     }
 
     /**
-     * Checks that the outputs include exactly one file to rotate, or else several standard streams.
+     * Checks that the outputs include exactly one file to rotate, or consist of several standard
+     * streams and no file.
      */
     private static void checkRotationOutputs(List<String> outputs) {
         Set<String> streams = Set.of("default", "stderr", "stdout");
-        long files = outputs.stream().filter(output -> !streams.contains(output)).count();
-        if (files == 1 || files == 0 && outputs.size() > 1) return;
+        long fileCount = outputs.stream().filter(output -> !streams.contains(output)).count();
+        if (fileCount == 1 || fileCount == 0 && outputs.size() > 1) return;
         throw new ConfigException(
                 "--log-outputs requires a single file path when --log-rotate-config-json is"
                         + " defined");
@@ -239,14 +240,14 @@ public final class ServerConfigFactory {
                 Duration.ofMillis(values.integer("heartbeat-interval")),
                 Duration.ofMillis(values.integer("election-timeout")),
                 values.bool("pre-vote"),
-                FeatureGates.isEnabled("LeaseCheckpoint", gates()));
+                FeatureGates.isEnabled("LeaseCheckpoint", featureGates()));
     }
 
-    private String gates() {
+    private String featureGates() {
         return FeatureGates.normalize(values.string("feature-gates"));
     }
 
-    private void checkModes() {
+    private void checkCompactionFlags() {
         String mode = values.string("auto-compaction-mode");
         if (mode.isEmpty()) throw new ConfigException("undefined auto-compaction-mode");
         if (!mode.equals("periodic") && !mode.equals("revision")) {
@@ -262,7 +263,7 @@ public final class ServerConfigFactory {
 
     /** Rejects non-default values for etcd flags that this release does not implement. */
     private void rejectUnsupportedFlags() {
-        FeatureGates.check(gates());
+        FeatureGates.check(featureGates());
         for (String name : values.names()) {
             ServerFlag flag = ServerFlags.get(name);
             if (flag.support() != Support.DEFAULT_ONLY || flag.isDefault(values.string(name))) {
@@ -347,19 +348,19 @@ public final class ServerConfigFactory {
     }
 
     private Security security(TlsPolicy tlsPolicy) {
-        long years = values.integer("self-signed-cert-validity");
+        long validityYears = values.integer("self-signed-cert-validity");
         return new Security(
-                tlsFiles("", "client-crl-file", List.of(), "client-cert-allowed-hostname", false),
+                tlsConfig("", "client-crl-file", List.of(), "client-cert-allowed-hostname", false),
                 values.bool("auto-tls"),
-                peerFiles(),
+                peerTlsConfig(),
                 values.bool("peer-auto-tls"),
-                fromFile && years == 0 ? 1 : years,
+                fromFile && validityYears == 0 ? 1 : validityYears,
                 tlsPolicy);
     }
 
-    private TlsConfig peerFiles() {
-        TlsConfig files =
-                tlsFiles(
+    private TlsConfig peerTlsConfig() {
+        TlsConfig config =
+                tlsConfig(
                         "peer-",
                         "peer-crl-file",
                         values.list("peer-cert-allowed-cn"),
@@ -368,12 +369,16 @@ public final class ServerConfigFactory {
         String domain = values.string("discovery-srv");
         // Without a dedicated CA, a peer's certificate must at least be valid for the discovery
         // domain.
-        boolean verifyDomain = !domain.isEmpty() && files.trustedCa().isEmpty();
-        return verifyDomain ? files.withServerName(domain) : files;
+        boolean verifyDomain = !domain.isEmpty() && config.trustedCa().isEmpty();
+        return verifyDomain ? config.withServerName(domain) : config;
     }
 
-    private TlsConfig tlsFiles(
-            String prefix, String crl, List<String> names, String hosts, boolean skipClientSan) {
+    private TlsConfig tlsConfig(
+            String prefix,
+            String crlFlag,
+            List<String> allowedCommonNames,
+            String allowedHostsFlag,
+            boolean skipClientSan) {
         return new TlsConfig(
                 path(prefix + "cert-file"),
                 path(prefix + "key-file"),
@@ -381,9 +386,9 @@ public final class ServerConfigFactory {
                 path(prefix + "client-key-file"),
                 path(prefix + "trusted-ca-file"),
                 values.bool(prefix + "client-cert-auth"),
-                path(crl),
-                names,
-                values.list(hosts),
+                path(crlFlag),
+                allowedCommonNames,
+                values.list(allowedHostsFlag),
                 skipClientSan,
                 false);
     }
@@ -392,14 +397,14 @@ public final class ServerConfigFactory {
      * Replaces default advertised URLs with the default-route address if the member listens on
      * 0.0.0.0, because other hosts cannot reach localhost.
      */
-    private Addresses detectHost(Addresses addresses) {
-        boolean peer =
+    private Addresses advertiseDefaultHost(Addresses addresses) {
+        boolean replacePeerUrls =
                 isDefault(addresses.advertisePeer(), "initial-advertise-peer-urls")
                         && listensOnAllInterfaces(addresses.listenPeer());
-        boolean client =
+        boolean replaceClientUrls =
                 isDefault(addresses.advertiseClient(), "advertise-client-urls")
                         && listensOnAllInterfaces(addresses.listenClient());
-        if (!peer && !client) return addresses;
+        if (!replacePeerUrls && !replaceClientUrls) return addresses;
         Optional<String> host = DefaultHost.find();
         if (host.isEmpty()) {
             log.info("failed to detect default host");
@@ -411,8 +416,10 @@ public final class ServerConfigFactory {
                 addresses.listenClient(),
                 addresses.listenClientHttp(),
                 addresses.listenMetrics(),
-                peer ? withHost(host.get(), addresses.listenPeer()) : addresses.advertisePeer(),
-                client
+                replacePeerUrls
+                        ? withHost(host.get(), addresses.listenPeer())
+                        : addresses.advertisePeer(),
+                replaceClientUrls
                         ? withHost(host.get(), addresses.listenClient())
                         : addresses.advertiseClient());
     }
@@ -425,8 +432,8 @@ public final class ServerConfigFactory {
         return urls.getFirst().host().equals("0.0.0.0");
     }
 
-    private static List<MemberUrl> withHost(String host, List<MemberUrl> listen) {
-        return List.of(MemberUrl.of("http", host, listen.getFirst().port()));
+    private static List<MemberUrl> withHost(String host, List<MemberUrl> listenUrls) {
+        return List.of(MemberUrl.of("http", host, listenUrls.getFirst().port()));
     }
 
     /**
@@ -434,16 +441,16 @@ public final class ServerConfigFactory {
      * single-member cluster.
      */
     private Bootstrap bootstrap(String name, Addresses addresses) {
-        String cluster = values.string("initial-cluster");
-        if (!name.equals(DEFAULT_NAME) && cluster.equals(DEFAULT_CLUSTER)) {
-            String member = name.isEmpty() ? DEFAULT_NAME : name;
+        String initialCluster = values.string("initial-cluster");
+        if (!name.equals(DEFAULT_NAME) && initialCluster.equals(DEFAULT_CLUSTER)) {
+            String memberName = name.isEmpty() ? DEFAULT_NAME : name;
             StringBuilder pairs = new StringBuilder();
             for (MemberUrl url : addresses.advertisePeer()) {
-                pairs.append(pairs.isEmpty() ? "" : ",").append(member).append('=').append(url);
+                pairs.append(pairs.isEmpty() ? "" : ",").append(memberName).append('=').append(url);
             }
-            cluster = pairs.toString();
+            initialCluster = pairs.toString();
         }
-        DiscoverySelection discovery = DiscoverySelection.of(values, cluster);
+        DiscoverySelection discovery = DiscoverySelection.of(values, initialCluster);
         return new Bootstrap(
                 discovery.plugin(),
                 discovery.settings(),
@@ -490,7 +497,7 @@ public final class ServerConfigFactory {
         return new Audit(
                 mode.equals("all"),
                 path("audit-log"),
-                rotation("audit-log-rotation-config-json"),
+                rotationConfig("audit-log-rotation-config-json"),
                 plugin.isEmpty() ? Optional.empty() : Optional.of(plugin),
                 values.pluginSettings(plugin, "audit-setting", "audit plugin", "audit-plugin"));
     }
@@ -538,25 +545,25 @@ public final class ServerConfigFactory {
     }
 
     private MaintenanceConfig maintenance() {
-        boolean compactHashCheck = FeatureGates.isEnabled("CompactHashCheck", gates());
+        boolean compactHashCheck = FeatureGates.isEnabled("CompactHashCheck", featureGates());
         return new MaintenanceConfig(
                 values.integer("quota-backend-bytes"),
                 autoCompaction(),
                 new CorruptCheck(
-                        FeatureGates.isEnabled("InitialCorruptCheck", gates()),
+                        FeatureGates.isEnabled("InitialCorruptCheck", featureGates()),
                         clampToZero(values.duration("corrupt-check-time")),
                         compactHashCheck
                                 ? values.duration("compact-hash-check-time")
                                 : Duration.ZERO),
-                compactionPace(),
+                compactionThrottle(),
                 values.duration("warning-apply-duration"));
     }
 
     /**
-     * Returns the compaction pacing. As in etcd, 0 selects the default and a negative interval
+     * Returns the compaction throttle. As in etcd, 0 selects the default and a negative interval
      * disables the pause.
      */
-    private CompactionThrottle compactionPace() {
+    private CompactionThrottle compactionThrottle() {
         int batchLimit = intValue("compaction-batch-limit");
         Duration pause = values.duration("compaction-sleep-interval");
         return new CompactionThrottle(
@@ -574,7 +581,7 @@ public final class ServerConfigFactory {
      */
     private AutoCompaction autoCompaction() {
         String retention = values.string("auto-compaction-retention");
-        boolean revisions = values.string("auto-compaction-mode").equals("revision");
+        boolean isRevisionMode = values.string("auto-compaction-mode").equals("revision");
         boolean isInteger = retention.matches("\\+?\\d{1,18}");
         Duration period;
         try {
@@ -594,7 +601,7 @@ public final class ServerConfigFactory {
                     "--auto-compaction-retention must be >=0 (set to " + retention + ")");
         }
         if (period.isZero()) return new AutoCompaction.Off();
-        if (!revisions) return new AutoCompaction.Periodic(period);
+        if (!isRevisionMode) return new AutoCompaction.Periodic(period);
         // As in etcd, a duration in revision mode is read as its number of nanoseconds.
         return new AutoCompaction.Revisions(
                 isInteger ? Long.parseLong(retention) : period.toNanos());
@@ -612,7 +619,7 @@ public final class ServerConfigFactory {
                 values.string("storage-log"),
                 values.string("storage-state"),
                 settings,
-                plugins(values, home),
+                pluginsDirectory(values, home),
                 values.list("plugins"));
     }
 
@@ -620,20 +627,21 @@ public final class ServerConfigFactory {
      * Returns the plugin directory. The default directory may be absent, but an explicit one must
      * exist.
      */
-    static Optional<Path> plugins(ParsedFlags values, Optional<Path> home) {
-        Optional<Path> explicit = path(values, "plugins-dir");
-        if (explicit.isPresent() && !Files.isDirectory(explicit.get())) {
-            throw new ConfigException("--plugins-dir=" + explicit.get() + " is not a directory");
+    static Optional<Path> pluginsDirectory(ParsedFlags values, Optional<Path> home) {
+        Optional<Path> explicitPath = path(values, "plugins-dir");
+        if (explicitPath.isPresent() && !Files.isDirectory(explicitPath.get())) {
+            throw new ConfigException(
+                    "--plugins-dir=" + explicitPath.get() + " is not a directory");
         }
-        return explicit.or(() -> home.map(directory -> directory.resolve("plugins")));
+        return explicitPath.or(() -> home.map(directory -> directory.resolve("plugins")));
     }
 
     private Path dataDir(String name) {
-        Optional<Path> explicit = path("data-dir");
-        if (explicit.isPresent()) return explicit.get();
-        String derived = name + ".etcd";
-        log.warn("'data-dir' was empty; using default", "data-dir", derived);
-        return Path.of(derived);
+        Optional<Path> explicitPath = path("data-dir");
+        if (explicitPath.isPresent()) return explicitPath.get();
+        String defaultDirectory = name + ".etcd";
+        log.warn("'data-dir' was empty; using default", "data-dir", defaultDirectory);
+        return Path.of(defaultDirectory);
     }
 
     private Optional<Path> path(String flag) {

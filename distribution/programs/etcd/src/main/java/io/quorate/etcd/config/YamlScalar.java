@@ -32,9 +32,9 @@ record YamlScalar(Kind kind, String text) {
         STRING
     }
 
-    private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
-    private static final Set<String> TRUE = Set.of("y", "yes", "true", "on");
-    private static final Set<String> FALSE = Set.of("n", "no", "false", "off");
+    private static final Set<String> NULL_WORDS = Set.of("", "~", "null", "Null", "NULL");
+    private static final Set<String> TRUE_WORDS = Set.of("y", "yes", "true", "on");
+    private static final Set<String> FALSE_WORDS = Set.of("n", "no", "false", "off");
 
     private static final Pattern INTEGER =
             Pattern.compile(
@@ -43,21 +43,22 @@ record YamlScalar(Kind kind, String text) {
     private static final Pattern FLOAT =
             Pattern.compile("[+-]?(\\.[0-9]+|[0-9]+(\\.[0-9]*)?)([eE][+-]?[0-9]+)?");
 
-    private static final ScalarResolver PLAIN =
+    private static final ScalarResolver PLAIN_RESOLVER =
             LoadSettings.builder().build().getSchema().getScalarResolver();
 
     /** Resolves a node. A quoted or explicitly tagged scalar is always a string. */
     static YamlScalar of(ScalarNode node) {
         String text = node.getValue();
-        boolean tagged =
-                node.getTag().equals(Tag.STR) && !PLAIN.resolve(text, true).equals(Tag.STR);
-        return node.getScalarStyle() == ScalarStyle.PLAIN && !tagged
-                ? plain(text)
+        boolean hasStringTag =
+                node.getTag().equals(Tag.STR)
+                        && !PLAIN_RESOLVER.resolve(text, true).equals(Tag.STR);
+        return node.getScalarStyle() == ScalarStyle.PLAIN && !hasStringTag
+                ? resolvePlain(text)
                 : new YamlScalar(Kind.STRING, text);
     }
 
-    private static YamlScalar plain(String text) {
-        if (NULLS.contains(text)) return new YamlScalar(Kind.NULL, text);
+    private static YamlScalar resolvePlain(String text) {
+        if (NULL_WORDS.contains(text)) return new YamlScalar(Kind.NULL, text);
         Optional<Boolean> bool = parseBoolean(text);
         if (bool.isPresent()) return new YamlScalar(Kind.BOOL, bool.get().toString());
         String digits = text.replace("_", "");
@@ -71,13 +72,15 @@ record YamlScalar(Kind kind, String text) {
 
     /** Parses a boolean in lower case, upper case or title case. Mixed case is not a boolean. */
     private static Optional<Boolean> parseBoolean(String text) {
-        String lower = text.toLowerCase(Locale.ROOT);
+        String lowerCaseText = text.toLowerCase(Locale.ROOT);
         boolean validCase =
-                text.equals(lower)
+                text.equals(lowerCaseText)
                         || text.equals(text.toUpperCase(Locale.ROOT))
-                        || text.substring(1).equals(lower.substring(1));
-        if (validCase && TRUE.contains(lower)) return Optional.of(true);
-        return validCase && FALSE.contains(lower) ? Optional.of(false) : Optional.empty();
+                        || text.substring(1).equals(lowerCaseText.substring(1));
+        if (validCase && TRUE_WORDS.contains(lowerCaseText)) return Optional.of(true);
+        return validCase && FALSE_WORDS.contains(lowerCaseText)
+                ? Optional.of(false)
+                : Optional.empty();
     }
 
     private static BigInteger parseInteger(Matcher integer) {
@@ -97,14 +100,14 @@ record YamlScalar(Kind kind, String text) {
      * exponents are returned unchanged.
      */
     private static String normalizeFloat(String digits) {
-        BigDecimal shortest;
+        BigDecimal decimal;
         try {
-            shortest = new BigDecimal(digits).stripTrailingZeros();
+            decimal = new BigDecimal(digits).stripTrailingZeros();
         } catch (NumberFormatException | ArithmeticException exponentOutOfRange) {
             return digits;
         }
-        boolean integral = shortest.scale() <= 0 && shortest.scale() > -21;
-        return integral ? shortest.toBigInteger().toString() : digits;
+        boolean integral = decimal.scale() <= 0 && decimal.scale() > -21;
+        return integral ? decimal.toBigInteger().toString() : digits;
     }
 
     /** Returns whether this is a number without a fractional part. */

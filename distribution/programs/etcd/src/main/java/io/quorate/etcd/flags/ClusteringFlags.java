@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Flags for cluster bootstrap, discovery, reconfiguration and auto-compaction. */
 final class ClusteringFlags {
-    /** In help order. */
+    /** The flags, in the order of the help text. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(

@@ -22,7 +22,8 @@ public final class CommandLine {
     public static Arguments parse(List<String> arguments) throws UsageException {
         GoFlags<ServerFlag> parsed = GoFlags.parse(arguments, ServerFlags::find, ServerFlags::hint);
         ParsedFlags values = new ParsedFlags();
-        parsed.assignments().forEach(given -> values.set(given.flag(), given.text()));
+        parsed.assignments()
+                .forEach(assignment -> values.set(assignment.flag(), assignment.text()));
         return new Arguments(
                 values, parsed.remainingArgs().stream().findFirst(), parsed.helpRequested());
     }
@@ -32,7 +33,7 @@ public final class CommandLine {
      *
      * @param redactor {@link ServerFlag#redact} or {@link ServerFlag#redactForHttp}
      */
-    public static List<String> redacted(
+    public static List<String> redact(
             List<String> arguments, BiFunction<ServerFlag, String, String> redactor) {
         List<String> result = new ArrayList<>(List.of("etcd"));
         Optional<ServerFlag> pendingFlag = Optional.empty();
@@ -45,13 +46,13 @@ public final class CommandLine {
                 result.add(argument);
             } else if (equals < 0) {
                 result.add(argument);
-                pendingFlag = findByArgument(argument).filter(flag -> !flag.type().isSwitch());
+                pendingFlag = findByArgument(argument).filter(flag -> !flag.type().isBooleanFlag());
             } else {
                 String value = argument.substring(equals + 1);
                 Optional<ServerFlag> flag = findByArgument(argument.substring(0, equals));
                 result.add(
                         argument.substring(0, equals + 1)
-                                + flag.map(known -> redactor.apply(known, value))
+                                + flag.map(knownFlag -> redactor.apply(knownFlag, value))
                                         .orElse(Redaction.MASK));
             }
         }
@@ -66,7 +67,9 @@ public final class CommandLine {
      * A parsed command line.
      *
      * @param positional the first argument that is not a flag
-     * @param help whether help was requested, in which case all other arguments are ignored
+     * @param helpRequested whether help was requested, in which case all other arguments are
+     *     ignored
      */
-    public record Arguments(ParsedFlags values, Optional<String> positional, boolean help) {}
+    public record Arguments(
+            ParsedFlags values, Optional<String> positional, boolean helpRequested) {}
 }

@@ -22,25 +22,28 @@ public final class ExtensionFlags {
                     "Serve the web console at /console.",
                     "Disabled in the sample configuration.");
 
-    private static final List<String> NAMES = List.of("console", "v2");
+    private static final List<String> EXTENSION_NAMES = List.of("console", "v2");
 
     private ExtensionFlags() {}
 
     public static Extensions of(ParsedFlags values) {
-        Map<String, Boolean> enabled = new HashMap<>();
-        for (String name : NAMES) {
+        Map<String, Boolean> enabledByName = new HashMap<>();
+        for (String name : EXTENSION_NAMES) {
             String flag = "enable-" + name;
-            // Enabled by default does not mean required: a custom build may omit the extension.
-            if (values.isSet(flag) || !values.bool(flag)) enabled.put(name, values.bool(flag));
+            // Only an explicit flag makes an extension required, because a custom build may omit
+            // one that is enabled by default.
+            if (values.isSet(flag) || !values.bool(flag)) {
+                enabledByName.put(name, values.bool(flag));
+            }
         }
-        Map<String, String> changed = new HashMap<>();
+        Map<String, String> nonDefaultFlags = new HashMap<>();
         for (String name : values.names()) {
             ServerFlag flag = ServerFlags.get(name);
             if (!flag.isDefault(values.string(name))) {
-                changed.put(name, redactedValue(flag, values));
+                nonDefaultFlags.put(name, redactedValue(flag, values));
             }
         }
-        return new Extensions(enabled, changed);
+        return new Extensions(enabledByName, nonDefaultFlags);
     }
 
     private static String redactedValue(ServerFlag flag, ParsedFlags values) {

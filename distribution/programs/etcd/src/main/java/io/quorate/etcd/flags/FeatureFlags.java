@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Flags for individual features, and unsafe flags. */
 final class FeatureFlags {
-    /** In help order. */
+    /** The flags, in the order of the help text. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(

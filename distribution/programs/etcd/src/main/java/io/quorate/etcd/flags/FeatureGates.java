@@ -47,7 +47,7 @@ public final class FeatureGates {
      * @param text a syntactically valid flag value
      */
     public static void check(String text) {
-        for (String gate : nonDefault(text).keySet()) {
+        for (String gate : nonDefaultGates(text).keySet()) {
             if (!SUPPORTED.contains(gate)) {
                 throw new ConfigException(
                         "feature gate "
@@ -87,7 +87,7 @@ public final class FeatureGates {
      */
     public static String normalize(String text) {
         StringBuilder result = new StringBuilder();
-        nonDefault(text)
+        nonDefaultGates(text)
                 .forEach((gate, enabled) ->
                         result.append(result.isEmpty() ? "" : ",")
                                 .append(gate)
@@ -96,8 +96,8 @@ public final class FeatureGates {
         return result.toString();
     }
 
-    private static TreeMap<String, Boolean> nonDefault(String text) {
-        TreeMap<String, Boolean> nonDefault = new TreeMap<>();
+    private static TreeMap<String, Boolean> nonDefaultGates(String text) {
+        TreeMap<String, Boolean> gates = new TreeMap<>();
         for (String part : text.split(",")) {
             if (part.isBlank()) continue;
             int equals = part.indexOf('=');
@@ -107,9 +107,9 @@ public final class FeatureGates {
             if (!DEFAULTS.containsKey(gate)) {
                 throw new InvalidValueException("unrecognized feature gate: " + gate);
             }
-            if (enabled != DEFAULTS.get(gate)) nonDefault.put(gate, enabled);
+            if (enabled != DEFAULTS.get(gate)) gates.put(gate, enabled);
         }
-        return nonDefault;
+        return gates;
     }
 
     /**
@@ -118,7 +118,7 @@ public final class FeatureGates {
      * @param text a syntactically valid flag value
      */
     public static boolean isEnabled(String gate, String text) {
-        return nonDefault(text)
+        return nonDefaultGates(text)
                 .getOrDefault(gate, Objects.requireNonNull(DEFAULTS.get(gate), gate));
     }
 

@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Flags for a single member: storage locations, listen addresses and request limits. */
 final class MemberFlags {
-    /** In help order. */
+    /** The flags, in the order of the help text. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(

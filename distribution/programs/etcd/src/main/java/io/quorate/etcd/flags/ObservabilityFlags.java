@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Flags for metrics, logging and tracing. */
 final class ObservabilityFlags {
-    /** In help order. */
+    /** The flags, in the order of the help text. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(

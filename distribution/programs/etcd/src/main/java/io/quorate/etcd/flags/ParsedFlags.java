@@ -20,7 +20,7 @@ import java.util.TreeMap;
  * thread-safe.
  */
 public final class ParsedFlags {
-    private final Map<String, String> explicit = new LinkedHashMap<>();
+    private final Map<String, String> explicitValues = new LinkedHashMap<>();
     private final Map<String, Map<String, Map<String, String>>> settings = new TreeMap<>();
 
     /**
@@ -46,7 +46,7 @@ public final class ParsedFlags {
      */
     public void set(ServerFlag flag, String text) {
         flag.type().canonicalize(text);
-        explicit.put(flag.name(), text);
+        explicitValues.put(flag.name(), text);
         if (flag.type() == Type.SETTINGS && !text.isEmpty()) {
             int dot = text.indexOf('.');
             int equals = text.indexOf('=');
@@ -58,15 +58,15 @@ public final class ParsedFlags {
 
     /** Returns the names of the flags that were set, in the order in which they were set. */
     public Set<String> names() {
-        return explicit.keySet();
+        return explicitValues.keySet();
     }
 
     public boolean isSet(String name) {
-        return explicit.containsKey(name);
+        return explicitValues.containsKey(name);
     }
 
     public String string(String name) {
-        String text = explicit.getOrDefault(name, defaults.get(name));
+        String text = explicitValues.getOrDefault(name, defaults.get(name));
         return text == null ? ServerFlags.get(name).defaultValue() : text;
     }
 
@@ -101,11 +101,11 @@ public final class ParsedFlags {
     public Map<String, String> pluginSettings(
             String plugin, String name, String kind, String selectingFlag) {
         Map<String, Map<String, String>> byPlugin = settings(name);
-        for (String other : byPlugin.keySet()) {
-            if (other.equals(plugin)) continue;
+        for (String configuredPlugin : byPlugin.keySet()) {
+            if (configuredPlugin.equals(plugin)) continue;
             throw new ConfigException(
                     "--%s refers to the %s \"%s\", but --%s is \"%s\""
-                            .formatted(name, kind, other, selectingFlag, plugin));
+                            .formatted(name, kind, configuredPlugin, selectingFlag, plugin));
         }
         return byPlugin.getOrDefault(plugin, Map.of());
     }

@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Flags that select and configure plugins. etcd has no equivalents. */
 final class PluginFlags {
-    /** In help order. */
+    /** The flags, in the order of the help text. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(

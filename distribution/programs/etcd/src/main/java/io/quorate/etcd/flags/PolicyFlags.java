@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Flags for audit logging and rate limits. etcd has no equivalents. */
 final class PolicyFlags {
-    /** In help order. */
+    /** The flags, in the order of the help text. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(

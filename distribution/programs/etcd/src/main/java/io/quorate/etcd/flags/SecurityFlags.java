@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Flags for client and peer TLS, and for authentication. */
 final class SecurityFlags {
-    /** In help order. */
+    /** The flags, in the order of the help text. */
     static final List<ServerFlag> ALL =
             List.of(
                     ServerFlag.of(

@@ -90,7 +90,7 @@ public record ServerFlag(
 
     @Override
     public boolean isBoolean() {
-        return type.isSwitch();
+        return type.isBooleanFlag();
     }
 
     @Override
@@ -206,13 +206,13 @@ public record ServerFlag(
         URLS("URLs, comma-separated") {
             @Override
             String canonicalize(String text) {
-                return urls(text);
+                return canonicalizeUrls(text);
             }
         },
         ORIGINS("URLs or *, comma-separated") {
             @Override
             String canonicalize(String text) {
-                return text.equals("*") ? text : urls(text);
+                return text.equals("*") ? text : canonicalizeUrls(text);
             }
         },
         /** A comma-separated string, both on the command line and in the configuration file. */
@@ -222,13 +222,13 @@ public record ServerFlag(
         CLUSTER_STATE("new or existing") {
             @Override
             String canonicalize(String text) {
-                return oneOf(text, "new", "existing");
+                return requireOneOf(text, "new", "existing");
             }
         },
         DISCOVERY_FALLBACK("exit or proxy") {
             @Override
             String canonicalize(String text) {
-                return oneOf(text, "exit", "proxy");
+                return requireOneOf(text, "exit", "proxy");
             }
         },
         V2_DEPRECATION("phase") {
@@ -295,25 +295,25 @@ public record ServerFlag(
         }
 
         /** Returns whether {@code -flag} without a value means {@code -flag=true}. */
-        boolean isSwitch() {
+        boolean isBooleanFlag() {
             return this == BOOL || this == IGNORED;
         }
 
         /** Runs a parser and shortens its error message, as Go's {@code flag} package does. */
-        private static String withShortError(Supplier<Object> value) {
+        private static String withShortError(Supplier<Object> parser) {
             try {
-                return value.get().toString();
+                return parser.get().toString();
             } catch (InvalidValueException e) {
                 throw new InvalidValueException(
                         e.isOutOfRange() ? "value out of range" : "parse error");
             }
         }
 
-        private static String urls(String text) {
+        private static String canonicalizeUrls(String text) {
             return String.join(",", MemberUrl.toStrings(MemberUrl.parseList(text)));
         }
 
-        private static String oneOf(String text, String... choices) {
+        private static String requireOneOf(String text, String... choices) {
             List<String> allowed = Arrays.asList(choices);
             if (!allowed.contains(text)) throw new InvalidValueException("invalid value");
             return text;

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /** The table of all flags: those of etcd 3.7 and Quorate's own. */
 public final class ServerFlags {
-    /** In help order. */
+    /** All flags, in the order of the help text. */
     public static final List<ServerFlag> ALL =
             Stream.of(
                             MemberFlags.ALL,
@@ -66,13 +66,13 @@ public final class ServerFlags {
 
     /** Returns a suggestion for an unknown flag, or an empty string if there is none. */
     static String hint(String name) {
-        String removed = LegacyFlags.REMOVED.get(name);
-        if (removed != null) return removed;
+        String removalHint = LegacyFlags.REMOVED.get(name);
+        if (removalHint != null) return removalHint;
         if (name.startsWith("experimental-") && BY_NAME.containsKey(name.substring(13))) {
             return "use --" + name.substring(13);
         }
         return ClosestMatch.find(name, BY_NAME.keySet())
-                .map(nearest -> "did you mean --" + nearest + "?")
+                .map(nearestName -> "did you mean --" + nearestName + "?")
                 .orElse("");
     }
 }

@@ -30,7 +30,7 @@ final class JsonLogger implements System.Logger {
 
     @Override
     public boolean isLoggable(Level level) {
-        return level != Level.OFF && logger.isEnabledForLevel(translate(level));
+        return level != Level.OFF && logger.isEnabledForLevel(toSlf4jLevel(level));
     }
 
     @Override
@@ -39,7 +39,7 @@ final class JsonLogger implements System.Logger {
             @Nullable ResourceBundle bundle,
             @Nullable String message,
             @Nullable Throwable thrown) {
-        if (isLoggable(level)) write(level, localized(bundle, message), Map.of(), thrown);
+        if (isLoggable(level)) write(level, localize(bundle, message), Map.of(), thrown);
     }
 
     @Override
@@ -54,20 +54,20 @@ final class JsonLogger implements System.Logger {
                 && parameters[0] instanceof Map<?, ?> fields) {
             write(level, format, fields, null);
         } else {
-            write(level, formatted(localized(bundle, format), parameters), Map.of(), null);
+            write(level, formatMessage(localize(bundle, format), parameters), Map.of(), null);
         }
     }
 
     private void write(
             Level level, @Nullable String message, Map<?, ?> fields, @Nullable Throwable thrown) {
-        LoggingEventBuilder event = logger.atLevel(translate(level)).setCause(thrown);
+        LoggingEventBuilder event = logger.atLevel(toSlf4jLevel(level)).setCause(thrown);
         for (Map.Entry<?, ?> field : fields.entrySet()) {
             event = event.addKeyValue(String.valueOf(field.getKey()), field.getValue());
         }
         event.log(message);
     }
 
-    private static org.slf4j.event.Level translate(Level level) {
+    private static org.slf4j.event.Level toSlf4jLevel(Level level) {
         return switch (level) {
             case ALL, TRACE, DEBUG -> org.slf4j.event.Level.DEBUG;
             case INFO -> org.slf4j.event.Level.INFO;
@@ -76,7 +76,7 @@ final class JsonLogger implements System.Logger {
         };
     }
 
-    private static @Nullable String localized(
+    private static @Nullable String localize(
             @Nullable ResourceBundle bundle, @Nullable String key) {
         return bundle != null && key != null && bundle.containsKey(key)
                 ? bundle.getString(key)
@@ -87,7 +87,7 @@ final class JsonLogger implements System.Logger {
      * Formats a message, or returns it unchanged if it is not a valid {@link MessageFormat}
      * pattern.
      */
-    private static @Nullable String formatted(
+    private static @Nullable String formatMessage(
             @Nullable String format, Object @Nullable ... parameters) {
         if (format == null || parameters == null || parameters.length == 0) return format;
         try {

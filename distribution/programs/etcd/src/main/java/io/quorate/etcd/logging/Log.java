@@ -40,7 +40,10 @@ import java.util.Set;
  * Thread-safe.
  */
 public final class Log {
-    /** The parent of all our loggers. Other loggers report only warnings, except at level debug. */
+    /**
+     * The parent of all Quorate loggers. Third-party loggers report only warnings and errors,
+     * unless the level is debug.
+     */
     static final String SERVER_LOGGER = "io.quorate";
 
     /** Logback has no level above error, so fatal events have a logger that is never disabled. */
@@ -77,13 +80,16 @@ public final class Log {
     /**
      * Reconfigures the log for all subsequent messages.
      *
-     * @param names {@code default}, {@code stderr}, {@code stdout}, or paths of files to append to
+     * @param outputNames {@code default}, {@code stderr}, {@code stdout}, or paths of files to
+     *     append to
      * @param rotation the rotation policy for files; empty to disable rotation
      * @throws ConfigException if an output cannot be opened or the outputs conflict
      */
     public void configure(
-            Settings settings, List<String> names, Optional<RotatingFile.RotationConfig> rotation) {
-        apply(settings, open(names.isEmpty() ? List.of("default") : names, rotation));
+            Settings settings,
+            List<String> outputNames,
+            Optional<RotatingFile.RotationConfig> rotation) {
+        apply(settings, open(outputNames.isEmpty() ? List.of("default") : outputNames, rotation));
     }
 
     private void apply(Settings settings, List<OutputStream> outputs) {
@@ -126,7 +132,7 @@ public final class Log {
         log(logger(FATAL_LOGGER).atError(), message, fields);
     }
 
-    public boolean enabled(Level level) {
+    public boolean isEnabled(Level level) {
         return level.compareTo(threshold) >= 0;
     }
 
@@ -138,13 +144,13 @@ public final class Log {
     }
 
     private List<OutputStream> open(
-            List<String> names, Optional<RotatingFile.RotationConfig> rotation) {
-        if (names.size() > 1 && names.contains("default")) {
+            List<String> outputNames, Optional<RotatingFile.RotationConfig> rotation) {
+        if (outputNames.size() > 1 && outputNames.contains("default")) {
             throw new ConfigException("multi logoutput for \"default\" is not supported yet");
         }
-        if (names.contains("/dev/null")) return List.of();
+        if (outputNames.contains("/dev/null")) return List.of();
         Set<String> targets = new LinkedHashSet<>();
-        for (String name : names) targets.add(name.equals("default") ? "stderr" : name);
+        for (String name : outputNames) targets.add(name.equals("default") ? "stderr" : name);
         List<OutputStream> outputs = new ArrayList<>();
         for (String target : targets) outputs.add(open(target, rotation));
         return List.copyOf(outputs);
@@ -228,7 +234,8 @@ public final class Log {
 
     /** Holds the log of SLF4J's global context, which is initialized on first use. */
     private static final class Global {
-        // If another SLF4J provider is on the module path, only SLF4J's own events go there.
+        // If another SLF4J provider is on the module path, it receives only the events that are
+        // logged directly through SLF4J.
         static final Log LOG =
                 new Log(
                         LoggerFactory.getILoggerFactory() instanceof LoggerContext global
@@ -259,7 +266,8 @@ public final class Log {
                 target.write(line, offset, length);
                 target.flush();
             } catch (IOException e) {
-                // There is nowhere to report this, and it must not stop the member.
+                // There is nowhere to report the error, and a failed log write must not stop the
+                // member.
             }
         }
     }

@@ -86,7 +86,7 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
         line.put("caller", caller());
         line.put("msg", String.valueOf(event.getFormattedMessage()));
         line.putAll(fields(event));
-        return json(JsonWriter.plain(), line).toString();
+        return writeJson(JsonWriter.plain(), line).toString();
     }
 
     private static String consoleLine(ILoggingEvent event) {
@@ -96,7 +96,7 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
                 .add(Redaction.maskUrlCredentials(String.valueOf(event.getFormattedMessage())));
         Map<String, Object> fields = fields(event);
         Object trace = fields.remove("stacktrace");
-        if (!fields.isEmpty()) line.add(json(JsonWriter.spaced(), fields).toString());
+        if (!fields.isEmpty()) line.add(writeJson(JsonWriter.spaced(), fields).toString());
         return line + (trace == null ? "" : "\n" + Redaction.maskUrlCredentials(trace.toString()));
     }
 
@@ -140,7 +140,7 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
         return fields;
     }
 
-    private static JsonWriter json(JsonWriter json, @Nullable Object value) {
+    private static JsonWriter writeJson(JsonWriter json, @Nullable Object value) {
         return switch (value) {
             case null -> json.nullValue();
             case Boolean bool -> json.value(bool);
@@ -148,16 +148,16 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
             case Float number -> json.value(number);
             case Number number -> json.value(number.longValue());
             case Duration duration -> json.value(GoDurations.format(duration));
-            case Throwable failure -> json(json, message(failure));
-            case Optional<?> optional -> json(json, optional.orElse(null));
+            case Throwable failure -> writeJson(json, message(failure));
+            case Optional<?> optional -> writeJson(json, optional.orElse(null));
             case Map<?, ?> map -> {
                 json.beginObject();
-                map.forEach((name, field) -> json(json.name(String.valueOf(name)), field));
+                map.forEach((name, field) -> writeJson(json.name(String.valueOf(name)), field));
                 yield json.endObject();
             }
             case Collection<?> values -> {
                 json.beginArray();
-                values.forEach(element -> json(json, element));
+                values.forEach(element -> writeJson(json, element));
                 yield json.endArray();
             }
             default -> json.value(Redaction.maskUrlCredentials(value.toString()));
@@ -172,12 +172,12 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
     /** Returns the location of the logging statement as {@code package/File.java:line}. */
     private static String caller() {
         return STACK.walk(frames ->
-                        frames.filter(frame -> !isLogging(frame.getClassName())).findFirst())
+                        frames.filter(frame -> !isLoggingClass(frame.getClassName())).findFirst())
                 .map(ZapEncoder::location)
                 .orElse("");
     }
 
-    private static boolean isLogging(String className) {
+    private static boolean isLoggingClass(String className) {
         return LOGGING_CLASSES.contains(className)
                 || LOGGING_PREFIXES.stream().anyMatch(className::startsWith);
     }

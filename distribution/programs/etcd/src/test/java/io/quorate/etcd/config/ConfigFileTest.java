@@ -215,10 +215,10 @@ class ConfigFileTest {
                 "client-transport-security: x | string x | client-transport-security | a block",
             })
     void typeErrorNamesKeyLineAndExpectedType(
-            String yaml, String found, String key, String expected) {
+            String yaml, String foundType, String key, String expected) {
         String message = readError(yaml.replace("'", ""));
         assertTrue(
-                message.contains("line 1: cannot unmarshal " + found + " into " + key + ","),
+                message.contains("line 1: cannot unmarshal " + foundType + " into " + key + ","),
                 message);
         assertTrue(message.contains(expected), message);
     }
@@ -246,10 +246,10 @@ class ConfigFileTest {
     @Test
     void rejectsMalformedYamlAndMissingFile() {
         assertTrue(readError("\tname: x").startsWith("error converting YAML to JSON: yaml: "));
-        Path missing = directory.resolve("missing");
+        Path missingFile = directory.resolve("missing");
         assertEquals(
-                "open " + missing + ": no such file or directory",
-                assertThrows(ConfigException.class, () -> ConfigFile.read(missing, log.log()))
+                "open " + missingFile + ": no such file or directory",
+                assertThrows(ConfigException.class, () -> ConfigFile.read(missingFile, log.log()))
                         .getMessage());
     }
 

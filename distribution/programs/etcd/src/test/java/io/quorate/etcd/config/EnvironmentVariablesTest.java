@@ -41,13 +41,14 @@ class EnvironmentVariablesTest {
     @Test
     @Tag("EN-02")
     void settingBothFlagAndVariableFails() {
-        ShadowedVariableException shadowed =
+        ShadowedVariableException exception =
                 assertThrows(
                         ShadowedVariableException.class,
                         () -> apply(Map.of("ETCD_NAME", "a"), "--name", "a"));
-        assertEquals("ETCD_NAME", shadowed.variable);
+        assertEquals("ETCD_NAME", exception.variable);
         assertTrue(
-                shadowed.getMessage()
+                exception
+                        .getMessage()
                         .startsWith(
                                 "conflicting environment variable is shadowed by corresponding"
                                         + " command-line flag (either unset environment variable or"
@@ -82,10 +83,10 @@ class EnvironmentVariablesTest {
 
     @Test
     void invalidValueErrorNamesVariable() {
-        ConfigException rejected =
+        ConfigException exception =
                 assertThrows(ConfigException.class, () -> apply(Map.of("ETCD_PRE_VOTE", "maybe")));
         assertEquals(
-                "invalid value \"maybe\" for ETCD_PRE_VOTE: parse error", rejected.getMessage());
+                "invalid value \"maybe\" for ETCD_PRE_VOTE: parse error", exception.getMessage());
     }
 
     private ParsedFlags apply(Map<String, String> environment, String... arguments)

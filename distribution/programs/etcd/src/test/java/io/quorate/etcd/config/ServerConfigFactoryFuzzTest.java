@@ -50,8 +50,8 @@ class ServerConfigFactoryFuzzTest {
 
     @Test
     void deepNestingAndHugeExponentAreConfigurationErrors() {
-        String nested = "unknown: " + "[".repeat(101) + "]".repeat(101);
-        for (String text : List.of(nested, "heartbeat-interval: 1e99999999999")) {
+        String deeplyNestedYaml = "unknown: " + "[".repeat(101) + "]".repeat(101);
+        for (String text : List.of(deeplyNestedYaml, "heartbeat-interval: 1e99999999999")) {
             assertThrows(ConfigException.class, () -> yaml(text.getBytes(UTF_8)));
         }
     }
@@ -60,17 +60,17 @@ class ServerConfigFactoryFuzzTest {
     @FuzzTarget(rejects = UsageException.class, maxLength = 512)
     void flags(byte[] input) throws UsageException {
         List<String> arguments = List.of(new String(input, UTF_8).split("\n"));
-        CommandLine.redacted(arguments, ServerFlag::redact);
+        CommandLine.redact(arguments, ServerFlag::redact);
         CommandLine.parse(arguments);
     }
 
     /** Returns one flag of each type, with its default value. */
     static List<String> flagsSeeds() {
-        Map<ServerFlag.Type, String> byType = new TreeMap<>();
+        Map<ServerFlag.Type, String> argumentByType = new TreeMap<>();
         for (ServerFlag flag : ServerFlags.ALL) {
-            byType.putIfAbsent(flag.type(), "--" + flag.name() + "=" + flag.defaultValue());
+            argumentByType.putIfAbsent(flag.type(), "--" + flag.name() + "=" + flag.defaultValue());
         }
-        List<String> seeds = new ArrayList<>(byType.values());
+        List<String> seeds = new ArrayList<>(argumentByType.values());
         seeds.add("-name\na\n--feature-gates=LeaseCheckpoint=true\n--cors\nhttp://a:1\n--");
         return seeds;
     }

@@ -78,8 +78,8 @@ class CommandLineTest {
                         + " \"zzz\"",
             })
     void invalidFlagIsRejectedWithGoMessage(String line, String message) {
-        String first = parseError(line).lines().findFirst().orElseThrow();
-        assertEquals(message, first);
+        String firstLine = parseError(line).lines().findFirst().orElseThrow();
+        assertEquals(message, firstLine);
     }
 
     @ParameterizedTest
@@ -136,7 +136,7 @@ class CommandLineTest {
     @ParameterizedTest
     @ValueSource(strings = {"-h", "--help", "-help", "--h", "-h=false"})
     void helpFlagOverridesOtherArguments(String flag) throws UsageException {
-        assertTrue(parse("--name a " + flag + " --nonsense").help());
+        assertTrue(parse("--name a " + flag + " --nonsense").helpRequested());
     }
 
     @Test

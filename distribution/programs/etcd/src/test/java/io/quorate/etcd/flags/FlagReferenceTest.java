@@ -14,16 +14,16 @@ import java.nio.file.Path;
  * changing a flag, regenerate them with {@code -Dquorate.write.docs=true}.
  */
 class FlagReferenceTest {
-    private static final String BEGIN = "<!-- flags: made from the table in the code -->\n";
-    private static final String END = "<!-- end of flags -->\n";
+    private static final String BEGIN_MARKER = "<!-- flags: made from the table in the code -->\n";
+    private static final String END_MARKER = "<!-- end of flags -->\n";
 
     @Test
     void referencePageMatchesFlagTable() throws IOException {
         Path referencePage = referencePage();
         String text = java.nio.file.Files.readString(referencePage);
-        int begin = text.indexOf(BEGIN) + BEGIN.length();
-        int end = text.indexOf(END);
-        String expected = text.substring(0, begin) + tables() + text.substring(end);
+        int begin = text.indexOf(BEGIN_MARKER) + BEGIN_MARKER.length();
+        int end = text.indexOf(END_MARKER);
+        String expected = text.substring(0, begin) + renderTables() + text.substring(end);
         if (Boolean.getBoolean("quorate.write.docs")) {
             java.nio.file.Files.writeString(referencePage, expected);
             return;
@@ -31,7 +31,7 @@ class FlagReferenceTest {
         assertEquals(expected, text, "run this test with -Dquorate.write.docs=true");
     }
 
-    private static String tables() {
+    private static String renderTables() {
         StringBuilder text = new StringBuilder();
         for (Section section : Section.values()) {
             text.append("\n### ").append(section.title).append("\n\n");

@@ -60,18 +60,20 @@ class FlagTableTest {
          * string.
          */
         Optional<String[]> invalidValueAndError() {
-            String invalid = "invalid value \"?\" for flag -" + flag + ": ";
+            String errorPrefix = "invalid value \"?\" for flag -" + flag + ": ";
             return switch (type) {
                 case "bool" ->
                         invalidCase("invalid boolean value \"?\" for -" + flag + ": parse error");
-                case "uint", "int", "duration" -> invalidCase(invalid + "parse error");
+                case "uint", "int", "duration" -> invalidCase(errorPrefix + "parse error");
                 case "uint32" ->
-                        invalidCase(invalid + "strconv.ParseUint: parsing \"?\": invalid syntax");
+                        invalidCase(
+                                errorPrefix + "strconv.ParseUint: parsing \"?\": invalid syntax");
                 case "urls", "origins" ->
-                        invalidCase(invalid + "URL scheme must be http, https, unix, or unixs: ?");
-                case "gates" -> invalidCase(invalid + "missing bool value for ?");
-                case "level" -> invalidCase(invalid + "unrecognized level: \"?\"");
-                case "choice" -> invalidCase(invalid + "invalid value");
+                        invalidCase(
+                                errorPrefix + "URL scheme must be http, https, unix, or unixs: ?");
+                case "gates" -> invalidCase(errorPrefix + "missing bool value for ?");
+                case "level" -> invalidCase(errorPrefix + "unrecognized level: \"?\"");
+                case "choice" -> invalidCase(errorPrefix + "invalid value");
                 default -> Optional.empty();
             };
         }
@@ -100,7 +102,7 @@ class FlagTableTest {
         ServerFlag flag = ServerFlags.get(name);
         assertTrue(flag.isDefault(spec.defaultValue), name + " is " + flag.defaultValue());
         assertEquals("ETCD_" + name.toUpperCase().replace('-', '_'), flag.environmentVariable());
-        assertEquals(spec.type.equals("bool"), flag.type().isSwitch());
+        assertEquals(spec.type.equals("bool"), flag.type().isBooleanFlag());
         assertFalse(
                 spec.type.matches("bool|u?int.*|duration")
                         && flag.isDefault(spec.nonDefaultValue()),
@@ -133,17 +135,19 @@ class FlagTableTest {
                     default -> throw new IllegalArgumentException(spec.support);
                 };
         assertEquals(support, ServerFlags.get(name).support(), name);
-        List<String> line = List.of("--" + name + "=" + spec.nonDefaultValue());
+        List<String> arguments = List.of("--" + name + "=" + spec.nonDefaultValue());
         switch (support) {
             case SUPPORTED -> {
                 // The effect of each supported flag is tested elsewhere.
             }
             case NO_EFFECT -> {
-                assertTrue(launcher().configure(line, CommandLine.parse(line)).isPresent(), name);
+                assertTrue(
+                        launcher().configure(arguments, CommandLine.parse(arguments)).isPresent(),
+                        name);
                 assertTrue(log.containsLine("\"flag-name\":\"" + name + "\""), log.text());
             }
             case DEFAULT_ONLY -> {
-                assertEquals(1, launcher().run(line), name);
+                assertEquals(1, launcher().run(arguments), name);
                 assertTrue(log.containsLine("failed to verify flags", "--" + name), log.text());
             }
         }
@@ -151,9 +155,9 @@ class FlagTableTest {
 
     @Test
     void flagNamesMatchEtcd() throws IOException {
-        Set<String> listed = new TreeSet<>();
-        specs().forEach(spec -> listed.add((String) spec.get()[0]));
-        List<String> defined = new ArrayList<>();
+        Set<String> expectedNames = new TreeSet<>();
+        specs().forEach(spec -> expectedNames.add((String) spec.get()[0]));
+        List<String> actualNames = new ArrayList<>();
         for (ServerFlag flag : ServerFlags.ALL) {
             boolean quorateOnly =
                     flag.section() == Section.STORAGE
@@ -161,10 +165,11 @@ class FlagTableTest {
                             || flag.section() == Section.CONSOLE
                             || flag.section() == Section.LEGACY
                             || flag.name().equals("version");
-            if (!quorateOnly) defined.add(flag.name());
+            if (!quorateOnly) actualNames.add(flag.name());
         }
         assertEquals(
-                String.join("\n", listed), String.join("\n", defined.stream().sorted().toList()));
+                String.join("\n", expectedNames),
+                String.join("\n", actualNames.stream().sorted().toList()));
     }
 
     @Test

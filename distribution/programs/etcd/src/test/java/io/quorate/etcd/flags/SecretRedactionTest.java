@@ -34,16 +34,16 @@ class SecretRedactionTest {
         var bytes = new ByteArrayOutputStream();
         var err = new PrintStream(bytes, true);
         var launcher = new Launcher(environment, Optional.empty(), log.log(), err, err);
-        List<String> all = List.of(arguments);
+        List<String> argumentList = List.of(arguments);
         try {
-            launcher.configure(all, CommandLine.parse(all))
+            launcher.configure(argumentList, CommandLine.parse(argumentList))
                     .ifPresent(config ->
                             err.print(
                                     config.http().extensions()
                                             + " "
                                             + config.http().commandLine()));
         } catch (UsageException e) {
-            launcher.run(all);
+            launcher.run(argumentList);
         }
         return bytes + log.text();
     }
@@ -74,10 +74,10 @@ class SecretRedactionTest {
 
     @Test
     void everySecretFlagIsRedactedInEveryForm() throws IOException {
-        List<String> covered = new ArrayList<>();
+        List<String> coveredFlags = new ArrayList<>();
         for (ServerFlag flag : ServerFlags.ALL) {
             for (String value : secretValues(flag)) {
-                covered.add(flag.name());
+                coveredFlags.add(flag.name());
                 assertRedacted(output(Map.of(), "--" + flag.name(), value));
                 assertRedacted(output(Map.of(), "-" + flag.name() + "=" + value));
                 assertRedacted(output(Map.of(), "---" + flag.name() + "=" + value));
@@ -86,7 +86,8 @@ class SecretRedactionTest {
             }
             if (flag.name().matches(".*(password|passphrase|secret).*")) {
                 assertTrue(
-                        covered.contains(flag.name()), flag.name() + " must be of type PASSWORD");
+                        coveredFlags.contains(flag.name()),
+                        flag.name() + " must be of type PASSWORD");
             }
         }
         assertRedacted(output(Map.of(), "--discovery-proxy=u:" + SECRET + "@proxy:3128"));

@@ -25,66 +25,68 @@ class LogTest {
     private static final Log.Settings CONSOLE =
             new Log.Settings(Log.Level.INFO, Log.Format.CONSOLE);
 
-    private final CapturedLog captured = new CapturedLog();
+    private final CapturedLog capturedLog = new CapturedLog();
     @TempDir Path directory;
 
     @Test
     @Tag("PK-14")
     void jsonLineHasLevelTimestampCallerMessageAndFields() {
-        captured.log()
+        capturedLog
+                .log()
                 .info("hello \"you\"\n", "took", Duration.ofMinutes(1), "urls", List.of("a", "b"));
         assertTrue(
-                captured.text()
+                capturedLog
+                        .text()
                         .matches(
                                 "\\{\"level\":\"info\","
                                         + "\"ts\":\"\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d\\.\\d{6}(Z|[+-]\\d{4})\","
                                         + "\"caller\":\"logging/LogTest\\.java:\\d+\","
                                         + "\"msg\":\"hello \\\\\"you\\\\\"\\\\n\","
                                         + "\"took\":\"1m0s\",\"urls\":\\[\"a\",\"b\"\\]\\}\n"),
-                captured.text());
+                capturedLog.text());
     }
 
     @Test
     @Tag("PK-14")
     void stackTraceIsLoggedOnlyAtErrorLevel() {
         Exception failure = new IllegalStateException("broken");
-        captured.log().warn("w", "error", failure);
-        assertTrue(captured.containsLine("\"msg\":\"w\"", "\"error\":\"broken\"}"));
-        captured.log().error("e", "error", failure);
+        capturedLog.log().warn("w", "error", failure);
+        assertTrue(capturedLog.containsLine("\"msg\":\"w\"", "\"error\":\"broken\"}"));
+        capturedLog.log().error("e", "error", failure);
         assertTrue(
-                captured.containsLine(
+                capturedLog.containsLine(
                         "\"error\":\"broken\",\"stacktrace\":\"java.lang.IllegalStateException"));
     }
 
     @Test
     void mapParameterBecomesFieldsAndMessageIsVerbatim() {
-        System.Logger logger = new JsonLogger("io.quorate.engine.node", captured.log());
+        System.Logger logger = new JsonLogger("io.quorate.engine.node", capturedLog.log());
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("local-member-id", "ab");
         logger.log(System.Logger.Level.INFO, "a {b} 'c'", fields);
-        assertTrue(captured.containsLine("\"msg\":\"a {b} 'c'\",\"local-member-id\":\"ab\""));
-        assertFalse(captured.containsLine("\"logger\""));
+        assertTrue(capturedLog.containsLine("\"msg\":\"a {b} 'c'\",\"local-member-id\":\"ab\""));
+        assertFalse(capturedLog.containsLine("\"logger\""));
     }
 
     @Test
-    void thirdPartyLoggersAreNamedAndDemoted() {
-        System.Logger logger = new JsonLogger("io.helidon.webserver", captured.log());
+    void thirdPartyLoggersAreNamedAndLogOnlyWarnings() {
+        System.Logger logger = new JsonLogger("io.helidon.webserver", capturedLog.log());
         logger.log(System.Logger.Level.INFO, "bound");
         logger.log(System.Logger.Level.WARNING, "odd {0}", "thing");
-        assertFalse(captured.containsLine("bound"));
+        assertFalse(capturedLog.containsLine("bound"));
         assertTrue(
-                captured.containsLine(
+                capturedLog.containsLine(
                         "\"logger\":\"io.helidon.webserver\"", "\"msg\":\"odd thing\""));
-        new JsonLogger("io.quorate.engine.raft", captured.log())
+        new JsonLogger("io.quorate.engine.raft", capturedLog.log())
                 .log(System.Logger.Level.INFO, "became leader");
-        assertTrue(captured.containsLine("\"logger\":\"raft\"", "became leader"));
+        assertTrue(capturedLog.containsLine("\"logger\":\"raft\"", "became leader"));
     }
 
     @Test
     @Tag("PK-16")
     void repeatedMessagesAreSampled() {
-        for (int i = 0; i < 1000; i++) captured.log().info("again");
-        long lines = captured.text().lines().count();
+        for (int i = 0; i < 1000; i++) capturedLog.log().info("again");
+        long lines = capturedLog.text().lines().count();
         // The first 100 plus 9 samples; the count restarts whenever the clock enters a new second.
         assertTrue(lines >= 109 && lines < 1000, "lines " + lines);
     }
@@ -94,7 +96,7 @@ class LogTest {
     @Tag("PK-17")
     void writesConsoleFormatToFile() throws IOException {
         Path file = directory.resolve("log");
-        Log log = captured.log();
+        Log log = capturedLog.log();
         log.configure(CONSOLE, List.of(file.toString()), Optional.empty());
         log.info("started", "args", List.of("a", "b"), "n", 1);
         String line = java.nio.file.Files.readString(file);
@@ -109,9 +111,9 @@ class LogTest {
     void messagesBelowLevelAreDropped() {
         assertEquals(Log.Level.WARN, Log.Level.parse("warn"));
         assertEquals(Log.Level.INFO, Log.Level.parse(""));
-        Log log = captured.log();
-        assertFalse(log.enabled(Log.Level.DEBUG));
-        assertTrue(log.enabled(Log.Level.FATAL));
+        Log log = capturedLog.log();
+        assertFalse(log.isEnabled(Log.Level.DEBUG));
+        assertTrue(log.isEnabled(Log.Level.FATAL));
         assertEquals(
                 "unrecognized level: \"zzz\"",
                 assertThrows(ConfigException.class, () -> Log.Level.parse("zzz")).getMessage());
@@ -119,32 +121,32 @@ class LogTest {
 
     @Test
     void onlyFatalEventsAreLoggedAboveLevelError() {
-        Log log = captured.log();
+        Log log = capturedLog.log();
         log.configure(
                 new Log.Settings(Log.Level.PANIC, Log.Format.JSON), List.of(), Optional.empty());
         log.error("dropped");
         log.logger("library").error("dropped");
         log.fatal("stopping");
-        assertFalse(captured.containsLine("dropped"));
-        assertTrue(captured.containsLine("\"level\":\"fatal\"", "\"msg\":\"stopping\""));
-        assertFalse(captured.containsLine("\"logger\""));
+        assertFalse(capturedLog.containsLine("dropped"));
+        assertTrue(capturedLog.containsLine("\"level\":\"fatal\"", "\"msg\":\"stopping\""));
+        assertFalse(capturedLog.containsLine("\"logger\""));
     }
 
     @Test
     void slf4jEventsHaveTheirArgumentsCauseAndCaller() {
-        captured.log().logger("library").warn("took {} ms", 5, new IOException("slow"));
+        capturedLog.log().logger("library").warn("took {} ms", 5, new IOException("slow"));
         assertTrue(
-                captured.containsLine(
+                capturedLog.containsLine(
                         "\"logger\":\"library\",\"caller\":\"logging/LogTest.java:",
                         "\"msg\":\"took 5 ms\",\"error\":\"slow\"}"),
-                captured.text());
+                capturedLog.text());
     }
 
     @Test
     void loggingResumesAfterAFailedWrite() {
-        var written = new ByteArrayOutputStream();
-        var failsOnce =
-                new FilterOutputStream(written) {
+        var output = new ByteArrayOutputStream();
+        var failOnceStream =
+                new FilterOutputStream(output) {
                     private boolean failed;
 
                     @Override
@@ -157,26 +159,30 @@ class LogTest {
                         }
                     }
                 };
-        Log log = new Log(Log.newContext(), failsOnce);
+        Log log = new Log(Log.newContext(), failOnceStream);
         log.info("lost");
         log.info("written");
-        assertEquals(1, written.toString().lines().count());
-        assertTrue(written.toString().contains("\"msg\":\"written\""));
+        assertEquals(1, output.toString().lines().count());
+        assertTrue(output.toString().contains("\"msg\":\"written\""));
     }
 
     @Test
     @Tag("FL-83")
     void invalidOutputsAreRejected() {
-        Log log = captured.log();
-        Path missing = directory.resolve("no").resolve("x");
+        Log log = capturedLog.log();
+        Path missingFile = directory.resolve("no").resolve("x");
         assertEquals(
-                "open sink \"" + missing + "\": open " + missing + ": no such file or directory",
+                "open sink \""
+                        + missingFile
+                        + "\": open "
+                        + missingFile
+                        + ": no such file or directory",
                 assertThrows(
                                 ConfigException.class,
                                 () ->
                                         log.configure(
                                                 CONSOLE,
-                                                List.of(missing.toString()),
+                                                List.of(missingFile.toString()),
                                                 Optional.empty()))
                         .getMessage());
         assertEquals(

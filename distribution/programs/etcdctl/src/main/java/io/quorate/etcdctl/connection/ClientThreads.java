@@ -16,7 +16,7 @@ public final class ClientThreads {
     /** Bounds the wait for a client that is closing its connection to an unresponsive server. */
     private static final long JOIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private static final Queue<Thread> STARTED = new ConcurrentLinkedQueue<>();
+    private static final Queue<Thread> THREADS = new ConcurrentLinkedQueue<>();
     private static final ThreadFactory FACTORY =
             Thread.ofPlatform().daemon().name("etcdctl-", 0).factory();
 
@@ -24,9 +24,9 @@ public final class ClientThreads {
 
     /** Creates a tracked daemon thread; usable as a {@link ThreadFactory}. */
     static Thread create(Runnable task) {
-        STARTED.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
+        THREADS.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
         Thread thread = FACTORY.newThread(task);
-        STARTED.add(thread);
+        THREADS.add(thread);
         return thread;
     }
 
@@ -34,7 +34,7 @@ public final class ClientThreads {
     public static void awaitTermination() {
         long deadline = System.nanoTime() + JOIN_TIMEOUT_NANOS;
         try {
-            for (Thread thread : STARTED) {
+            for (Thread thread : THREADS) {
                 long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
                 if (remainingMillis <= 0) return;
                 if (thread.getState() != Thread.State.NEW) thread.join(remainingMillis);

@@ -54,12 +54,12 @@ public final class CommandContext {
      * @throws ExitException if a flag or variable is invalid
      */
     public static CommandContext create(Invocation invocation) {
-        boolean watch = invocation.command().name().equals("watch");
+        boolean isWatchCommand = invocation.command().name().equals("watch");
         FlagValues flags =
                 EnvironmentFlags.apply(
                         invocation,
                         GlobalFlags.VARIABLE_PREFIX,
-                        watch ? WATCH_VARIABLES : Set.of());
+                        isWatchCommand ? WATCH_VARIABLES : Set.of());
         if (flags.getBoolean("debug")) printVariables(invocation, flags);
         ClientConfig config = config(flags, invocation.terminal());
         Printer printer =
@@ -132,8 +132,8 @@ public final class CommandContext {
     }
 
     /** Returns a client for another cluster, without a request timeout. */
-    public EtcdctlClient connectWithoutTimeout(ClientConfig other) {
-        return connect(other, Duration.ZERO);
+    public EtcdctlClient connectWithoutTimeout(ClientConfig otherConfig) {
+        return connect(otherConfig, Duration.ZERO);
     }
 
     /** Returns a client for a single endpoint. */
@@ -163,7 +163,7 @@ public final class CommandContext {
 
     private static ClientConfig config(FlagValues flags, Terminal terminal) {
         List<String> endpoints = endpoints(flags, terminal);
-        TlsFiles files = TlsFiles.of(flags);
+        TlsOptions tlsOptions = TlsOptions.of(flags);
         Optional<ClientConfig.Credentials> credentials =
                 CredentialPrompt.resolve(
                         flags.getString("user"),
@@ -176,12 +176,13 @@ public final class CommandContext {
                         .withKeepAlive(
                                 flags.getDuration("keepalive-time"),
                                 flags.getDuration("keepalive-timeout"))
-                        .withLimits(
-                                limit(flags.getLong("max-request-bytes"), DEFAULT_MAX_SEND_BYTES),
-                                limit(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))
+                        .withMaxMessageBytes(
+                                limitOrDefault(
+                                        flags.getLong("max-request-bytes"), DEFAULT_MAX_SEND_BYTES),
+                                limitOrDefault(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))
                         .withRetries(Integer.MAX_VALUE, RETRY_BACKOFF)
-                        .withThreads(ClientThreads::create);
-        return withConnectionOptions(config, endpoints, files, credentials);
+                        .withThreadFactory(ClientThreads::create);
+        return withConnectionOptions(config, endpoints, tlsOptions, credentials);
     }
 
     /**
@@ -189,24 +190,26 @@ public final class CommandContext {
      * destination of {@code make-mirror}.
      */
     public ClientConfig configFor(
-            String endpoint, TlsFiles files, Optional<ClientConfig.Credentials> credentials) {
-        ClientConfig base =
+            String endpoint,
+            TlsOptions tlsOptions,
+            Optional<ClientConfig.Credentials> credentials) {
+        ClientConfig baseConfig =
                 ClientConfig.of("127.0.0.1:2379")
                         .withTimeouts(config.connectTimeout(), Duration.ZERO)
                         .withKeepAlive(config.keepAliveInterval(), config.keepAliveTimeout())
-                        .withLimits(config.maxSendBytes(), config.maxReceiveBytes())
+                        .withMaxMessageBytes(config.maxSendBytes(), config.maxReceiveBytes())
                         .withRetries(config.retries(), config.retryBackoff())
-                        .withThreads(ClientThreads::create);
-        return withConnectionOptions(base, List.of(endpoint), files, credentials);
+                        .withThreadFactory(ClientThreads::create);
+        return withConnectionOptions(baseConfig, List.of(endpoint), tlsOptions, credentials);
     }
 
     private static ClientConfig withConnectionOptions(
             ClientConfig config,
             List<String> endpoints,
-            TlsFiles files,
+            TlsOptions tlsOptions,
             Optional<ClientConfig.Credentials> credentials) {
         ClientConfig result = config;
-        Optional<ClientTlsConfig> tls = files.tls();
+        Optional<ClientTlsConfig> tls = tlsOptions.toClientTlsConfig();
         if (tls.isPresent()) result = result.withTls(tls.get());
         if (credentials.isPresent()) {
             result = result.withCredentials(credentials.get().user(), credentials.get().password());
@@ -220,20 +223,20 @@ public final class CommandContext {
         }
     }
 
-    private static int limit(long value, int defaultLimit) {
+    private static int limitOrDefault(long value, int defaultLimit) {
         return value <= 0 ? defaultLimit : (int) Math.min(value, Integer.MAX_VALUE);
     }
 
     private static List<String> endpoints(FlagValues flags, Terminal terminal) {
         String domain = flags.getString("discovery-srv");
         if (!domain.isEmpty()) {
-            List<String> discovered =
+            List<String> discoveredEndpoints =
                     SrvDiscovery.endpoints(
                             domain,
                             flags.getString("discovery-srv-name"),
                             flags.getBoolean("insecure-discovery"),
                             terminal);
-            if (!discovered.isEmpty()) return discovered;
+            if (!discoveredEndpoints.isEmpty()) return discoveredEndpoints;
         }
         return flags.getList("endpoints").stream().map(String::strip).toList();
     }
@@ -244,7 +247,7 @@ public final class CommandContext {
      * @param required whether to use TLS even if no file is given
      * @param serverName the name that the server's certificate must match; may be empty
      */
-    public record TlsFiles(
+    public record TlsOptions(
             String cert,
             String key,
             String cacert,
@@ -252,7 +255,7 @@ public final class CommandContext {
             boolean skipVerify,
             String serverName) {
 
-        static TlsFiles of(FlagValues flags) {
+        static TlsOptions of(FlagValues flags) {
             for (String name : List.of("cert", "key", "cacert")) {
                 if (flags.isSet(name) && flags.getString(name).isEmpty()) {
                     throw ExitException.badArguments(
@@ -262,7 +265,7 @@ public final class CommandContext {
             // The SRV domain is verified as the server name only if insecure discovery is disabled.
             String name =
                     flags.getBoolean("insecure-discovery") ? "" : flags.getString("discovery-srv");
-            return new TlsFiles(
+            return new TlsOptions(
                     flags.getString("cert"),
                     flags.getString("key"),
                     flags.getString("cacert"),
@@ -271,7 +274,7 @@ public final class CommandContext {
                     name);
         }
 
-        Optional<ClientTlsConfig> tls() {
+        Optional<ClientTlsConfig> toClientTlsConfig() {
             boolean hasFiles = !(cert.isEmpty() && key.isEmpty() && cacert.isEmpty());
             if (!hasFiles && serverName.isEmpty() && !required && !skipVerify) {
                 return Optional.empty();
@@ -286,14 +289,14 @@ public final class CommandContext {
             }
             return Optional.of(
                     new ClientTlsConfig(
-                            file(cacert),
-                            file(cert),
-                            file(key),
+                            readableFile(cacert),
+                            readableFile(cert),
+                            readableFile(key),
                             skipVerify,
                             serverName.isEmpty() ? Optional.empty() : Optional.of(serverName)));
         }
 
-        private static Optional<Path> file(String name) {
+        private static Optional<Path> readableFile(String name) {
             if (name.isEmpty()) return Optional.empty();
             Path path = Path.of(ByteStrings.decodeUtf8(name));
             if (!Files.exists(path)) {

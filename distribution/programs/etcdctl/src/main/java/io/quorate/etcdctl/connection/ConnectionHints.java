@@ -8,12 +8,15 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reports why endpoints cannot be reached, with the flags that help. Thread-safe. */
+/**
+ * Reports why endpoints cannot be reached, and names the flags that can fix the problem.
+ * Thread-safe.
+ */
 final class ConnectionHints {
     private final Terminal terminal;
 
     // Guarded by this.
-    private final Set<ConnectionException.Reason> reported = new HashSet<>();
+    private final Set<ConnectionException.Reason> reportedReasons = new HashSet<>();
     private boolean closed;
 
     ConnectionHints(Terminal terminal) {
@@ -22,12 +25,14 @@ final class ConnectionHints {
 
     /**
      * Prints one line per kind of failure as soon as it occurs, because commands such as {@code
-     * lock} retry without a deadline. A member that is merely down is reported only in the log line
-     * of the failed request, as by etcd's etcdctl.
+     * lock} retry without a deadline. As in etcd's etcdctl, a member that is merely down is
+     * reported only in the log line of the failed request.
      */
     synchronized void report(ConnectionException failure) {
         if (closed || failure.reason() == ConnectionException.Reason.UNREACHABLE) return;
-        if (reported.add(failure.reason())) terminal.printlnErr("etcdctl: " + describe(failure));
+        if (reportedReasons.add(failure.reason())) {
+            terminal.printlnErr("etcdctl: " + describe(failure));
+        }
     }
 
     /** Stops reporting, so that the command's own error is the last line. */
@@ -36,7 +41,7 @@ final class ConnectionHints {
     }
 
     /** Describes the connection failure among the causes of an exception, as a byte string. */
-    static Optional<String> causeOf(Throwable thrown) {
+    static Optional<String> describeCause(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectionException failure) return Optional.of(describe(failure));
         }
@@ -44,7 +49,7 @@ final class ConnectionHints {
     }
 
     private static String describe(ConnectionException failure) {
-        String flags =
+        String flagHint =
                 switch (failure.reason()) {
                     case UNKNOWN_HOST, UNREACHABLE, SERVER_WITHOUT_TLS, CLIENT_WITHOUT_TLS ->
                             " (--endpoints)";
@@ -58,8 +63,9 @@ final class ConnectionHints {
                             HANDSHAKE_FAILED ->
                             "";
                 };
-        // The names in a server's certificate are untrusted input.
+        // Replace control characters, because the message may quote untrusted names from the
+        // server's certificate.
         return ByteStrings.encodeUtf8(
-                String.valueOf(failure.getMessage()).replaceAll("\\p{Cc}", "?") + flags);
+                String.valueOf(failure.getMessage()).replaceAll("\\p{Cc}", "?") + flagHint);
     }
 }

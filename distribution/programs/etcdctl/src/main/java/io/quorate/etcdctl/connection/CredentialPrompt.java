@@ -49,9 +49,9 @@ public final class CredentialPrompt {
         terminal.flush();
         Console console = System.console();
         if (console != null && console.isTerminal()) {
-            char[] typed = console.readPassword();
-            if (typed == null) throw new IOException("EOF");
-            return ByteStrings.encodeUtf8(new String(typed));
+            char[] passwordChars = console.readPassword();
+            if (passwordChars == null) throw new IOException("EOF");
+            return ByteStrings.encodeUtf8(new String(passwordChars));
         }
         String line = terminal.readLine().orElse("");
         terminal.println("");
@@ -61,15 +61,15 @@ public final class CredentialPrompt {
     /** Prompts for a new password and its confirmation. */
     public static String readNewPassword(String user, Terminal terminal) {
         try {
-            String first = readPassword("Password of " + user + ": ", terminal);
-            if (first.isEmpty()) throw ExitException.badArguments("empty password");
+            String password = readPassword("Password of " + user + ": ", terminal);
+            if (password.isEmpty()) throw ExitException.badArguments("empty password");
             String confirmation =
                     readPassword(
                             "Type password of " + user + " again for confirmation: ", terminal);
-            if (!first.equals(confirmation)) {
+            if (!password.equals(confirmation)) {
                 throw ExitException.badArguments("given passwords are different");
             }
-            return first;
+            return password;
         } catch (IOException e) {
             throw ExitException.badArguments("failed to ask password: " + e.getMessage());
         }

@@ -22,7 +22,7 @@ import java.util.Optional;
 public final class EtcdctlClient implements AutoCloseable {
     private static final String RETRY_CALLER = "client/EtcdctlClient.java";
 
-    private final Client client;
+    private final Client delegate;
     private final Terminal terminal;
     private final String logger;
     private final ConnectionHints hints;
@@ -34,34 +34,35 @@ public final class EtcdctlClient implements AutoCloseable {
      *     exits the tool; with any other, it is an ordinary RPC failure.
      */
     public EtcdctlClient(ClientConfig config, Terminal terminal, String logger) {
-        this.client = Client.connect(config);
+        this.delegate = Client.connect(config);
         this.terminal = terminal;
         this.logger = logger;
         this.hints = new ConnectionHints(terminal);
-        client.onConnectionFailure(hints::report);
+        delegate.onConnectionFailure(hints::report);
     }
 
     /** Returns the underlying client, for watches and lease keep-alives. */
-    public Client client() {
-        return client;
+    public Client delegate() {
+        return delegate;
     }
 
-    /** Makes an idempotent call, which is retried if a member is unavailable. */
-    public <Q, S> S read(MethodDescriptor<Q, S> method, Q request) {
+    /** Sends an idempotent request, which is retried if a member is unavailable. */
+    public <ReqT, RespT> RespT read(MethodDescriptor<ReqT, RespT> method, ReqT request) {
         return call(method, request, RetryPolicy.IDEMPOTENT);
     }
 
-    /** Makes a call that is retried only if no member has received it. */
-    public <Q, S> S write(MethodDescriptor<Q, S> method, Q request) {
+    /** Sends a request that is retried only if no member has received it. */
+    public <ReqT, RespT> RespT write(MethodDescriptor<ReqT, RespT> method, ReqT request) {
         return call(method, request, RetryPolicy.NON_IDEMPOTENT);
     }
 
-    private <Q, S> S call(MethodDescriptor<Q, S> method, Q request, RetryPolicy retry) {
+    private <ReqT, RespT> RespT call(
+            MethodDescriptor<ReqT, RespT> method, ReqT request, RetryPolicy retry) {
         try {
-            return client.call(method, request, retry);
+            return delegate.call(method, request, retry);
         } catch (StatusRuntimeException e) {
             if (isAuthenticationFailure(e)) throw authenticationFailure(e);
-            log(method, e);
+            logFailure(method, e);
             throw new RpcException(e.getStatus());
         }
     }
@@ -72,14 +73,14 @@ public final class EtcdctlClient implements AutoCloseable {
 
     /** Like etcd's tool, treats an authentication failure as a connection failure. */
     private RuntimeException authenticationFailure(StatusRuntimeException e) {
-        log(AuthGrpc.getAuthenticateMethod(), e);
+        logFailure(AuthGrpc.getAuthenticateMethod(), e);
         RpcException failure = new RpcException(e.getStatus());
         return logger.equals(CommandContext.LOGGER)
                 ? new ExitException(ExitException.BAD_CONNECTION, failure.getMessage())
                 : failure;
     }
 
-    private void log(MethodDescriptor<?, ?> method, StatusRuntimeException e) {
+    private void logFailure(MethodDescriptor<?, ?> method, StatusRuntimeException e) {
         terminal.printlnErr(
                 new LogLine(
                                 "warn",
@@ -90,29 +91,33 @@ public final class EtcdctlClient implements AutoCloseable {
                         .with("target", target())
                         .with("method", "/" + method.getFullMethodName())
                         .with("attempt", 0)
-                        .with("error", error(e.getStatus()))
+                        .with("error", describeError(e.getStatus()))
                         .toString());
     }
 
-    /** As in etcd, a request that timed out while connecting is logged with the cause. */
-    private static String error(Status status) {
-        Optional<String> cause = ConnectionHints.causeOf(status.getCause());
+    /**
+     * Formats a status for the log. As in etcd, a timeout while connecting includes the cause of
+     * the connection failure.
+     */
+    private static String describeError(Status status) {
+        Optional<String> cause = ConnectionHints.describeCause(status.getCause());
         boolean timedOutConnecting =
                 status.getCode() == Status.Code.DEADLINE_EXCEEDED && cause.isPresent();
         return RpcException.formatStatus(status) + (timedOutConnecting ? ": " + cause.get() : "");
     }
 
     private String target() {
-        String first = client.config().endpoints().getFirst();
-        int scheme = first.indexOf("://");
-        return "etcd-endpoints://quorate/" + (scheme < 0 ? first : first.substring(scheme + 3));
+        String firstEndpoint = delegate.config().endpoints().getFirst();
+        int schemeEnd = firstEndpoint.indexOf("://");
+        return "etcd-endpoints://quorate/"
+                + (schemeEnd < 0 ? firstEndpoint : firstEndpoint.substring(schemeEnd + 3));
     }
 
     /** Starts a server-streaming call. */
-    public <Q, S> ResponseStream<S> stream(
-            MethodDescriptor<Q, S> method, Q request, Duration timeout) {
+    public <ReqT, RespT> ResponseStream<RespT> stream(
+            MethodDescriptor<ReqT, RespT> method, ReqT request, Duration timeout) {
         try {
-            return client.stream(method, request, timeout);
+            return delegate.stream(method, request, timeout);
         } catch (StatusRuntimeException e) {
             if (isAuthenticationFailure(e)) throw authenticationFailure(e);
             throw new RpcException(e.getStatus());
@@ -120,7 +125,7 @@ public final class EtcdctlClient implements AutoCloseable {
     }
 
     /** Returns the next response, or empty at the end of the stream. */
-    public <S> Optional<S> next(ResponseStream<S> stream) {
+    public <RespT> Optional<RespT> next(ResponseStream<RespT> stream) {
         try {
             return stream.next();
         } catch (StatusRuntimeException e) {
@@ -129,9 +134,9 @@ public final class EtcdctlClient implements AutoCloseable {
     }
 
     /** Opens a bidirectional stream. */
-    public <Q, S> BidiStream<Q, S> open(MethodDescriptor<Q, S> method) {
+    public <ReqT, RespT> BidiStream<ReqT, RespT> openStream(MethodDescriptor<ReqT, RespT> method) {
         try {
-            return client.open(method, Duration.ZERO);
+            return delegate.open(method, Duration.ZERO);
         } catch (StatusRuntimeException e) {
             if (isAuthenticationFailure(e)) throw authenticationFailure(e);
             throw new RpcException(e.getStatus());
@@ -141,6 +146,6 @@ public final class EtcdctlClient implements AutoCloseable {
     @Override
     public void close() {
         hints.close();
-        client.close();
+        delegate.close();
     }
 }

@@ -72,7 +72,7 @@ final class KnownErrors {
             wrong downgrade target version format
             """;
 
-    private static final Set<String> KNOWN =
+    private static final Set<String> KNOWN_MESSAGES =
             MESSAGES.lines()
                     .map(message -> PREFIX + message)
                     .collect(Collectors.toUnmodifiableSet());
@@ -80,6 +80,6 @@ final class KnownErrors {
     private KnownErrors() {}
 
     static boolean contains(String message) {
-        return KNOWN.contains(message);
+        return KNOWN_MESSAGES.contains(message);
     }
 }

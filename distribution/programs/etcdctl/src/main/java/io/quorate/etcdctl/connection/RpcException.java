@@ -54,13 +54,13 @@ public final class RpcException extends RuntimeException {
     private static String goCodeName(Status.Code code) {
         if (code == Status.Code.CANCELLED) return "Canceled";
         StringBuilder name = new StringBuilder();
-        boolean upper = true;
+        boolean capitalizeNext = true;
         for (char c : code.name().toCharArray()) {
             if (c == '_') {
-                upper = true;
+                capitalizeNext = true;
             } else {
-                name.append(upper ? c : Character.toLowerCase(c));
-                upper = false;
+                name.append(capitalizeNext ? c : Character.toLowerCase(c));
+                capitalizeNext = false;
             }
         }
         return name.toString();

@@ -18,16 +18,16 @@ public final class SrvDiscovery {
      * Looks up the endpoints of a domain. Host names keep their trailing dot.
      *
      * @param name selects one of several clusters in the domain; may be empty
-     * @param insecure whether to accept endpoints without TLS; otherwise they are reported and
+     * @param allowInsecure whether to accept endpoints without TLS; otherwise they are reported and
      *     skipped
      * @return the endpoints; empty if all were skipped
      * @throws ExitException with code 1 if the domain has no matching records
      */
     public static List<String> endpoints(
-            String domain, String name, boolean insecure, Terminal terminal) {
+            String domain, String name, boolean allowInsecure, Terminal terminal) {
         List<String> endpoints = new ArrayList<>();
         for (String endpoint : lookUp(domain, name)) {
-            if (insecure || !endpoint.startsWith("http://")) {
+            if (allowInsecure || !endpoint.startsWith("http://")) {
                 endpoints.add(endpoint);
             } else {
                 terminal.printlnErr(

@@ -51,104 +51,104 @@ final class FieldsPrinter extends Printer {
 
     @Override
     void printDefault(Message response) {
-        throw unsupported("fields");
+        throw unsupportedFormatError("fields");
     }
 
     // ---- fields
 
-    private void raw(String name, String value) {
+    private void printRaw(String name, String value) {
         terminal.println("\"" + name + "\" : " + value);
     }
 
-    private void number(String name, long value) {
-        raw(name, String.valueOf(value));
+    private void printNumber(String name, long value) {
+        printRaw(name, String.valueOf(value));
     }
 
-    private void unsigned(String name, long value) {
-        raw(name, Long.toUnsignedString(value));
+    private void printUnsigned(String name, long value) {
+        printRaw(name, Long.toUnsignedString(value));
     }
 
-    private void quoted(String name, String bytes) {
-        raw(name, GoFormat.quote(bytes));
+    private void printQuoted(String name, String bytes) {
+        printRaw(name, GoFormat.quote(bytes));
     }
 
-    private void quoted(String name, ByteString bytes) {
-        quoted(name, KeyRanges.toByteString(bytes));
+    private void printQuoted(String name, ByteString bytes) {
+        printQuoted(name, KeyRanges.toLatin1(bytes));
     }
 
-    private void id(String name, long id) {
-        raw(name, hex ? Long.toHexString(id) : Long.toUnsignedString(id));
+    private void printId(String name, long id) {
+        printRaw(name, hex ? Long.toHexString(id) : Long.toUnsignedString(id));
     }
 
-    private void lease(String name, long id) {
-        raw(name, hex ? GoFormat.hex16(id) : String.valueOf(id));
+    private void printLeaseId(String name, long id) {
+        printRaw(name, hex ? GoFormat.hex16(id) : String.valueOf(id));
     }
 
-    private void blankLine() {
+    private void printBlankLine() {
         terminal.println("");
     }
 
-    private void header(ResponseHeader header) {
-        id("ClusterID", header.getClusterId());
-        id("MemberID", header.getMemberId());
-        if (header.getRevision() > 0) number("Revision", header.getRevision());
-        unsigned("RaftTerm", header.getRaftTerm());
+    private void printHeader(ResponseHeader header) {
+        printId("ClusterID", header.getClusterId());
+        printId("MemberID", header.getMemberId());
+        if (header.getRevision() > 0) printNumber("Revision", header.getRevision());
+        printUnsigned("RaftTerm", header.getRaftTerm());
     }
 
     // ---- keys
 
-    private void keyValue(String prefix, KeyValue kv) {
-        quoted(prefix + "Key", kv.getKey());
-        number(prefix + "CreateRevision", kv.getCreateRevision());
-        number(prefix + "ModRevision", kv.getModRevision());
-        number(prefix + "Version", kv.getVersion());
-        quoted(prefix + "Value", kv.getValue());
-        lease(prefix + "Lease", kv.getLease());
+    private void printKeyValue(String prefix, KeyValue kv) {
+        printQuoted(prefix + "Key", kv.getKey());
+        printNumber(prefix + "CreateRevision", kv.getCreateRevision());
+        printNumber(prefix + "ModRevision", kv.getModRevision());
+        printNumber(prefix + "Version", kv.getVersion());
+        printQuoted(prefix + "Value", kv.getValue());
+        printLeaseId(prefix + "Lease", kv.getLease());
     }
 
     @Override
     public void put(PutResponse response) {
-        header(response.getHeader());
-        if (response.hasPrevKv()) keyValue("Prev", response.getPrevKv());
+        printHeader(response.getHeader());
+        if (response.hasPrevKv()) printKeyValue("Prev", response.getPrevKv());
     }
 
     @Override
     public void get(RangeResponse response) {
-        header(response.getHeader());
-        for (KeyValue kv : response.getKvsList()) keyValue("", kv);
-        raw("More", String.valueOf(response.getMore()));
-        number("Count", response.getCount());
+        printHeader(response.getHeader());
+        for (KeyValue kv : response.getKvsList()) printKeyValue("", kv);
+        printRaw("More", String.valueOf(response.getMore()));
+        printNumber("Count", response.getCount());
     }
 
     @Override
     public void delete(DeleteRangeResponse response) {
-        header(response.getHeader());
-        number("Deleted", response.getDeleted());
-        for (KeyValue kv : response.getPrevKvsList()) keyValue("Prev", kv);
+        printHeader(response.getHeader());
+        printNumber("Deleted", response.getDeleted());
+        for (KeyValue kv : response.getPrevKvsList()) printKeyValue("Prev", kv);
     }
 
     @Override
     public void txn(TxnResponse response) {
-        header(response.getHeader());
-        raw("Succeeded", String.valueOf(response.getSucceeded()));
+        printHeader(response.getHeader());
+        printRaw("Succeeded", String.valueOf(response.getSucceeded()));
         for (ResponseOp operation : response.getResponsesList()) {
             switch (operation.getResponseCase()) {
                 case RESPONSE_PUT -> put(operation.getResponsePut());
                 case RESPONSE_RANGE -> get(operation.getResponseRange());
                 case RESPONSE_DELETE_RANGE -> delete(operation.getResponseDeleteRange());
                 case RESPONSE_TXN, RESPONSE_NOT_SET ->
-                        quoted("Unknown", ByteStrings.encodeUtf8(operation.toString()));
+                        printQuoted("Unknown", ByteStrings.encodeUtf8(operation.toString()));
             }
         }
     }
 
     @Override
     public void watch(WatchResponse response) {
-        header(response.getHeader());
+        printHeader(response.getHeader());
         for (Event event : response.getEventsList()) {
-            raw("Type", event.getType().name());
-            if (event.hasPrevKv()) keyValue("Prev", event.getPrevKv());
-            keyValue("", event.getKv());
+            printRaw("Type", event.getType().name());
+            if (event.hasPrevKv()) printKeyValue("Prev", event.getPrevKv());
+            printKeyValue("", event.getKv());
         }
     }
 
@@ -156,65 +156,65 @@ final class FieldsPrinter extends Printer {
 
     @Override
     public void grant(LeaseGrantResponse response) {
-        header(response.getHeader());
-        lease("ID", response.getID());
-        number("TTL", response.getTTL());
+        printHeader(response.getHeader());
+        printLeaseId("ID", response.getID());
+        printNumber("TTL", response.getTTL());
     }
 
     @Override
     public void revoke(long id, LeaseRevokeResponse response) {
-        header(response.getHeader());
+        printHeader(response.getHeader());
     }
 
     @Override
     public void keepAlive(LeaseKeepAliveResponse response) {
-        header(response.getHeader());
-        lease("ID", response.getID());
-        number("TTL", response.getTTL());
+        printHeader(response.getHeader());
+        printLeaseId("ID", response.getID());
+        printNumber("TTL", response.getTTL());
     }
 
     @Override
-    public void timeToLive(LeaseTimeToLiveResponse response, boolean keys) {
-        header(response.getHeader());
-        lease("ID", response.getID());
-        number("TTL", response.getTTL());
-        number("GrantedTTL", response.getGrantedTTL());
-        for (ByteString key : response.getKeysList()) quoted("Key", key);
+    public void timeToLive(LeaseTimeToLiveResponse response, boolean includeKeys) {
+        printHeader(response.getHeader());
+        printLeaseId("ID", response.getID());
+        printNumber("TTL", response.getTTL());
+        printNumber("GrantedTTL", response.getGrantedTTL());
+        for (ByteString key : response.getKeysList()) printQuoted("Key", key);
     }
 
     @Override
     public void leases(LeaseLeasesResponse response) {
-        header(response.getHeader());
-        for (LeaseStatus lease : response.getLeasesList()) lease("ID", lease.getID());
+        printHeader(response.getHeader());
+        for (LeaseStatus lease : response.getLeasesList()) printLeaseId("ID", lease.getID());
     }
 
     // ---- members
 
     @Override
     public void memberList(MemberListResponse response) {
-        header(response.getHeader());
+        printHeader(response.getHeader());
         for (Member member : response.getMembersList()) {
-            id("ID", member.getID());
-            quoted("Name", ByteStrings.encodeUtf8(member.getName()));
+            printId("ID", member.getID());
+            printQuoted("Name", ByteStrings.encodeUtf8(member.getName()));
             for (String url : member.getPeerURLsList()) {
-                quoted("PeerURL", ByteStrings.encodeUtf8(url));
+                printQuoted("PeerURL", ByteStrings.encodeUtf8(url));
             }
             for (String url : member.getClientURLsList()) {
-                quoted("ClientURL", ByteStrings.encodeUtf8(url));
+                printQuoted("ClientURL", ByteStrings.encodeUtf8(url));
             }
-            raw("IsLearner", String.valueOf(member.getIsLearner()));
-            blankLine();
+            printRaw("IsLearner", String.valueOf(member.getIsLearner()));
+            printBlankLine();
         }
     }
 
     @Override
     public void health(List<EndpointResults.Health> endpoints) {
         for (EndpointResults.Health health : endpoints) {
-            quoted("Endpoint", health.endpoint());
-            raw("Health", String.valueOf(health.healthy()));
-            raw("Took", health.took());
-            raw("Error", health.error());
-            blankLine();
+            printQuoted("Endpoint", health.endpoint());
+            printRaw("Health", String.valueOf(health.healthy()));
+            printRaw("Took", health.took());
+            printRaw("Error", health.error());
+            printBlankLine();
         }
     }
 
@@ -222,44 +222,44 @@ final class FieldsPrinter extends Printer {
     public void status(List<EndpointResults.Status> endpoints) {
         for (EndpointResults.Status status : endpoints) {
             StatusResponse response = status.response();
-            header(response.getHeader());
-            quoted("Version", response.getVersion());
-            quoted("StorageVersion", response.getStorageVersion());
-            number("DBSize", response.getDbSize());
-            number("DBSizeInUse", response.getDbSizeInUse());
-            number("DBSizeQuota", response.getDbSizeQuota());
-            unsigned("Leader", response.getLeader());
-            raw("IsLearner", String.valueOf(response.getIsLearner()));
-            unsigned("RaftIndex", response.getRaftIndex());
-            unsigned("RaftAppliedIndex", response.getRaftAppliedIndex());
-            raw(
+            printHeader(response.getHeader());
+            printQuoted("Version", response.getVersion());
+            printQuoted("StorageVersion", response.getStorageVersion());
+            printNumber("DBSize", response.getDbSize());
+            printNumber("DBSizeInUse", response.getDbSizeInUse());
+            printNumber("DBSizeQuota", response.getDbSizeQuota());
+            printUnsigned("Leader", response.getLeader());
+            printRaw("IsLearner", String.valueOf(response.getIsLearner()));
+            printUnsigned("RaftIndex", response.getRaftIndex());
+            printUnsigned("RaftAppliedIndex", response.getRaftAppliedIndex());
+            printRaw(
                     "Errors",
                     "[" + ByteStrings.encodeUtf8(String.join(" ", response.getErrorsList())) + "]");
-            quoted("Endpoint", status.endpoint());
-            quoted("DowngradeTargetVersion", response.getDowngradeInfo().getTargetVersion());
-            raw("DowngradeEnabled", String.valueOf(response.getDowngradeInfo().getEnabled()));
-            blankLine();
+            printQuoted("Endpoint", status.endpoint());
+            printQuoted("DowngradeTargetVersion", response.getDowngradeInfo().getTargetVersion());
+            printRaw("DowngradeEnabled", String.valueOf(response.getDowngradeInfo().getEnabled()));
+            printBlankLine();
         }
     }
 
     @Override
     public void hashKv(List<EndpointResults.HashKv> endpoints) {
         for (EndpointResults.HashKv hash : endpoints) {
-            header(hash.response().getHeader());
-            quoted("Endpoint", hash.endpoint());
-            raw("Hash", Integer.toUnsignedString(hash.response().getHash()));
-            number("HashRevision", hash.response().getHashRevision());
-            blankLine();
+            printHeader(hash.response().getHeader());
+            printQuoted("Endpoint", hash.endpoint());
+            printRaw("Hash", Integer.toUnsignedString(hash.response().getHash()));
+            printNumber("HashRevision", hash.response().getHashRevision());
+            printBlankLine();
         }
     }
 
     @Override
     public void alarm(AlarmResponse response) {
-        header(response.getHeader());
+        printHeader(response.getHeader());
         for (AlarmMember alarm : response.getAlarmsList()) {
-            id("MemberID", alarm.getMemberID());
-            raw("AlarmType", TableRows.alarmTypeName(alarm));
-            blankLine();
+            printId("MemberID", alarm.getMemberID());
+            printRaw("AlarmType", TableRows.alarmTypeName(alarm));
+            printBlankLine();
         }
     }
 
@@ -269,23 +269,23 @@ final class FieldsPrinter extends Printer {
     @Override
     public void authChange(String message, Message response) {
         var field = response.getDescriptorForType().findFieldByName(HEADER_FIELD);
-        header((ResponseHeader) response.getField(field));
+        printHeader((ResponseHeader) response.getField(field));
     }
 
     @Override
     public void roleGet(String role, AuthRoleGetResponse response) {
-        header(response.getHeader());
+        printHeader(response.getHeader());
         for (Permission permission : response.getPermList()) {
             // etcdctl prints two spaces here.
-            raw("PermType", " " + permission.getPermType().name());
-            quoted("Key", permission.getKey());
-            quoted("RangeEnd", permission.getRangeEnd());
+            printRaw("PermType", " " + permission.getPermType().name());
+            printQuoted("Key", permission.getKey());
+            printQuoted("RangeEnd", permission.getRangeEnd());
         }
     }
 
     @Override
     public void roleList(AuthRoleListResponse response) {
-        header(response.getHeader());
+        printHeader(response.getHeader());
         StringBuilder roles = new StringBuilder("\"Roles\" :");
         for (String role : response.getRolesList()) {
             roles.append(' ').append(GoFormat.quote(ByteStrings.encodeUtf8(role)));

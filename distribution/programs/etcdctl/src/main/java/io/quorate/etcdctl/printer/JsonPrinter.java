@@ -43,7 +43,7 @@ final class JsonPrinter extends Printer {
         terminal.println(ByteStrings.encodeUtf8(EtcdctlJson.toJson(response)));
     }
 
-    private void object(Consumer<JsonWriter> fields) {
+    private void printObject(Consumer<JsonWriter> fields) {
         JsonWriter json = JsonWriter.goCompatible().beginObject();
         fields.accept(json);
         terminal.println(ByteStrings.encodeUtf8(json.endObject().toString()));
@@ -51,7 +51,7 @@ final class JsonPrinter extends Printer {
 
     @Override
     public void watch(WatchResponse response) {
-        object(json -> {
+        printObject(json -> {
             json.name("Header");
             EtcdctlJson.write(response.getHeader(), json);
             json.name("Events");
@@ -73,7 +73,7 @@ final class JsonPrinter extends Printer {
 
     @Override
     public void grant(LeaseGrantResponse response) {
-        object(json -> {
+        printObject(json -> {
             EtcdctlJson.writeFields(response.getHeader(), json);
             json.name("ID").value(response.getID());
             json.name("TTL").value(response.getTTL());
@@ -83,7 +83,7 @@ final class JsonPrinter extends Printer {
 
     @Override
     public void keepAlive(LeaseKeepAliveResponse response) {
-        object(json -> {
+        printObject(json -> {
             EtcdctlJson.writeFields(response.getHeader(), json);
             json.name("ID").value(response.getID());
             json.name("TTL").value(response.getTTL());
@@ -91,8 +91,8 @@ final class JsonPrinter extends Printer {
     }
 
     @Override
-    public void timeToLive(LeaseTimeToLiveResponse response, boolean keys) {
-        object(json -> {
+    public void timeToLive(LeaseTimeToLiveResponse response, boolean includeKeys) {
+        printObject(json -> {
             EtcdctlJson.writeFields(response.getHeader(), json);
             json.name("id").value(response.getID());
             json.name("ttl").value(response.getTTL());
@@ -110,7 +110,7 @@ final class JsonPrinter extends Printer {
 
     @Override
     public void leases(LeaseLeasesResponse response) {
-        object(json -> {
+        printObject(json -> {
             EtcdctlJson.writeFields(response.getHeader(), json);
             json.name("leases").beginArray();
             for (LeaseStatus lease : response.getLeasesList()) {
@@ -124,16 +124,16 @@ final class JsonPrinter extends Printer {
 
     @Override
     public void memberList(MemberListResponse response) {
-        if (hex) hexMembers(response.getHeader(), json -> {}, response.getMembersList());
+        if (hex) printHexMembers(response.getHeader(), json -> {}, response.getMembersList());
         else printDefault(response);
     }
 
     @Override
     public void memberAdd(MemberAddResponse response) {
         if (hex) {
-            hexMembers(
+            printHexMembers(
                     response.getHeader(),
-                    json -> hexMember(response.getMember(), json.name("member")),
+                    json -> writeHexMember(response.getMember(), json.name("member")),
                     response.getMembersList());
         } else {
             printDefault(response);
@@ -142,34 +142,34 @@ final class JsonPrinter extends Printer {
 
     @Override
     public void memberRemove(long id, MemberRemoveResponse response) {
-        if (hex) hexMembers(response.getHeader(), json -> {}, response.getMembersList());
+        if (hex) printHexMembers(response.getHeader(), json -> {}, response.getMembersList());
         else printDefault(response);
     }
 
     @Override
     public void memberUpdate(long id, MemberUpdateResponse response) {
-        if (hex) hexMembers(response.getHeader(), json -> {}, response.getMembersList());
+        if (hex) printHexMembers(response.getHeader(), json -> {}, response.getMembersList());
         else printDefault(response);
     }
 
     @Override
     public void memberPromote(long id, MemberPromoteResponse response) {
-        if (hex) hexMembers(response.getHeader(), json -> {}, response.getMembersList());
+        if (hex) printHexMembers(response.getHeader(), json -> {}, response.getMembersList());
         else printDefault(response);
     }
 
-    private void hexMembers(
+    private void printHexMembers(
             ResponseHeader header, Consumer<JsonWriter> extraFields, List<Member> members) {
-        object(json -> {
-            hexHeader(header, json.name("header"));
+        printObject(json -> {
+            writeHexHeader(header, json.name("header"));
             extraFields.accept(json);
             json.name("members").beginArray();
-            for (Member member : members) hexMember(member, json);
+            for (Member member : members) writeHexMember(member, json);
             json.endArray();
         });
     }
 
-    private static void hexHeader(ResponseHeader header, JsonWriter json) {
+    private static void writeHexHeader(ResponseHeader header, JsonWriter json) {
         json.beginObject();
         json.name("cluster_id").value(Long.toHexString(header.getClusterId()));
         json.name("member_id").value(Long.toHexString(header.getMemberId()));
@@ -178,16 +178,16 @@ final class JsonPrinter extends Printer {
         json.endObject();
     }
 
-    private static void hexMember(Member member, JsonWriter json) {
+    private static void writeHexMember(Member member, JsonWriter json) {
         json.beginObject().name("ID").value(Long.toHexString(member.getID()));
         if (!member.getName().isEmpty()) json.name("name").value(member.getName());
-        stringArray("peerURLs", member.getPeerURLsList(), json);
-        stringArray("clientURLs", member.getClientURLsList(), json);
+        writeStringArray("peerURLs", member.getPeerURLsList(), json);
+        writeStringArray("clientURLs", member.getClientURLsList(), json);
         if (member.getIsLearner()) json.name("isLearner").value(true);
         json.endObject();
     }
 
-    private static void stringArray(String name, List<String> values, JsonWriter json) {
+    private static void writeStringArray(String name, List<String> values, JsonWriter json) {
         if (values.isEmpty()) return;
         json.name(name).beginArray();
         for (String value : values) json.value(value);
@@ -196,13 +196,13 @@ final class JsonPrinter extends Printer {
 
     // ---- endpoints
 
-    private <T> void array(List<T> elements, Consumer<T> write, JsonWriter json) {
+    private <T> void printArray(List<T> elements, Consumer<T> elementWriter, JsonWriter json) {
         // Go encodes a nil slice as null.
         if (elements.isEmpty()) {
             json.nullValue();
         } else {
             json.beginArray();
-            elements.forEach(write);
+            elements.forEach(elementWriter);
             json.endArray();
         }
         terminal.println(ByteStrings.encodeUtf8(json.toString()));
@@ -211,7 +211,7 @@ final class JsonPrinter extends Printer {
     @Override
     public void health(List<EndpointResults.Health> endpoints) {
         JsonWriter json = JsonWriter.goCompatible();
-        array(
+        printArray(
                 endpoints,
                 health -> {
                     json.beginObject();
@@ -229,22 +229,22 @@ final class JsonPrinter extends Printer {
     @Override
     public void status(List<EndpointResults.Status> endpoints) {
         JsonWriter json = JsonWriter.goCompatible();
-        array(
+        printArray(
                 endpoints,
-                status -> endpointResult(json, status.endpoint(), "Status", status.response()),
+                status -> writeEndpointResult(json, status.endpoint(), "Status", status.response()),
                 json);
     }
 
     @Override
     public void hashKv(List<EndpointResults.HashKv> endpoints) {
         JsonWriter json = JsonWriter.goCompatible();
-        array(
+        printArray(
                 endpoints,
-                hash -> endpointResult(json, hash.endpoint(), "HashKV", hash.response()),
+                hash -> writeEndpointResult(json, hash.endpoint(), "HashKV", hash.response()),
                 json);
     }
 
-    private static void endpointResult(
+    private static void writeEndpointResult(
             JsonWriter json, String endpoint, String name, Message response) {
         json.beginObject();
         json.name("Endpoint").value(ByteStrings.decodeUtf8(endpoint));

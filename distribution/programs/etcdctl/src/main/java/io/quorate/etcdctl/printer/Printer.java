@@ -62,7 +62,7 @@ public abstract class Printer {
     /** Prints a response in the format's generic layout, or fails if the format has none. */
     abstract void printDefault(Message response);
 
-    static ExitException unsupported(String format) {
+    static ExitException unsupportedFormatError(String format) {
         return new ExitException(
                 ExitException.BAD_FEATURE, format + " not supported as output format");
     }
@@ -120,9 +120,9 @@ public abstract class Printer {
     /**
      * Prints a lease's remaining TTL.
      *
-     * @param keys whether its attached keys were requested
+     * @param includeKeys whether its attached keys were requested
      */
-    public void timeToLive(LeaseTimeToLiveResponse response, boolean keys) {
+    public void timeToLive(LeaseTimeToLiveResponse response, boolean includeKeys) {
         printDefault(response);
     }
 
@@ -158,7 +158,7 @@ public abstract class Printer {
 
     public abstract void hashKv(List<EndpointResults.HashKv> endpoints);
 
-    public void moveLeader(long from, long to, MoveLeaderResponse response) {
+    public void moveLeader(long oldLeaderId, long newLeaderId, MoveLeaderResponse response) {
         printDefault(response);
     }
 

@@ -37,7 +37,7 @@ final class ProtobufPrinter extends Printer {
     }
 
     @Override
-    public void timeToLive(LeaseTimeToLiveResponse response, boolean keys) {
+    public void timeToLive(LeaseTimeToLiveResponse response, boolean includeKeys) {
         printDefault(response.getHeader());
     }
 
@@ -55,16 +55,16 @@ final class ProtobufPrinter extends Printer {
 
     @Override
     public void health(List<EndpointResults.Health> endpoints) {
-        throw unsupported("protobuf");
+        throw unsupportedFormatError("protobuf");
     }
 
     @Override
     public void status(List<EndpointResults.Status> endpoints) {
-        throw unsupported("protobuf");
+        throw unsupportedFormatError("protobuf");
     }
 
     @Override
     public void hashKv(List<EndpointResults.HashKv> endpoints) {
-        throw unsupported("protobuf");
+        throw unsupportedFormatError("protobuf");
     }
 }

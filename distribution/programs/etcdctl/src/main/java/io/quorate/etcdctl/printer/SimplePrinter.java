@@ -62,20 +62,20 @@ final class SimplePrinter extends Printer {
         throw new IllegalStateException("the simple format cannot print " + response.getClass());
     }
 
-    private void line(String line) {
+    private void println(String line) {
         terminal.println(line);
     }
 
     // ---- keys
 
-    private void keyValue(KeyValue kv) {
-        bytes(kv.getKey());
-        bytes(kv.getValue());
+    private void printKeyValue(KeyValue kv) {
+        printBytes(kv.getKey());
+        printBytes(kv.getValue());
     }
 
-    private void bytes(ByteString bytes) {
+    private void printBytes(ByteString bytes) {
         if (hex) {
-            line(hex(bytes));
+            println(formatHex(bytes));
         } else {
             terminal.print(bytes.toByteArray());
             terminal.print("\n");
@@ -83,7 +83,7 @@ final class SimplePrinter extends Printer {
     }
 
     /** Formats bytes as {@code \x66\x6f\x6f}. */
-    static String hex(ByteString bytes) {
+    static String formatHex(ByteString bytes) {
         StringBuilder text = new StringBuilder(bytes.size() * 4);
         for (byte b : bytes) {
             text.append("\\x");
@@ -94,36 +94,36 @@ final class SimplePrinter extends Printer {
 
     @Override
     public void put(PutResponse response) {
-        line("OK");
-        if (response.hasPrevKv()) keyValue(response.getPrevKv());
+        println("OK");
+        if (response.hasPrevKv()) printKeyValue(response.getPrevKv());
     }
 
     @Override
     public void get(RangeResponse response) {
-        for (KeyValue kv : response.getKvsList()) keyValue(kv);
+        for (KeyValue kv : response.getKvsList()) printKeyValue(kv);
     }
 
     @Override
     public void getValuesOnly(RangeResponse response) {
-        for (KeyValue kv : response.getKvsList()) bytes(kv.getValue());
+        for (KeyValue kv : response.getKvsList()) printBytes(kv.getValue());
     }
 
     @Override
     public void delete(DeleteRangeResponse response) {
-        line(String.valueOf(response.getDeleted()));
-        for (KeyValue kv : response.getPrevKvsList()) keyValue(kv);
+        println(String.valueOf(response.getDeleted()));
+        for (KeyValue kv : response.getPrevKvsList()) printKeyValue(kv);
     }
 
     @Override
     public void txn(TxnResponse response) {
-        line(response.getSucceeded() ? "SUCCESS" : "FAILURE");
+        println(response.getSucceeded() ? "SUCCESS" : "FAILURE");
         for (ResponseOp operation : response.getResponsesList()) {
-            line("");
+            println("");
             switch (operation.getResponseCase()) {
                 case RESPONSE_PUT -> put(operation.getResponsePut());
                 case RESPONSE_RANGE -> get(operation.getResponseRange());
                 case RESPONSE_DELETE_RANGE -> delete(operation.getResponseDeleteRange());
-                case RESPONSE_TXN, RESPONSE_NOT_SET -> line("unexpected response " + operation);
+                case RESPONSE_TXN, RESPONSE_NOT_SET -> println("unexpected response " + operation);
             }
         }
     }
@@ -131,9 +131,9 @@ final class SimplePrinter extends Printer {
     @Override
     public void watch(WatchResponse response) {
         for (Event event : response.getEventsList()) {
-            line(event.getType().name());
-            if (event.hasPrevKv()) keyValue(event.getPrevKv());
-            keyValue(event.getKv());
+            println(event.getType().name());
+            if (event.hasPrevKv()) printKeyValue(event.getPrevKv());
+            printKeyValue(event.getKv());
         }
     }
 
@@ -141,74 +141,73 @@ final class SimplePrinter extends Printer {
 
     @Override
     public void grant(LeaseGrantResponse response) {
-        line(lease(response.getID()) + " granted with TTL(" + response.getTTL() + "s)");
+        println(leaseLabel(response.getID()) + " granted with TTL(" + response.getTTL() + "s)");
     }
 
-    private static String lease(long id) {
+    private static String leaseLabel(long id) {
         return "lease " + GoFormat.hex16(id);
     }
 
     @Override
     public void revoke(long id, LeaseRevokeResponse response) {
-        line(lease(id) + " revoked");
+        println(leaseLabel(id) + " revoked");
     }
 
     @Override
     public void keepAlive(LeaseKeepAliveResponse response) {
-        line(lease(response.getID()) + " keepalived with TTL(" + response.getTTL() + ")");
+        println(leaseLabel(response.getID()) + " keepalived with TTL(" + response.getTTL() + ")");
     }
 
     @Override
-    public void timeToLive(LeaseTimeToLiveResponse response, boolean keys) {
-        String lease = lease(response.getID());
+    public void timeToLive(LeaseTimeToLiveResponse response, boolean includeKeys) {
+        String lease = leaseLabel(response.getID());
         if (response.getGrantedTTL() == 0 && response.getTTL() == -1) {
-            line(lease + " already expired");
+            println(lease + " already expired");
             return;
         }
         StringBuilder text = new StringBuilder(lease);
         text.append(" granted with TTL(").append(response.getGrantedTTL());
         text.append("s), remaining(").append(response.getTTL()).append("s)");
-        if (keys) {
-            List<String> names =
-                    response.getKeysList().stream().map(KeyRanges::toByteString).toList();
+        if (includeKeys) {
+            List<String> names = response.getKeysList().stream().map(KeyRanges::toLatin1).toList();
             text.append(", attached keys([").append(String.join(" ", names)).append("])");
         }
-        line(text.toString());
+        println(text.toString());
     }
 
     @Override
     public void leases(LeaseLeasesResponse response) {
-        line("found " + response.getLeasesCount() + " leases");
-        for (LeaseStatus lease : response.getLeasesList()) line(GoFormat.hex16(lease.getID()));
+        println("found " + response.getLeasesCount() + " leases");
+        for (LeaseStatus lease : response.getLeasesList()) println(GoFormat.hex16(lease.getID()));
     }
 
     // ---- members
 
     @Override
     public void memberList(MemberListResponse response) {
-        rows(TableRows.members(response));
+        printRows(TableRows.members(response));
     }
 
-    private void rows(List<List<String>> rows) {
-        for (List<String> row : rows) line(String.join(", ", row));
+    private void printRows(List<List<String>> rows) {
+        for (List<String> row : rows) println(String.join(", ", row));
     }
 
     @Override
     public void memberAdd(MemberAddResponse response) {
-        String learner = response.getMember().getIsLearner() ? " as learner" : "";
-        line(
-                member(response.getMember().getID())
+        String learnerSuffix = response.getMember().getIsLearner() ? " as learner" : "";
+        println(
+                memberLabel(response.getMember().getID())
                         + " added"
-                        + learner
+                        + learnerSuffix
                         + " to"
-                        + cluster(response.getHeader()));
+                        + clusterLabel(response.getHeader()));
     }
 
-    private static String member(long id) {
+    private static String memberLabel(long id) {
         return "Member " + padId(id);
     }
 
-    private static String cluster(ResponseHeader header) {
+    private static String clusterLabel(ResponseHeader header) {
         return " cluster " + padId(header.getClusterId());
     }
 
@@ -220,24 +219,24 @@ final class SimplePrinter extends Printer {
 
     @Override
     public void memberRemove(long id, MemberRemoveResponse response) {
-        line(member(id) + " removed from" + cluster(response.getHeader()));
+        println(memberLabel(id) + " removed from" + clusterLabel(response.getHeader()));
     }
 
     @Override
     public void memberUpdate(long id, MemberUpdateResponse response) {
-        line(member(id) + " updated in" + cluster(response.getHeader()));
+        println(memberLabel(id) + " updated in" + clusterLabel(response.getHeader()));
     }
 
     @Override
     public void memberPromote(long id, MemberPromoteResponse response) {
-        line(member(id) + " promoted in" + cluster(response.getHeader()));
+        println(memberLabel(id) + " promoted in" + clusterLabel(response.getHeader()));
     }
 
     @Override
     public void health(List<EndpointResults.Health> endpoints) {
         for (EndpointResults.Health health : endpoints) {
             if (health.error().isEmpty()) {
-                line(
+                println(
                         health.endpoint()
                                 + " is healthy: successfully committed proposal: took = "
                                 + health.took());
@@ -252,35 +251,35 @@ final class SimplePrinter extends Printer {
 
     @Override
     public void status(List<EndpointResults.Status> endpoints) {
-        rows(TableRows.statuses(endpoints));
+        printRows(TableRows.statuses(endpoints));
     }
 
     @Override
     public void hashKv(List<EndpointResults.HashKv> endpoints) {
-        rows(TableRows.hashes(endpoints));
+        printRows(TableRows.hashes(endpoints));
     }
 
     @Override
-    public void moveLeader(long from, long to, MoveLeaderResponse response) {
-        line(
+    public void moveLeader(long oldLeaderId, long newLeaderId, MoveLeaderResponse response) {
+        println(
                 "Leadership transferred from "
-                        + Long.toHexString(from)
+                        + Long.toHexString(oldLeaderId)
                         + " to "
-                        + Long.toHexString(to));
+                        + Long.toHexString(newLeaderId));
     }
 
     @Override
     public void downgrade(String action, DowngradeResponse response) {
-        line("Downgrade " + action + " success, cluster version " + response.getVersion());
+        println("Downgrade " + action + " success, cluster version " + response.getVersion());
     }
 
     @Override
     public void alarm(AlarmResponse response) {
-        for (AlarmMember alarm : response.getAlarmsList()) line(alarm(alarm));
+        for (AlarmMember alarm : response.getAlarmsList()) println(formatAlarm(alarm));
     }
 
     /** Formats an alarm in protobuf text format, which omits zero fields. */
-    private static String alarm(AlarmMember alarm) {
+    private static String formatAlarm(AlarmMember alarm) {
         String member =
                 alarm.getMemberID() == 0
                         ? ""
@@ -293,65 +292,65 @@ final class SimplePrinter extends Printer {
 
     @Override
     public void authStatus(AuthStatusResponse response) {
-        line("Authentication Status: " + response.getEnabled());
-        line("AuthRevision: " + Long.toUnsignedString(response.getAuthRevision()));
+        println("Authentication Status: " + response.getEnabled());
+        println("AuthRevision: " + Long.toUnsignedString(response.getAuthRevision()));
     }
 
     @Override
     public void authChange(String message, Message response) {
-        line(message);
+        println(message);
     }
 
     @Override
     public void roleGet(String role, AuthRoleGetResponse response) {
-        line("Role " + role);
-        boolean root = role.equals(ROOT) && response.getPermCount() == 0;
-        line("KV Read:");
-        if (root) line(ALL_KEYS);
-        permissions(response, Permission.Type.READ);
-        line("KV Write:");
-        if (root) line(ALL_KEYS);
-        permissions(response, Permission.Type.WRITE);
+        println("Role " + role);
+        boolean isRootRole = role.equals(ROOT) && response.getPermCount() == 0;
+        println("KV Read:");
+        if (isRootRole) println(ALL_KEYS);
+        printPermissions(response, Permission.Type.READ);
+        println("KV Write:");
+        if (isRootRole) println(ALL_KEYS);
+        printPermissions(response, Permission.Type.WRITE);
     }
 
-    private void permissions(AuthRoleGetResponse response, Permission.Type type) {
+    private void printPermissions(AuthRoleGetResponse response, Permission.Type type) {
         for (Permission permission : response.getPermList()) {
-            Permission.Type granted = permission.getPermType();
-            if (granted == type || granted == Permission.Type.READWRITE) {
-                line("\t" + range(permission));
+            Permission.Type grantedType = permission.getPermType();
+            if (grantedType == type || grantedType == Permission.Type.READWRITE) {
+                println("\t" + formatRange(permission));
             }
         }
     }
 
-    private static String range(Permission permission) {
-        String key = KeyRanges.toByteString(permission.getKey());
+    private static String formatRange(Permission permission) {
+        String key = KeyRanges.toLatin1(permission.getKey());
         ByteString end = permission.getRangeEnd();
         if (end.isEmpty()) return key;
         String range =
                 end.equals(KeyRanges.ZERO)
                         ? "[" + key + ", <open ended>"
-                        : "[" + key + ", " + KeyRanges.toByteString(end) + ")";
-        boolean prefix = !key.isEmpty() && KeyRanges.prefixEnd(permission.getKey()).equals(end);
-        return prefix ? range + " (prefix " + key + ")" : range;
+                        : "[" + key + ", " + KeyRanges.toLatin1(end) + ")";
+        boolean isPrefix = !key.isEmpty() && KeyRanges.prefixEnd(permission.getKey()).equals(end);
+        return isPrefix ? range + " (prefix " + key + ")" : range;
     }
 
     @Override
     public void roleList(AuthRoleListResponse response) {
-        for (String role : response.getRolesList()) line(ByteStrings.encodeUtf8(role));
+        for (String role : response.getRolesList()) println(ByteStrings.encodeUtf8(role));
     }
 
     @Override
     public void userGet(String user, AuthUserGetResponse response) {
-        line("User: " + user);
+        println("User: " + user);
         StringBuilder roles = new StringBuilder("Roles:");
         for (String role : response.getRolesList()) {
             roles.append(' ').append(ByteStrings.encodeUtf8(role));
         }
-        line(roles.toString());
+        println(roles.toString());
     }
 
     @Override
     public void userList(AuthUserListResponse response) {
-        for (String user : response.getUsersList()) line(ByteStrings.encodeUtf8(user));
+        for (String user : response.getUsersList()) println(ByteStrings.encodeUtf8(user));
     }
 }

@@ -16,30 +16,30 @@ final class TablePrinter extends Printer {
 
     @Override
     void printDefault(Message response) {
-        throw unsupported("table");
+        throw unsupportedFormatError("table");
     }
 
-    private void table(List<String> headings, List<List<String>> rows) {
+    private void printTable(List<String> headings, List<List<String>> rows) {
         terminal.print(new Table(headings, rows).render());
     }
 
     @Override
     public void memberList(MemberListResponse response) {
-        table(TableRows.MEMBER_HEADINGS, TableRows.members(response));
+        printTable(TableRows.MEMBER_HEADINGS, TableRows.members(response));
     }
 
     @Override
     public void health(List<EndpointResults.Health> endpoints) {
-        table(TableRows.HEALTH_HEADINGS, TableRows.health(endpoints));
+        printTable(TableRows.HEALTH_HEADINGS, TableRows.health(endpoints));
     }
 
     @Override
     public void status(List<EndpointResults.Status> endpoints) {
-        table(TableRows.STATUS_HEADINGS, TableRows.statuses(endpoints));
+        printTable(TableRows.STATUS_HEADINGS, TableRows.statuses(endpoints));
     }
 
     @Override
     public void hashKv(List<EndpointResults.HashKv> endpoints) {
-        table(TableRows.HASH_HEADINGS, TableRows.hashes(endpoints));
+        printTable(TableRows.HASH_HEADINGS, TableRows.hashes(endpoints));
     }
 }

@@ -72,18 +72,18 @@ final class TableRows {
         List<List<String>> rows = new ArrayList<>();
         for (EndpointResults.Status status : endpoints) {
             StatusResponse response = status.response();
-            long member = response.getHeader().getMemberId();
+            long memberId = response.getHeader().getMemberId();
             rows.add(
                     List.of(
                             status.endpoint(),
-                            Long.toHexString(member),
+                            Long.toHexString(memberId),
                             response.getVersion(),
                             response.getStorageVersion(),
                             ByteSizes.format(response.getDbSize()),
                             ByteSizes.format(response.getDbSizeInUse()),
                             percentNotInUse(response) + "%",
                             ByteSizes.format(response.getDbSizeQuota()),
-                            String.valueOf(response.getLeader() == member),
+                            String.valueOf(response.getLeader() == memberId),
                             String.valueOf(response.getIsLearner()),
                             Long.toUnsignedString(response.getRaftTerm()),
                             Long.toUnsignedString(response.getRaftIndex()),

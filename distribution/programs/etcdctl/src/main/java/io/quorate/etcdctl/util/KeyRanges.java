@@ -16,11 +16,13 @@ public final class KeyRanges {
 
     private KeyRanges() {}
 
-    public static ByteString toBytes(String bytes) {
+    /** Converts a string with one {@code char} per byte to bytes. */
+    public static ByteString fromLatin1(String bytes) {
         return ByteString.copyFrom(ByteStrings.toArray(bytes));
     }
 
-    public static String toByteString(ByteString key) {
+    /** Converts bytes to a string with one {@code char} per byte. */
+    public static String toLatin1(ByteString key) {
         return key.toString(StandardCharsets.ISO_8859_1);
     }
 

@@ -64,14 +64,14 @@ final class HttpExchange {
             throw new V2Exception(
                     Stage.RECEIVED, ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
         }
-        TlsLayer layer = TlsLayer.of(tls::context, tls.serverName());
-        try (var client = new HttpClient(layer, remaining(headerDeadline), 1)) {
+        TlsLayer tlsLayer = TlsLayer.of(tls::context, tls.serverName());
+        try (var client = new HttpClient(tlsLayer, timeRemaining(headerDeadline), 1)) {
             Request request =
                     Request.of(
                                     v2Request.method(),
-                                    url.resolve(v2Request.escapePath()),
-                                    remaining(bodyDeadline))
-                            .withHeaderTimeout(remaining(headerDeadline))
+                                    url.resolve(v2Request.escapedPath()),
+                                    timeRemaining(bodyDeadline))
+                            .withHeaderTimeout(timeRemaining(headerDeadline))
                             .withMaxResponseBytes(MAX_RESPONSE_BYTES)
                             .withHeader("User-Agent", "etcdctl");
             if (!authorization.isEmpty()) {
@@ -88,16 +88,16 @@ final class HttpExchange {
         } catch (SocketTimeoutException e) {
             throw e;
         } catch (IOException e) {
-            throw failure(url.origin(), e);
+            throw toV2Exception(url.origin(), e);
         }
     }
 
-    private static Duration remaining(Deadline deadline) throws SocketTimeoutException {
+    private static Duration timeRemaining(Deadline deadline) throws SocketTimeoutException {
         if (deadline.isExpired()) throw new SocketTimeoutException();
         return Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
     }
 
-    private static V2Exception failure(MemberUrl server, IOException e) {
+    private static V2Exception toV2Exception(MemberUrl server, IOException e) {
         String address =
                 (server.isUnixSocket() ? "unix " : "tcp ")
                         + ByteStrings.encodeUtf8(server.hostPort());

@@ -24,10 +24,10 @@ final class V2AuthCommands {
     private V2AuthCommands() {}
 
     static List<Command> commands() {
-        return List.of(users(), roles(), auth());
+        return List.of(userCommand(), roleCommand(), authCommand());
     }
 
-    private static Command auth() {
+    private static Command authCommand() {
         return Command.parent(
                 "auth",
                 "overall auth controls",
@@ -50,7 +50,7 @@ final class V2AuthCommands {
 
     // ---- users
 
-    private static Command users() {
+    private static Command userCommand() {
         Flag roles = Flag.of("roles", FlagType.STRINGS, "", "List of roles to grant or revoke");
         return Command.parent(
                 "user",
@@ -86,30 +86,40 @@ final class V2AuthCommands {
     private static void addUser(Invocation invocation) {
         String userAndPassword = nameArgument(invocation, "user");
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
+        V2Client client = context.connect();
         int colon = userAndPassword.indexOf(':');
         String user = colon < 0 ? userAndPassword : userAndPassword.substring(0, colon);
         String password =
                 colon < 0
                         ? context.readPassword("New password: ")
                         : userAndPassword.substring(colon + 1);
-        put(context, cluster, "user", user, json -> json.name("password").value(text(password)));
+        put(
+                context,
+                client,
+                "user",
+                user,
+                json -> json.name("password").value(decodeUtf8(password)));
         invocation.terminal().println("User " + user + " created");
     }
 
     private static void setPassword(Invocation invocation) {
         String user = nameArgument(invocation, "user");
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
+        V2Client client = context.connect();
         String password = context.readPassword("New password: ");
-        put(context, cluster, "user", user, json -> json.name("password").value(text(password)));
+        put(
+                context,
+                client,
+                "user",
+                user,
+                json -> json.name("password").value(decodeUtf8(password)));
         invocation.terminal().println("Password updated");
     }
 
     private static void getUser(Invocation invocation) {
         String name = nameArgument(invocation, "user");
         V2Response response = get(new V2Context(invocation), "user", name);
-        List<String> roles = read(response, json -> names(json, "roles", "role"));
+        List<String> roles = read(response, json -> readNames(json, "roles", "role"));
         invocation.terminal().println("User: " + name);
         invocation.terminal().println("Roles: " + ByteStrings.encodeUtf8(String.join(" ", roles)));
     }
@@ -130,7 +140,7 @@ final class V2AuthCommands {
 
     // ---- roles
 
-    private static Command roles() {
+    private static Command roleCommand() {
         return Command.parent(
                 "role",
                 "role add, grant and revoke subcommands",
@@ -148,7 +158,7 @@ final class V2AuthCommands {
                 Command.leaf(
                         "grant <role>",
                         "grant path matches to an etcd role",
-                        invocation -> changePaths(invocation, "grant"),
+                        invocation -> changePermissions(invocation, "grant"),
                         Flag.string("path", "Path granted for the role to access"),
                         Flag.bool("read", "Grant read-only access"),
                         Flag.bool("write", "Grant write-only access"),
@@ -156,7 +166,7 @@ final class V2AuthCommands {
                 Command.leaf(
                         "revoke <role>",
                         "revoke path matches for an etcd role",
-                        invocation -> changePaths(invocation, "revoke"),
+                        invocation -> changePermissions(invocation, "revoke"),
                         Flag.string("path", "Path revoked for the role to access"),
                         Flag.bool("read", "Revoke read access"),
                         Flag.bool("write", "Revoke write access"),
@@ -166,11 +176,12 @@ final class V2AuthCommands {
     private static void addRole(Invocation invocation) {
         String role = nameArgument(invocation, "role");
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
-        V2Response existing = sendUnchecked(context, cluster, V2Request.get(path("role", role)));
+        V2Client client = context.connect();
+        V2Response existingRoleResponse =
+                sendUnchecked(context, client, V2Request.get(path("role", role)));
         // Check first, because the server treats a PUT to an existing role as an update.
-        if (existing.status() == OK) throw error("Role " + role + " already exists");
-        put(context, cluster, "role", role, json -> {});
+        if (existingRoleResponse.status() == OK) throw error("Role " + role + " already exists");
+        put(context, client, "role", role, json -> {});
         invocation.terminal().println("Role " + role + " created");
     }
 
@@ -179,15 +190,15 @@ final class V2AuthCommands {
         V2Response response = get(new V2Context(invocation), "role", name);
         invocation.terminal().println("Role: " + name);
         invocation.terminal().println("KV Read:");
-        read(response, json -> paths(json, "read"))
+        read(response, json -> readPaths(json, "read"))
                 .forEach(path -> invocation.terminal().println(path));
         invocation.terminal().println("KV Write:");
-        read(response, json -> paths(json, "write"))
+        read(response, json -> readPaths(json, "write"))
                 .forEach(path -> invocation.terminal().println(path));
     }
 
     /** Returns the paths that a role may read or write, formatted as output lines. */
-    private static List<String> paths(JsonReader json, String access) {
+    private static List<String> readPaths(JsonReader json, String access) {
         List<String> paths = new ArrayList<>();
         readField(
                 json,
@@ -211,14 +222,14 @@ final class V2AuthCommands {
         return paths;
     }
 
-    private static void changePaths(Invocation invocation, String action) {
+    private static void changePermissions(Invocation invocation, String action) {
         String path = invocation.flags().getString("path");
         if (path.isEmpty()) throw error("No path specified; please use `--path`");
-        String canonical =
+        String canonicalPath =
                 V2KeyCommands.canonicalize(path)
                         + (path.endsWith("/") && path.length() > 1 ? "/" : "");
-        if (!canonical.equals(path)) {
-            throw error("Not canonical path; please use `--path=" + canonical + "`");
+        if (!canonicalPath.equals(path)) {
+            throw error("Not canonical path; please use `--path=" + canonicalPath + "`");
         }
         boolean readWrite = invocation.flags().getBoolean("readwrite");
         boolean read = invocation.flags().getBoolean("read");
@@ -228,10 +239,10 @@ final class V2AuthCommands {
         }
         String role = nameArgument(invocation, "role");
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
+        V2Client client = context.connect();
         put(
                 context,
-                cluster,
+                client,
                 "role",
                 role,
                 json -> {
@@ -258,7 +269,7 @@ final class V2AuthCommands {
         requireNoArguments(invocation);
         V2Context context = new V2Context(invocation);
         V2Response response = send(context, V2Request.get(PATH + kind + "s"));
-        for (String name : read(response, json -> names(json, kind + "s", kind))) {
+        for (String name : read(response, json -> readNames(json, kind + "s", kind))) {
             invocation.terminal().println(ByteStrings.encodeUtf8(name));
         }
     }
@@ -280,33 +291,33 @@ final class V2AuthCommands {
 
     private static void put(
             V2Context context,
-            V2Client cluster,
+            V2Client client,
             String kind,
             String name,
             Consumer<JsonWriter> extraFields) {
-        JsonWriter json = JsonWriter.goCompatible().beginObject().name(kind).value(text(name));
+        JsonWriter json =
+                JsonWriter.goCompatible().beginObject().name(kind).value(decodeUtf8(name));
         extraFields.accept(json);
         String body = json.endObject().toString();
         requireSuccess(
-                sendUnchecked(context, cluster, V2Request.json("PUT", path(kind, name), body)));
+                sendUnchecked(context, client, V2Request.json("PUT", path(kind, name), body)));
     }
 
     private static V2Response send(V2Context context, V2Request request) {
         return requireSuccess(sendUnchecked(context, context.connect(), request));
     }
 
-    private static V2Response sendUnchecked(
-            V2Context context, V2Client cluster, V2Request request) {
+    private static V2Response sendUnchecked(V2Context context, V2Client client, V2Request request) {
         try {
-            return cluster.send(request, context.timeout());
+            return client.send(request, context.timeout());
         } catch (V2Exception e) {
-            throw V2Context.failed(e);
+            throw V2Context.toExitException(e);
         }
     }
 
     private static V2Response requireSuccess(V2Response response) {
         if (response.status() == OK || response.status() == CREATED) return response;
-        throw V2Context.failed(parseError(response));
+        throw V2Context.toExitException(parseError(response));
     }
 
     /** Converts an error response to an exception with the server's message. */
@@ -329,7 +340,7 @@ final class V2AuthCommands {
         try {
             return V2Client.read(response, parser);
         } catch (V2Exception e) {
-            throw V2Context.failed(e);
+            throw V2Context.toExitException(e);
         }
     }
 
@@ -348,11 +359,11 @@ final class V2AuthCommands {
     }
 
     /** Reads an array whose elements are names, or objects with the name in {@code field}. */
-    private static List<String> names(JsonReader json, String list, String field) {
+    private static List<String> readNames(JsonReader json, String arrayField, String field) {
         List<String> names = new ArrayList<>();
         readField(
                 json,
-                list,
+                arrayField,
                 () -> {
                     if (json.kind() == JsonReader.Kind.LITERAL) {
                         json.skip();
@@ -370,11 +381,11 @@ final class V2AuthCommands {
 
     private static void writeStrings(JsonWriter json, List<String> values) {
         json.beginArray();
-        values.forEach(value -> json.value(text(value)));
+        values.forEach(value -> json.value(decodeUtf8(value)));
         json.endArray();
     }
 
-    private static String text(String bytes) {
+    private static String decodeUtf8(String bytes) {
         return ByteStrings.decodeUtf8(bytes);
     }
 

@@ -41,16 +41,16 @@ final class V2Client {
      *
      * @param authorization the value of the {@code Authorization} header, or empty to omit it
      * @param headerTimeout the time to wait for response headers; zero for no limit
-     * @param debug the terminal on which to log each request, if any
+     * @param debugTerminal the terminal on which to log each request, if any
      */
     record Options(
             String authorization,
             ClientTlsConfig tls,
             Duration headerTimeout,
-            Optional<Terminal> debug) {
+            Optional<Terminal> debugTerminal) {
 
         void log(String line) {
-            debug.ifPresent(terminal -> terminal.printlnErr(line));
+            debugTerminal.ifPresent(terminal -> terminal.printlnErr(line));
         }
     }
 
@@ -61,7 +61,7 @@ final class V2Client {
     }
 
     /** Returns the endpoints joined by a separator. */
-    String endpoints(String separator) {
+    String joinEndpoints(String separator) {
         return String.join(separator, endpoints);
     }
 
@@ -71,13 +71,16 @@ final class V2Client {
      * @return false if they advertise none
      */
     boolean sync(Duration timeout) throws V2Exception {
-        List<String> published = new ArrayList<>();
+        List<String> advertisedUrls = new ArrayList<>();
         for (V2Member member : V2Member.list(this, timeout)) {
-            published.addAll(member.clientUrls());
+            advertisedUrls.addAll(member.clientUrls());
         }
-        if (published.isEmpty()) return false;
-        if (!published.stream().sorted().toList().equals(endpoints.stream().sorted().toList())) {
-            endpoints = shuffled(published);
+        if (advertisedUrls.isEmpty()) return false;
+        if (!advertisedUrls.stream()
+                .sorted()
+                .toList()
+                .equals(endpoints.stream().sorted().toList())) {
+            endpoints = shuffled(advertisedUrls);
         }
         return true;
     }
@@ -112,11 +115,11 @@ final class V2Client {
     }
 
     /** Returns one member's {@code /health} response, whatever its status code. */
-    V2Response health(String member) throws V2Exception {
+    V2Response health(String clientUrl) throws V2Exception {
         Duration headerTimeout =
                 options.headerTimeout().isZero() ? NO_TIMEOUT : options.headerTimeout();
         return exchange(
-                member,
+                clientUrl,
                 V2Request.get("/health"),
                 Deadline.after(headerTimeout.toNanos(), TimeUnit.NANOSECONDS));
     }
@@ -130,9 +133,9 @@ final class V2Client {
 
     private V2Response exchange(String endpoint, V2Request request, Deadline deadline)
             throws V2Exception {
-        String url = endpoint + request.escapePath();
-        String data = request.body().isEmpty() ? "" : " -d " + GoFormat.quote(request.body());
-        options.log("cURL Command: curl -X " + request.method() + " " + url + data);
+        String url = endpoint + request.escapedPath();
+        String dataOption = request.body().isEmpty() ? "" : " -d " + GoFormat.quote(request.body());
+        options.log("cURL Command: curl -X " + request.method() + " " + url + dataOption);
         Deadline headerDeadline =
                 request.isWatch() || options.headerTimeout().isZero()
                         ? deadline
@@ -156,10 +159,10 @@ final class V2Client {
     }
 
     private static String serverError(String endpoint, int status) {
-        String member = "client: etcd member " + endpoint;
+        String messagePrefix = "client: etcd member " + endpoint;
         return status == SERVER_ERROR || status == UNAVAILABLE
-                ? member + " has no leader"
-                : member + " returns server error [" + status + "]";
+                ? messagePrefix + " has no leader"
+                : messagePrefix + " returns server error [" + status + "]";
     }
 
     /** Parses a JSON response body. */

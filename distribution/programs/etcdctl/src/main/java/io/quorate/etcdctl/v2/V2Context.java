@@ -72,59 +72,60 @@ final class V2Context {
      * configured endpoints.
      */
     V2Client connect() {
-        V2Client cluster = connectWithoutSync();
-        if (!flags.getBoolean("no-sync")) sync(cluster);
-        debug("Cluster-Endpoints: " + cluster.endpoints(", "));
-        return cluster;
+        V2Client client = connectWithoutSync();
+        if (!flags.getBoolean("no-sync")) sync(client);
+        logDebug("Cluster-Endpoints: " + client.joinEndpoints(", "));
+        return client;
     }
 
-    private void sync(V2Client cluster) {
-        debug("start to sync cluster using endpoints(" + cluster.endpoints(",") + ")");
+    private void sync(V2Client client) {
+        logDebug("start to sync cluster using endpoints(" + client.joinEndpoints(",") + ")");
         try {
-            if (!cluster.sync(timeout())) {
+            if (!client.sync(timeout())) {
                 terminal().printlnErr("etcd cluster has no published client endpoints.");
                 terminal()
                         .printlnErr(
                                 "Try '--no-sync' if you want to access non-published client"
                                         + " endpoints("
-                                        + cluster.endpoints(",")
+                                        + client.joinEndpoints(",")
                                         + ").");
                 throw new ExitException(SERVER_ERROR, "Error:  client: no endpoints available");
             }
         } catch (V2Exception e) {
             // A server that responds but cannot list its members may still serve keys.
-            if (e.stage() != Stage.RECEIVED) throw failed(BAD_CONNECTION, e);
+            if (e.stage() != Stage.RECEIVED) throw toExitException(BAD_CONNECTION, e);
         }
-        debug("got endpoints(" + cluster.endpoints(",") + ") after sync");
+        logDebug("got endpoints(" + client.joinEndpoints(",") + ") after sync");
     }
 
     /** Returns a client for the configured endpoints. */
     V2Client connectWithoutSync() {
         List<String> endpoints = endpoints();
-        Optional<Terminal> debug =
+        Optional<Terminal> debugTerminal =
                 flags.getBoolean("debug") ? Optional.of(terminal()) : Optional.empty();
         return new V2Client(
-                new Options(authorization(), tls(), flags.getDuration("timeout"), debug),
+                new Options(
+                        authorization(), tlsConfig(), flags.getDuration("timeout"), debugTerminal),
                 endpoints);
     }
 
-    private void debug(String line) {
+    private void logDebug(String line) {
         if (flags.getBoolean("debug")) terminal().printlnErr(line);
     }
 
     private List<String> endpoints() {
-        List<String> urls = discovered();
+        List<String> urls = discoverEndpoints();
         if (urls.isEmpty()) {
-            String configured =
+            String configuredEndpoints =
                     firstNonEmpty(
                             flags.getString("endpoints"),
-                            variable("ETCDCTL_ENDPOINTS"),
+                            environmentVariable("ETCDCTL_ENDPOINTS"),
                             flags.getString("endpoint"),
-                            variable("ETCDCTL_ENDPOINT"),
+                            environmentVariable("ETCDCTL_ENDPOINT"),
                             flags.getString("peers"),
-                            variable("ETCDCTL_PEERS"),
+                            environmentVariable("ETCDCTL_PEERS"),
                             DEFAULT_ENDPOINTS);
-            urls = List.of(configured.split(",", -1));
+            urls = List.of(configuredEndpoints.split(",", -1));
         }
         return urls.stream().map(V2Context::toUrl).toList();
     }
@@ -142,20 +143,24 @@ final class V2Context {
                 "parse " + GoFormat.quote(text) + ": not a URL such as http://127.0.0.1:2379");
     }
 
-    private List<String> discovered() {
+    private List<String> discoverEndpoints() {
         String domain = discoveryDomain();
         if (domain.isEmpty()) return List.of();
         return SrvDiscovery.endpoints(
-                domain, variable("ETCDCTL_DISCOVERY_SRV_NAME"), insecureDiscovery(), terminal());
+                domain,
+                environmentVariable("ETCDCTL_DISCOVERY_SRV_NAME"),
+                insecureDiscovery(),
+                terminal());
     }
 
     private String discoveryDomain() {
-        return firstNonEmpty(flags.getString("discovery-srv"), variable("ETCDCTL_DISCOVERY_SRV"));
+        return firstNonEmpty(
+                flags.getString("discovery-srv"), environmentVariable("ETCDCTL_DISCOVERY_SRV"));
     }
 
     private boolean insecureDiscovery() {
         return flags.getBoolean("insecure-discovery")
-                || !variable("ETCDCTL_INSECURE_DISCOVERY").isEmpty();
+                || !environmentVariable("ETCDCTL_INSECURE_DISCOVERY").isEmpty();
     }
 
     private static String firstNonEmpty(String... values) {
@@ -165,12 +170,13 @@ final class V2Context {
         return "";
     }
 
-    private String variable(String name) {
+    private String environmentVariable(String name) {
         return invocation.environment().getOrDefault(name, "");
     }
 
     private String authorization() {
-        String user = firstNonEmpty(flags.getString("username"), variable("ETCDCTL_USERNAME"));
+        String user =
+                firstNonEmpty(flags.getString("username"), environmentVariable("ETCDCTL_USERNAME"));
         if (user.isEmpty()) return "";
         String userAndPassword =
                 user.contains(":") ? user : user + ":" + readPassword("Password: ");
@@ -186,11 +192,14 @@ final class V2Context {
         }
     }
 
-    private ClientTlsConfig tls() {
-        String ca = firstNonEmpty(flags.getString("ca-file"), variable("ETCDCTL_CA_FILE"));
+    private ClientTlsConfig tlsConfig() {
+        String ca =
+                firstNonEmpty(flags.getString("ca-file"), environmentVariable("ETCDCTL_CA_FILE"));
         String certificate =
-                firstNonEmpty(flags.getString("cert-file"), variable("ETCDCTL_CERT_FILE"));
-        String key = firstNonEmpty(flags.getString("key-file"), variable("ETCDCTL_KEY_FILE"));
+                firstNonEmpty(
+                        flags.getString("cert-file"), environmentVariable("ETCDCTL_CERT_FILE"));
+        String key =
+                firstNonEmpty(flags.getString("key-file"), environmentVariable("ETCDCTL_KEY_FILE"));
         if (certificate.isEmpty() != key.isEmpty()) {
             throw new ExitException(
                     ERROR,
@@ -202,14 +211,14 @@ final class V2Context {
         }
         String domain = insecureDiscovery() ? "" : discoveryDomain();
         return new ClientTlsConfig(
-                file(ca),
-                file(certificate),
-                file(key),
+                readableFile(ca),
+                readableFile(certificate),
+                readableFile(key),
                 false,
                 domain.isEmpty() ? Optional.empty() : Optional.of(domain));
     }
 
-    private static Optional<Path> file(String name) {
+    private static Optional<Path> readableFile(String name) {
         if (name.isEmpty()) return Optional.empty();
         Path path = Path.of(ByteStrings.decodeUtf8(name));
         if (Files.isReadable(path)) return Optional.of(path);
@@ -220,7 +229,7 @@ final class V2Context {
     // ---- errors
 
     /** Converts a failure to the error format of the key commands. */
-    static ExitException failed(int code, V2Exception failure) {
+    static ExitException toExitException(int code, V2Exception failure) {
         String detail = failure.detail().isEmpty() ? "" : "\n" + failure.detail();
         return new ExitException(code, "Error:  " + failure.getMessage() + detail);
     }
@@ -231,7 +240,7 @@ final class V2Context {
     }
 
     /** Converts a failure to the error format of the member and auth commands. */
-    static ExitException failed(V2Exception failure) {
+    static ExitException toExitException(V2Exception failure) {
         return new ExitException(ERROR, failure.getMessage());
     }
 }

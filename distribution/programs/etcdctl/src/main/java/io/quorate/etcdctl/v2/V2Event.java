@@ -70,8 +70,8 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
         for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
             switch (json.name()) {
                 case "action" -> action = json.string();
-                case "node" -> node = Optional.of(node(json));
-                case "prevNode" -> previousNode = Optional.of(node(json));
+                case "node" -> node = Optional.of(readNode(json));
+                case "prevNode" -> previousNode = Optional.of(readNode(json));
                 default -> json.skip();
             }
         }
@@ -82,7 +82,7 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
                 index);
     }
 
-    private static Node node(JsonReader json) {
+    private static Node readNode(JsonReader json) {
         String key = "";
         boolean directory = false;
         String value = "";
@@ -104,7 +104,7 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
                     for (boolean hasNextNode = json.beginArray();
                             hasNextNode;
                             hasNextNode = json.moreElements()) {
-                        nodes.add(node(json));
+                        nodes.add(readNode(json));
                     }
                 }
                 default -> json.skip();
@@ -122,7 +122,7 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("action").value(action);
         write(json.name("node"), node);
         json.name("prevNode");
-        previousNode.ifPresentOrElse(previous -> write(json, previous), json::nullValue);
+        previousNode.ifPresentOrElse(previousState -> write(json, previousState), json::nullValue);
         return ByteStrings.encodeUtf8(json.endObject().toString());
     }
 

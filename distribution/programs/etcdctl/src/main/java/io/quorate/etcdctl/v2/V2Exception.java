@@ -41,12 +41,12 @@ final class V2Exception extends Exception {
             message.append("; ").append(error);
             detail.append(error);
         }
-        Stage furthest =
+        Stage furthestStage =
                 failures.stream()
                         .map(V2Exception::stage)
                         .max(Stage::compareTo)
                         .orElse(Stage.NOT_SENT);
-        return new V2Exception(furthest, message.toString(), detail.toString());
+        return new V2Exception(furthestStage, message.toString(), detail.toString());
     }
 
     /** Returns one line per failed endpoint, or an empty string for a single failure. */

@@ -65,12 +65,13 @@ record V2FlagParser(List<Flag> flags) {
     }
 
     /**
-     * Moves the flags before {@code --} in front of the positional arguments. The argument after a
-     * flag without {@code =} moves with it, even if the flag is boolean. As in etcd's tool, later
-     * flags are then treated as positional arguments.
+     * Moves the flags that precede {@code --} in front of the positional arguments. The argument
+     * after a flag without {@code =} moves with that flag, even if the flag is boolean. In that
+     * case parsing stops at the moved argument, so later flags are treated as positional arguments,
+     * as in etcd's tool.
      */
     List<String> moveFlagsFirst(List<String> args) {
-        List<String> reordered = new ArrayList<>();
+        List<String> reorderedArgs = new ArrayList<>();
         List<String> remainingArgs = new ArrayList<>();
         boolean valueMayFollow = false;
         for (int i = 0; i < args.size(); i++) {
@@ -80,11 +81,11 @@ record V2FlagParser(List<Flag> flags) {
                 remainingArgs.addAll(args.subList(i, args.size()));
                 break;
             }
-            (flag || valueMayFollow ? reordered : remainingArgs).add(arg);
+            (flag || valueMayFollow ? reorderedArgs : remainingArgs).add(arg);
             valueMayFollow = flag && !arg.contains("=");
         }
-        reordered.addAll(remainingArgs);
-        return reordered;
+        reorderedArgs.addAll(remainingArgs);
+        return reorderedArgs;
     }
 
     private boolean isFlag(String arg) {

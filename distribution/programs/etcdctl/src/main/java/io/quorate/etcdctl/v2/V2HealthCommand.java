@@ -15,12 +15,12 @@ final class V2HealthCommand {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
     private final V2Context context;
-    private final V2Client cluster;
+    private final V2Client client;
     private final Terminal terminal;
 
     private V2HealthCommand(V2Context context) {
         this.context = context;
-        this.cluster = context.connectWithoutSync();
+        this.client = context.connectWithoutSync();
         this.terminal = context.terminal();
     }
 
@@ -35,15 +35,15 @@ final class V2HealthCommand {
 
     private static void run(Invocation invocation) {
         boolean forever = invocation.flags().getBoolean("forever");
-        V2HealthCommand health = new V2HealthCommand(new V2Context(invocation));
-        List<V2Member> members = health.members();
+        V2HealthCommand command = new V2HealthCommand(new V2Context(invocation));
+        List<V2Member> members = command.listMembers();
         if (!forever) {
-            if (health.check(members)) return;
+            if (command.check(members)) return;
             throw ExitException.silently(V2Context.UNHEALTHY);
         }
         try (var _ = new ExitOnSignal(invocation.terminal())) {
             while (true) {
-                health.check(members);
+                command.check(members);
                 invocation.terminal().println("\nnext check after 10 second...\n");
                 invocation.terminal().flush();
                 pause();
@@ -59,12 +59,12 @@ final class V2HealthCommand {
         }
     }
 
-    private List<V2Member> members() {
+    private List<V2Member> listMembers() {
         try {
-            return V2Member.list(cluster, context.timeout());
+            return V2Member.list(client, context.timeout());
         } catch (V2Exception e) {
             terminal.println("cluster may be unhealthy: failed to list members");
-            throw V2Context.failed(V2Context.SERVER_ERROR, e);
+            throw V2Context.toExitException(V2Context.SERVER_ERROR, e);
         }
     }
 
@@ -73,15 +73,17 @@ final class V2HealthCommand {
      * healthy.
      */
     private boolean check(List<V2Member> members) {
-        long healthy = members.stream().filter(this::isHealthy).count();
-        boolean allHealthy = healthy == members.size();
+        long healthyCount = members.stream().filter(this::checkMember).count();
+        boolean allHealthy = healthyCount == members.size();
         terminal.println(
                 "cluster is "
-                        + (allHealthy ? "healthy" : healthy == 0 ? "unavailable" : "degraded"));
+                        + (allHealthy
+                                ? "healthy"
+                                : healthyCount == 0 ? "unavailable" : "degraded"));
         return allHealthy;
     }
 
-    private boolean isHealthy(V2Member member) {
+    private boolean checkMember(V2Member member) {
         String label = "member " + member.id();
         if (member.clientUrls().isEmpty()) {
             terminal.println(label + " is unreachable: no available published client urls");
@@ -89,7 +91,7 @@ final class V2HealthCommand {
         }
         for (String url : member.clientUrls()) {
             try {
-                boolean healthy = V2Client.read(cluster.health(url), V2HealthCommand::parseHealth);
+                boolean healthy = V2Client.read(client.health(url), V2HealthCommand::parseHealth);
                 terminal.println(
                         healthy
                                 ? label + " is healthy: got healthy result from " + url

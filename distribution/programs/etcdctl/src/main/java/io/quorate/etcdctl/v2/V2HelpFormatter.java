@@ -21,16 +21,19 @@ record V2HelpFormatter(Command root, String version) {
     /** Returns the help of the root command. */
     String rootHelp(List<Flag> flags) {
         StringBuilder out = new StringBuilder();
-        section(out, "NAME", root.name() + " - " + root.summary());
-        section(
+        appendSection(out, "NAME", root.name() + " - " + root.summary());
+        appendSection(
                 out,
                 "USAGE",
                 root.name() + " [global options] command [command options] [arguments...]");
-        section(out, "VERSION", version);
-        List<Row> commands = new ArrayList<>(rows(root));
+        appendSection(out, "VERSION", version);
+        List<Row> commands = new ArrayList<>(commandRows(root));
         commands.add(new Row("help, h", "Shows a list of commands or help for one command"));
-        section(out, "COMMANDS", columns(commands));
-        section(out, "GLOBAL OPTIONS", columns(flags.stream().map(V2HelpFormatter::row).toList()));
+        appendSection(out, "COMMANDS", formatColumns(commands));
+        appendSection(
+                out,
+                "GLOBAL OPTIONS",
+                formatColumns(flags.stream().map(V2HelpFormatter::flagRow).toList()));
         return out.toString();
     }
 
@@ -39,48 +42,50 @@ record V2HelpFormatter(Command root, String version) {
      *
      * @param path its full name, starting with the program name
      */
-    String of(Command command, String path) {
+    String commandHelp(Command command, String path) {
         StringBuilder out = new StringBuilder();
-        section(out, "NAME", path + " - " + command.summary());
+        appendSection(out, "NAME", path + " - " + command.summary());
         String options = command.flags().isEmpty() ? "" : " [command options]";
         boolean hasSubcommands = !command.children().isEmpty();
-        section(
+        appendSection(
                 out,
                 "USAGE",
                 hasSubcommands
                         ? path + " command [command options] [arguments...]"
                         : (path + options + command.use().substring(command.name().length())));
-        if (!command.description().isEmpty()) section(out, "DESCRIPTION", command.description());
-        if (hasSubcommands) section(out, "COMMANDS", columns(rows(command)));
+        if (!command.description().isEmpty()) {
+            appendSection(out, "DESCRIPTION", command.description());
+        }
+        if (hasSubcommands) appendSection(out, "COMMANDS", formatColumns(commandRows(command)));
         if (!command.flags().isEmpty()) {
-            section(
+            appendSection(
                     out,
                     "OPTIONS",
-                    columns(command.flags().stream().map(V2HelpFormatter::row).toList()));
+                    formatColumns(command.flags().stream().map(V2HelpFormatter::flagRow).toList()));
         }
         return out.toString();
     }
 
-    private static void section(StringBuilder out, String heading, String text) {
+    private static void appendSection(StringBuilder out, String heading, String text) {
         if (!out.isEmpty()) out.append('\n');
         out.append(heading).append(":\n");
         text.lines().forEach(line -> out.append(line.isEmpty() ? "" : "   " + line).append('\n'));
     }
 
-    private static List<Row> rows(Command parent) {
+    private static List<Row> commandRows(Command parent) {
         return parent.children().stream()
                 .map(command -> new Row(command.name(), command.summary()))
                 .toList();
     }
 
-    private static Row row(Flag flag) {
+    private static Row flagRow(Flag flag) {
         String value = flag.type() == FlagType.BOOL ? "" : " value";
-        String name = dashed(flag.name()) + value;
-        if (!flag.shorthand().isEmpty()) name += ", " + dashed(flag.shorthand()) + value;
+        String name = withDashes(flag.name()) + value;
+        if (!flag.shorthand().isEmpty()) name += ", " + withDashes(flag.shorthand()) + value;
         return new Row(name, flag.usage() + defaultSuffix(flag));
     }
 
-    private static String dashed(String name) {
+    private static String withDashes(String name) {
         return (name.length() == 1 ? "-" : "--") + name;
     }
 
@@ -95,7 +100,7 @@ record V2HelpFormatter(Command root, String version) {
         };
     }
 
-    private static String columns(List<Row> rows) {
+    private static String formatColumns(List<Row> rows) {
         int width = rows.stream().mapToInt(row -> row.name().length()).max().orElse(0) + 2;
         StringBuilder out = new StringBuilder();
         for (Row row : rows) {

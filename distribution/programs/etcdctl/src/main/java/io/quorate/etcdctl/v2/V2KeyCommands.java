@@ -116,9 +116,10 @@ final class V2KeyCommands {
     private static void set(Invocation invocation) {
         Parameters query =
                 new Parameters()
-                        .withUnless(
+                        .withUnlessDefault(
                                 "", "prevValue", invocation.flags().getString("swap-with-value"))
-                        .withUnless(0L, "prevIndex", invocation.flags().getLong("swap-with-index"));
+                        .withUnlessDefault(
+                                0L, "prevIndex", invocation.flags().getLong("swap-with-index"));
         put(invocation, PrevExist.ANY, query);
     }
 
@@ -128,32 +129,32 @@ final class V2KeyCommands {
             return;
         }
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
-        String path = path(key(context));
-        Parameters form = ttlForm(context).with("value", value(context));
-        print(context, execute(context, cluster, V2Request.form("POST", path, form, true)));
+        V2Client client = context.connect();
+        String path = path(keyArgument(context));
+        Parameters form = ttlForm(context).with("value", valueArgument(context));
+        print(context, execute(context, client, V2Request.form("POST", path, form, true)));
     }
 
     private static void put(Invocation invocation, PrevExist prevExist, Parameters query) {
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
-        String path = path(key(context));
-        Parameters form = ttlForm(context).with("value", value(context));
+        V2Client client = context.connect();
+        String path = path(keyArgument(context));
+        Parameters form = ttlForm(context).with("value", valueArgument(context));
         boolean atMostOnce = prevExist == PrevExist.NO || !query.toString().isEmpty();
-        String target = withPrevExist(prevExist, query).appendTo(path);
-        print(context, execute(context, cluster, V2Request.form("PUT", target, form, atMostOnce)));
+        String target = addPrevExist(prevExist, query).appendTo(path);
+        print(context, execute(context, client, V2Request.form("PUT", target, form, atMostOnce)));
     }
 
     private static void putDirectory(Invocation invocation, PrevExist prevExist) {
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
-        String path = path(key(context));
-        String target = withPrevExist(prevExist, new Parameters().with("dir", true)).appendTo(path);
+        V2Client client = context.connect();
+        String path = path(keyArgument(context));
+        String target = addPrevExist(prevExist, new Parameters().with("dir", true)).appendTo(path);
         boolean atMostOnce = prevExist == PrevExist.NO;
-        execute(context, cluster, V2Request.form("PUT", target, ttlForm(context), atMostOnce));
+        execute(context, client, V2Request.form("PUT", target, ttlForm(context), atMostOnce));
     }
 
-    private static Parameters withPrevExist(PrevExist prevExist, Parameters query) {
+    private static Parameters addPrevExist(PrevExist prevExist, Parameters query) {
         return switch (prevExist) {
             case ANY -> query;
             case YES -> query.with("prevExist", true);
@@ -162,24 +163,28 @@ final class V2KeyCommands {
     }
 
     private static Parameters ttlForm(V2Context context) {
-        return new Parameters().withUnless(0L, "ttl", Math.max(0, context.flags().getLong("ttl")));
+        return new Parameters()
+                .withUnlessDefault(0L, "ttl", Math.max(0, context.flags().getLong("ttl")));
     }
 
     private static void remove(Invocation invocation) {
         Parameters query =
                 new Parameters()
-                        .withUnless("", "prevValue", invocation.flags().getString("with-value"))
-                        .withUnless(0L, "prevIndex", invocation.flags().getLong("with-index"))
-                        .withUnless(false, "dir", invocation.flags().getBoolean("dir"))
-                        .withUnless(false, "recursive", invocation.flags().getBoolean("recursive"));
+                        .withUnlessDefault(
+                                "", "prevValue", invocation.flags().getString("with-value"))
+                        .withUnlessDefault(
+                                0L, "prevIndex", invocation.flags().getLong("with-index"))
+                        .withUnlessDefault(false, "dir", invocation.flags().getBoolean("dir"))
+                        .withUnlessDefault(
+                                false, "recursive", invocation.flags().getBoolean("recursive"));
         remove(invocation, query);
     }
 
     private static void remove(Invocation invocation, Parameters query) {
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
-        String target = query.appendTo(path(key(context)));
-        V2Event event = execute(context, cluster, V2Request.withoutBody("DELETE", target));
+        V2Client client = context.connect();
+        String target = query.appendTo(path(keyArgument(context)));
+        V2Event event = execute(context, client, V2Request.withoutBody("DELETE", target));
         if (!event.node().directory()) print(context, event);
     }
 
@@ -187,7 +192,7 @@ final class V2KeyCommands {
 
     private static void get(Invocation invocation) {
         V2Context context = new V2Context(invocation);
-        V2Event event = read(context, context.connect(), key(context), false);
+        V2Event event = read(context, context.connect(), keyArgument(context), false);
         if (event.node().directory()) {
             throw new ExitException(V2Context.ERROR, event.node().key() + ": is a directory");
         }
@@ -196,42 +201,41 @@ final class V2KeyCommands {
 
     private static void list(Invocation invocation) {
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
+        V2Client client = context.connect();
         String key = invocation.arguments().isEmpty() ? "/" : invocation.arguments().getFirst();
         V2Event.Node root =
-                read(context, cluster, key, invocation.flags().getBoolean("recursive")).node();
+                read(context, client, key, invocation.flags().getBoolean("recursive")).node();
         if (!root.directory()) invocation.terminal().println(root.key());
         for (V2Event.Node node : root.nodes()) {
             print(node, invocation.flags().getBoolean("p"), invocation.terminal());
         }
     }
 
-    private static V2Event read(
-            V2Context context, V2Client cluster, String key, boolean recursive) {
+    private static V2Event read(V2Context context, V2Client client, String key, boolean recursive) {
         Parameters query =
                 new Parameters()
                         .with("recursive", recursive)
                         .with("sorted", context.flags().getBoolean("sort"))
                         .with("quorum", context.flags().getBoolean("quorum"));
-        return execute(context, cluster, V2Request.get(query.appendTo(path(key))));
+        return execute(context, client, V2Request.get(query.appendTo(path(key))));
     }
 
     // ---- helpers
 
-    private static V2Event execute(V2Context context, V2Client cluster, V2Request request) {
+    private static V2Event execute(V2Context context, V2Client client, V2Request request) {
         try {
-            return V2Event.of(cluster.send(request, context.timeout()));
+            return V2Event.of(client.send(request, context.timeout()));
         } catch (V2Exception e) {
-            throw V2Context.failed(V2Context.SERVER_ERROR, e);
+            throw V2Context.toExitException(V2Context.SERVER_ERROR, e);
         }
     }
 
-    private static String key(V2Context context) {
+    private static String keyArgument(V2Context context) {
         if (context.arguments().isEmpty()) throw V2Context.missingArgument("key");
         return context.arguments().getFirst();
     }
 
-    private static String value(V2Context context) {
+    private static String valueArgument(V2Context context) {
         if (context.arguments().size() > 1) return context.arguments().get(1);
         try {
             String input = context.terminal().readAll();
@@ -270,19 +274,19 @@ final class V2KeyCommands {
     /** Prints an event in the format selected by {@code --output}. */
     static void print(V2Context context, V2Event event) {
         Terminal terminal = context.terminal();
-        String previous = event.previousNode().map(V2Event.Node::value).orElse("");
+        String previousValue = event.previousNode().map(V2Event.Node::value).orElse("");
         switch (context.flags().getString("output")) {
             case "simple" ->
                     terminal.println(
                             event.isDeletion()
-                                    ? "PrevNode.Value: " + previous
+                                    ? "PrevNode.Value: " + previousValue
                                     : event.node().value());
             case "extended" -> {
                 terminal.println("Key: " + event.node().key());
                 terminal.println("Created-Index: " + event.node().createdIndex());
                 terminal.println("Modified-Index: " + event.node().modifiedIndex());
                 if (event.previousNode().isPresent()) {
-                    terminal.println("PrevNode.Value: " + previous);
+                    terminal.println("PrevNode.Value: " + previousValue);
                 }
                 terminal.println("TTL: " + event.node().ttl());
                 terminal.println("Index: " + event.index());

@@ -47,16 +47,16 @@ final class V2MemberCommands {
     private static void list(Invocation invocation) {
         if (!invocation.arguments().isEmpty()) throw error("No arguments accepted");
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
-        List<V2Member> members = members(context, cluster, "");
-        String leader;
+        V2Client client = context.connect();
+        List<V2Member> members = listMembers(context, client, "");
+        String leaderId;
         try {
-            leader = V2Member.leader(cluster, context.timeout()).id();
+            leaderId = V2Member.leader(client, context.timeout()).id();
         } catch (V2Exception e) {
             throw error("Failed to get leader:  " + e.getMessage());
         }
         for (V2Member member : members) {
-            invocation.terminal().println(format(member, member.id().equals(leader)));
+            invocation.terminal().println(format(member, member.id().equals(leaderId)));
         }
     }
 
@@ -72,9 +72,10 @@ final class V2MemberCommands {
                         isLeader);
     }
 
-    private static List<V2Member> members(V2Context context, V2Client cluster, String errorPrefix) {
+    private static List<V2Member> listMembers(
+            V2Context context, V2Client client, String errorPrefix) {
         try {
-            return V2Member.list(cluster, context.timeout());
+            return V2Member.list(client, context.timeout());
         } catch (V2Exception e) {
             throw error(errorPrefix + e.getMessage());
         }
@@ -85,16 +86,16 @@ final class V2MemberCommands {
             throw error("Provide a name and a single member peerURL");
         }
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
+        V2Client client = context.connect();
         String name = invocation.arguments().getFirst();
         V2Response response =
                 send(
                         context,
-                        cluster,
+                        client,
                         V2Request.json(
                                 "POST",
                                 V2Member.PATH,
-                                body(List.of(invocation.arguments().get(1)))),
+                                peerUrlsJson(List.of(invocation.arguments().get(1)))),
                         CREATED,
                         CONFLICT);
         String id;
@@ -102,12 +103,12 @@ final class V2MemberCommands {
             if (response.status() == CONFLICT) throw V2AuthCommands.parseError(response);
             id = V2Client.read(response, V2Member::read).id();
         } catch (V2Exception e) {
-            throw V2Context.failed(e);
+            throw V2Context.toExitException(e);
         }
         invocation
                 .terminal()
                 .println("Added member named " + name + " with ID " + id + " to cluster");
-        printStartupVariables(name, id, members(context, cluster, ""), invocation.terminal());
+        printStartupVariables(name, id, listMembers(context, client, ""), invocation.terminal());
     }
 
     private static void printStartupVariables(
@@ -131,9 +132,9 @@ final class V2MemberCommands {
         if (invocation.arguments().size() != 1) throw error("Provide a single member ID");
         String id = invocation.arguments().getFirst();
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
+        V2Client client = context.connect();
         List<V2Member> members =
-                members(context, cluster, "Error while verifying ID against known members: ");
+                listMembers(context, client, "Error while verifying ID against known members: ");
         for (V2Member member : members) {
             if (!member.name().equals(id)) continue;
             invocation
@@ -151,7 +152,7 @@ final class V2MemberCommands {
         }
         send(
                 context,
-                cluster,
+                client,
                 V2Request.withoutBody("DELETE", V2Request.escapePath(V2Member.PATH + "/" + id)),
                 NO_CONTENT,
                 GONE);
@@ -166,24 +167,24 @@ final class V2MemberCommands {
         }
         String id = invocation.arguments().getFirst();
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
+        V2Client client = context.connect();
         List<String> urls = List.of(invocation.arguments().get(1).split(",", -1));
         String path = V2Request.escapePath(V2Member.PATH + "/" + id);
         V2Response response =
                 send(
                         context,
-                        cluster,
-                        V2Request.json("PUT", path, body(urls)),
+                        client,
+                        V2Request.json("PUT", path, peerUrlsJson(urls)),
                         NO_CONTENT,
                         NOT_FOUND,
                         CONFLICT);
         if (response.status() != NO_CONTENT) {
-            throw V2Context.failed(V2AuthCommands.parseError(response));
+            throw V2Context.toExitException(V2AuthCommands.parseError(response));
         }
         invocation.terminal().println("Updated member with ID " + id + " in cluster");
     }
 
-    private static String body(List<String> peerUrls) {
+    private static String peerUrlsJson(List<String> peerUrls) {
         PeerUrls.validate(peerUrls);
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("peerURLs").beginArray();
         peerUrls.stream()
@@ -195,13 +196,13 @@ final class V2MemberCommands {
     }
 
     private static V2Response send(
-            V2Context context, V2Client cluster, V2Request request, Integer... expectedStatuses) {
+            V2Context context, V2Client client, V2Request request, Integer... expectedStatuses) {
         try {
-            V2Response response = cluster.send(request, context.timeout());
+            V2Response response = client.send(request, context.timeout());
             if (List.of(expectedStatuses).contains(response.status())) return response;
             throw new V2Exception(Stage.RECEIVED, "unexpected status code " + response.status());
         } catch (V2Exception e) {
-            throw V2Context.failed(e);
+            throw V2Context.toExitException(e);
         }
     }
 

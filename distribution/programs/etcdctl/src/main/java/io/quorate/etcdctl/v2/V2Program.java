@@ -27,7 +27,7 @@ final class V2Program {
     private final String version;
     private final Terminal terminal;
     private final Map<String, String> environment;
-    private final V2HelpFormatter help;
+    private final V2HelpFormatter helpFormatter;
 
     /**
      * Creates a program.
@@ -40,7 +40,7 @@ final class V2Program {
         this.version = version;
         this.terminal = terminal;
         this.environment = environment;
-        this.help = new V2HelpFormatter(root, version);
+        this.helpFormatter = new V2HelpFormatter(root, version);
     }
 
     /**
@@ -62,64 +62,69 @@ final class V2Program {
     }
 
     private int dispatch(List<String> args) {
-        V2FlagParser.Result global;
+        V2FlagParser.Result globalFlags;
         try {
-            global = globalFlags().parse(args);
+            globalFlags = globalFlagParser().parse(args);
         } catch (UsageException e) {
-            return usageError("Incorrect Usage. ", e, help.rootHelp(globalFlags().flags()));
+            return usageError(
+                    "Incorrect Usage. ", e, helpFormatter.rootHelp(globalFlagParser().flags()));
         }
-        if (global.flags().contains("--version=true")) {
+        if (globalFlags.flags().contains("--version=true")) {
             terminal.println("etcdctl version: " + version);
             terminal.println("API version: 2");
             return ExitException.SUCCESS;
         }
-        if (global.remainingArgs().isEmpty() || global.flags().contains("--help=true")) {
-            return print(help.rootHelp(globalFlags().flags()));
+        if (globalFlags.remainingArgs().isEmpty() || globalFlags.flags().contains("--help=true")) {
+            return printHelp(helpFormatter.rootHelp(globalFlagParser().flags()));
         }
-        return resolve(root, root.name(), global.remainingArgs(), global.flags());
+        return dispatchSubcommand(
+                root, root.name(), globalFlags.remainingArgs(), globalFlags.flags());
     }
 
-    private V2FlagParser globalFlags() {
+    private V2FlagParser globalFlagParser() {
         return parserFor(root.persistentFlags(), HELP, VERSION);
     }
 
-    private static V2FlagParser parserFor(List<Flag> flags, Flag... extra) {
-        List<Flag> all = new ArrayList<>(flags);
-        all.addAll(List.of(extra));
-        return new V2FlagParser(all);
+    private static V2FlagParser parserFor(List<Flag> flags, Flag... extraFlags) {
+        List<Flag> allFlags = new ArrayList<>(flags);
+        allFlags.addAll(List.of(extraFlags));
+        return new V2FlagParser(allFlags);
     }
 
     /**
      * Descends the command tree and runs the selected command.
      *
      * @param path the full name of {@code parent}
-     * @param global the global flags that were already parsed
+     * @param globalFlags the global flags that were already parsed
      */
-    private int resolve(Command parent, String path, List<String> args, List<String> global) {
+    private int dispatchSubcommand(
+            Command parent, String path, List<String> args, List<String> globalFlags) {
         String name = args.getFirst();
         List<String> remainingArgs = args.subList(1, args.size());
         if (name.equals("help") || name.equals("h")) {
             return remainingArgs.isEmpty()
-                    ? print(
+                    ? printHelp(
                             parent == root
-                                    ? help.rootHelp(globalFlags().flags())
-                                    : help.of(parent, path))
-                    : print(
-                            help.of(
-                                    child(parent, remainingArgs.getFirst()),
+                                    ? helpFormatter.rootHelp(globalFlagParser().flags())
+                                    : helpFormatter.commandHelp(parent, path))
+                    : printHelp(
+                            helpFormatter.commandHelp(
+                                    findChild(parent, remainingArgs.getFirst()),
                                     path + " " + remainingArgs.getFirst()));
         }
-        Command command = child(parent, name);
+        Command command = findChild(parent, name);
         String commandPath = path + " " + name;
-        if (command.children().isEmpty()) return run(command, commandPath, remainingArgs, global);
+        if (command.children().isEmpty()) {
+            return run(command, commandPath, remainingArgs, globalFlags);
+        }
         boolean helpRequested =
                 remainingArgs.isEmpty() || remainingArgs.getFirst().matches("--?h(elp)?");
         return helpRequested
-                ? print(help.of(command, commandPath))
-                : resolve(command, commandPath, remainingArgs, global);
+                ? printHelp(helpFormatter.commandHelp(command, commandPath))
+                : dispatchSubcommand(command, commandPath, remainingArgs, globalFlags);
     }
 
-    private static Command child(Command parent, String name) {
+    private static Command findChild(Command parent, String name) {
         Optional<Command> child =
                 parent.children().stream()
                         .filter(command -> command.name().equals(name))
@@ -128,23 +133,26 @@ final class V2Program {
                 () -> new ExitException(NO_SUCH_COMMAND, "No help topic for '" + name + "'"));
     }
 
-    private int run(Command command, String path, List<String> args, List<String> global) {
+    private int run(Command command, String path, List<String> args, List<String> globalFlags) {
         V2FlagParser parser = parserFor(command.flags(), HELP);
         try {
             V2FlagParser.Result parsed = parser.parse(parser.moveFlagsFirst(args));
-            if (parsed.flags().contains("--help=true")) return print(help.of(command, path));
-            command.action().orElseThrow().run(invocation(command, global, parsed));
+            if (parsed.flags().contains("--help=true")) {
+                return printHelp(helpFormatter.commandHelp(command, path));
+            }
+            command.action().orElseThrow().run(invocation(command, globalFlags, parsed));
             return ExitException.SUCCESS;
         } catch (UsageException e) {
-            return usageError("Incorrect Usage: ", e, help.of(command, path));
+            return usageError("Incorrect Usage: ", e, helpFormatter.commandHelp(command, path));
         }
     }
 
-    private Invocation invocation(Command command, List<String> global, V2FlagParser.Result parsed)
+    private Invocation invocation(
+            Command command, List<String> globalFlags, V2FlagParser.Result parsed)
             throws UsageException {
-        List<Flag> flags = new ArrayList<>(globalFlags().flags());
+        List<Flag> flags = new ArrayList<>(globalFlagParser().flags());
         flags.addAll(command.flags());
-        List<String> normalizedArgs = new ArrayList<>(global);
+        List<String> normalizedArgs = new ArrayList<>(globalFlags);
         normalizedArgs.addAll(parsed.flags());
         normalizedArgs.add("--");
         normalizedArgs.addAll(parsed.remainingArgs());
@@ -161,12 +169,12 @@ final class V2Program {
     private int usageError(String prefix, UsageException error, String usage) {
         terminal.println(prefix + error.getMessage());
         terminal.println("");
-        print(usage);
+        printHelp(usage);
         terminal.printlnErr(error.getMessage());
         return ExitException.ERROR;
     }
 
-    private int print(String text) {
+    private int printHelp(String text) {
         terminal.print(text);
         return ExitException.SUCCESS;
     }

@@ -8,14 +8,14 @@ import java.util.TreeMap;
 /**
  * A v2 API request that any member can serve.
  *
- * @param escapePath the escaped path, including the query
+ * @param escapedPath the escaped path, including the query
  * @param contentType the content type, or empty if there is no body
  * @param body a byte string
  * @param atMostOnce whether the request is not idempotent, so it must not be resent to another
  *     member after it may have been received
  */
 record V2Request(
-        String method, String escapePath, String contentType, String body, boolean atMostOnce) {
+        String method, String escapedPath, String contentType, String body, boolean atMostOnce) {
     private static final String JSON = "application/json";
     private static final String FORM = "application/x-www-form-urlencoded";
     private static final String HEX = "0123456789ABCDEF";
@@ -38,7 +38,7 @@ record V2Request(
 
     /** Returns whether this is a long-polling watch request. */
     boolean isWatch() {
-        return escapePath.contains("&wait=true&");
+        return escapedPath.contains("&wait=true&");
     }
 
     /** Form or query parameters, sorted by name. */
@@ -51,7 +51,7 @@ record V2Request(
         }
 
         /** Adds a parameter unless its value equals the default. */
-        Parameters withUnless(Object defaultValue, String name, Object value) {
+        Parameters withUnlessDefault(Object defaultValue, String name, Object value) {
             return value.equals(defaultValue) ? this : with(name, value);
         }
 
@@ -77,14 +77,14 @@ record V2Request(
         return escape(bytes, "$&+,/:;=@");
     }
 
-    private static String escape(String bytes, String allowed) {
+    private static String escape(String bytes, String allowedCharacters) {
         StringBuilder out = new StringBuilder(bytes.length());
         for (int i = 0; i < bytes.length(); i++) {
             char c = bytes.charAt(i);
             boolean unreserved =
                     c < 0x80 && Character.isLetterOrDigit(c)
                             || "-_.~".indexOf(c) >= 0
-                            || allowed.indexOf(c) >= 0;
+                            || allowedCharacters.indexOf(c) >= 0;
             if (unreserved) out.append(c);
             else out.append('%').append(HEX.charAt(c >> 4)).append(HEX.charAt(c & 15));
         }

@@ -16,17 +16,17 @@ final class V2WatchCommands {
     private static final Flag AFTER_INDEX =
             Flag.integer("after-index", "watch after the given index");
 
-    private final V2Client cluster;
+    private final V2Client client;
     private final String key;
     private final boolean recursive;
     private long waitIndex;
 
-    private V2WatchCommands(Invocation invocation, V2Client cluster, String key) {
-        this.cluster = cluster;
+    private V2WatchCommands(Invocation invocation, V2Client client, String key) {
+        this.client = client;
         this.key = key;
         this.recursive = invocation.flags().getBoolean("recursive");
-        long after = invocation.flags().getLong(AFTER_INDEX.name());
-        this.waitIndex = after > 0 ? after + 1 : 0;
+        long afterIndex = invocation.flags().getLong(AFTER_INDEX.name());
+        this.waitIndex = afterIndex > 0 ? afterIndex + 1 : 0;
     }
 
     static List<Command> commands() {
@@ -50,10 +50,10 @@ final class V2WatchCommands {
 
     private static void watch(Invocation invocation) {
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
+        V2Client client = context.connect();
         if (invocation.arguments().isEmpty()) throw V2Context.missingArgument("key");
         V2WatchCommands watch =
-                new V2WatchCommands(invocation, cluster, invocation.arguments().getFirst());
+                new V2WatchCommands(invocation, client, invocation.arguments().getFirst());
         Terminal terminal = invocation.terminal();
         boolean forever = invocation.flags().getBoolean("forever");
         try (var _ = new ExitOnSignal(terminal)) {
@@ -83,14 +83,14 @@ final class V2WatchCommands {
                         .with("waitIndex", waitIndex);
         V2Request request = V2Request.get(query.appendTo(V2KeyCommands.path(key)));
         try {
-            V2Response response = cluster.sendWithoutTimeout(request);
+            V2Response response = client.sendWithoutTimeout(request);
             // A member that shuts down ends the response with an empty body.
-            while (response.body().isEmpty()) response = cluster.sendWithoutTimeout(request);
+            while (response.body().isEmpty()) response = client.sendWithoutTimeout(request);
             V2Event event = V2Event.of(response);
             waitIndex = event.node().modifiedIndex() + 1;
             return event;
         } catch (V2Exception e) {
-            throw V2Context.failed(V2Context.SERVER_ERROR, e);
+            throw V2Context.toExitException(V2Context.SERVER_ERROR, e);
         }
     }
 
@@ -98,11 +98,11 @@ final class V2WatchCommands {
 
     private static void execWatch(Invocation invocation) {
         V2Context context = new V2Context(invocation);
-        V2Client cluster = context.connect();
+        V2Client client = context.connect();
         List<String> args = invocation.arguments();
         int commandIndex = args.size() > 1 && args.get(1).equals("--") ? 2 : 1;
         if (args.size() <= commandIndex) throw V2Context.missingArgument("key and command to exec");
-        V2WatchCommands watch = new V2WatchCommands(invocation, cluster, args.getFirst());
+        V2WatchCommands watch = new V2WatchCommands(invocation, client, args.getFirst());
         try (var _ = new ExitOnSignal(invocation.terminal())) {
             while (true) {
                 V2Event event = watch.nextEvent();
@@ -115,7 +115,7 @@ final class V2WatchCommands {
                 // Run asynchronously, so that the command does not delay the next event.
                 Thread.ofVirtual()
                         .start(() ->
-                                run(
+                                runChildCommand(
                                         args.subList(commandIndex, args.size()),
                                         event,
                                         invocation.terminal()));
@@ -123,7 +123,7 @@ final class V2WatchCommands {
         }
     }
 
-    private static void run(List<String> command, V2Event event, Terminal terminal) {
+    private static void runChildCommand(List<String> command, V2Event event, Terminal terminal) {
         try {
             ChildProcess.run(
                     command,

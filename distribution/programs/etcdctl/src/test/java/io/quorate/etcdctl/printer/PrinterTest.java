@@ -46,18 +46,18 @@ final class PrinterTest {
                     .setRaftTerm(2)
                     .build();
 
-    private static String printed(String format, boolean hex, Consumer<Printer> print) {
+    private static String captureOutput(String format, boolean hex, Consumer<Printer> action) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         Terminal terminal = new Terminal(new ByteArrayInputStream(new byte[0]), out, out);
-        print.accept(Printer.of(format, hex, terminal));
+        action.accept(Printer.of(format, hex, terminal));
         terminal.flush();
         return ByteStrings.of(out.toByteArray());
     }
 
     private static KeyValue keyValue(String key, String value) {
         return KeyValue.newBuilder()
-                .setKey(KeyRanges.toBytes(key))
-                .setValue(KeyRanges.toBytes(value))
+                .setKey(KeyRanges.fromLatin1(key))
+                .setValue(KeyRanges.fromLatin1(value))
                 .setCreateRevision(3)
                 .setModRevision(5)
                 .setVersion(2)
@@ -90,55 +90,63 @@ final class PrinterTest {
                 "More" : false
                 "Count" : 1
                 """,
-                printed("fields", false, printer -> printer.get(RANGE)));
-        String hex = printed("fields", true, printer -> printer.get(RANGE));
-        assertEquals("\"ClusterID\" : fedcba9876543210", hex.lines().findFirst().orElseThrow());
-        assertEquals(1, hex.lines().filter("\"Lease\" : 000000000000001f"::equals).count());
+                captureOutput("fields", false, printer -> printer.get(RANGE)));
+        String hexOutput = captureOutput("fields", true, printer -> printer.get(RANGE));
+        assertEquals(
+                "\"ClusterID\" : fedcba9876543210", hexOutput.lines().findFirst().orElseThrow());
+        assertEquals(1, hexOutput.lines().filter("\"Lease\" : 000000000000001f"::equals).count());
     }
 
     @Test
     @Tag("CT-10")
     @Tag("CT-20")
     void simpleFormatPrintsRawOrHexBytes() {
-        assertEquals("foo\n\u00ff\"b\n", printed("simple", false, printer -> printer.get(RANGE)));
         assertEquals(
-                "\u00ff\"b\n", printed("simple", false, printer -> printer.getValuesOnly(RANGE)));
+                "foo\n\u00ff\"b\n", captureOutput("simple", false, printer -> printer.get(RANGE)));
+        assertEquals(
+                "\u00ff\"b\n",
+                captureOutput("simple", false, printer -> printer.getValuesOnly(RANGE)));
         assertEquals(
                 "\\x66\\x6f\\x6f\n\\xff\\x22\\x62\n",
-                printed("simple", true, printer -> printer.get(RANGE)));
+                captureOutput("simple", true, printer -> printer.get(RANGE)));
         ExitException exit =
                 assertThrows(
                         ExitException.class,
-                        () -> printed("json", false, printer -> printer.getValuesOnly(RANGE)));
+                        () ->
+                                captureOutput(
+                                        "json", false, printer -> printer.getValuesOnly(RANGE)));
         assertEquals(128, exit.code());
     }
 
     @Test
     @Tag("CT-08")
     void leaseJsonMatchesGoClientTypes() {
-        var grant = LeaseGrantResponse.newBuilder().setHeader(HEADER).setID(7).setTTL(9).build();
+        var grantResponse =
+                LeaseGrantResponse.newBuilder().setHeader(HEADER).setID(7).setTTL(9).build();
         String header =
                 "\"cluster_id\":18364758544493064720,\"member_id\":2748,\"revision\":5,\"raft_term\":2";
         assertEquals(
                 "{" + header + ",\"ID\":7,\"TTL\":9,\"Error\":\"\"}\n",
-                printed("json", false, printer -> printer.grant(grant)));
-        var expired = LeaseTimeToLiveResponse.newBuilder().setHeader(HEADER).setID(7).setTTL(-1);
+                captureOutput("json", false, printer -> printer.grant(grantResponse)));
+        var expiredLease =
+                LeaseTimeToLiveResponse.newBuilder().setHeader(HEADER).setID(7).setTTL(-1);
         assertEquals(
                 "{" + header + ",\"id\":7,\"ttl\":-1,\"granted-ttl\":0,\"keys\":null}\n",
-                printed("json", false, printer -> printer.timeToLive(expired.build(), true)));
+                captureOutput(
+                        "json", false, printer -> printer.timeToLive(expiredLease.build(), true)));
         var noLeases = LeaseLeasesResponse.newBuilder().setHeader(HEADER).build();
         assertEquals(
                 "{" + header + ",\"leases\":[]}\n",
-                printed("json", false, printer -> printer.leases(noLeases)));
+                captureOutput("json", false, printer -> printer.leases(noLeases)));
         assertEquals(
                 ByteStrings.of(HEADER.toByteArray()),
-                printed("protobuf", false, printer -> printer.grant(grant)));
+                captureOutput("protobuf", false, printer -> printer.grant(grantResponse)));
     }
 
     @Test
     @Tag("CT-34")
     void timeToLiveShowsRemainingTtlOrExpiry() {
-        var active =
+        var activeLease =
                 LeaseTimeToLiveResponse.newBuilder()
                         .setID(0x1f)
                         .setGrantedTTL(60)
@@ -149,11 +157,11 @@ final class PrinterTest {
         assertEquals(
                 "lease 000000000000001f granted with TTL(60s), remaining(58s), attached keys([a"
                         + " b])\n",
-                printed("simple", false, printer -> printer.timeToLive(active, true)));
-        var expired = LeaseTimeToLiveResponse.newBuilder().setID(0x1f).setTTL(-1).build();
+                captureOutput("simple", false, printer -> printer.timeToLive(activeLease, true)));
+        var expiredLease = LeaseTimeToLiveResponse.newBuilder().setID(0x1f).setTTL(-1).build();
         assertEquals(
                 "lease 000000000000001f already expired\n",
-                printed("simple", false, printer -> printer.timeToLive(expired, false)));
+                captureOutput("simple", false, printer -> printer.timeToLive(expiredLease, false)));
     }
 
     @Test
@@ -169,21 +177,23 @@ final class PrinterTest {
                                         .setType(Event.EventType.DELETE)
                                         .setKv(
                                                 KeyValue.newBuilder()
-                                                        .setKey(KeyRanges.toBytes("w"))
+                                                        .setKey(KeyRanges.fromLatin1("w"))
                                                         .setModRevision(30)))
                         .build();
         assertEquals(
                 "{\"Header\":{\"cluster_id\":18364758544493064720,\"member_id\":2748,\"revision\":5,"
                         + "\"raft_term\":2},\"Events\":[{\"type\":1,\"kv\":{\"key\":\"dw==\","
                         + "\"mod_revision\":30}}],\"CompactRevision\":0,\"Canceled\":false,\"Created\":false,\"CancelReason\":\"\"}\n",
-                printed("json", false, printer -> printer.watch(response)));
-        assertEquals("DELETE\nw\n\n", printed("simple", false, printer -> printer.watch(response)));
+                captureOutput("json", false, printer -> printer.watch(response)));
+        assertEquals(
+                "DELETE\nw\n\n",
+                captureOutput("simple", false, printer -> printer.watch(response)));
     }
 
     @Test
     @Tag("CT-38")
     void memberIdsArePrintedInHex() {
-        var added =
+        var addResponse =
                 MemberAddResponse.newBuilder()
                         .setHeader(HEADER)
                         .setMember(Member.newBuilder().setID(0xabc).setIsLearner(true))
@@ -191,11 +201,11 @@ final class PrinterTest {
                         .build();
         assertEquals(
                 "Member              abc added as learner to cluster fedcba9876543210\n",
-                printed("simple", false, printer -> printer.memberAdd(added)));
+                captureOutput("simple", false, printer -> printer.memberAdd(addResponse)));
         assertEquals(
                 "{\"header\":{\"cluster_id\":\"fedcba9876543210\",\"member_id\":\"abc\",\"revision\":5,"
                         + "\"raft_term\":2},\"member\":{\"ID\":\"abc\",\"isLearner\":true},\"members\":[{\"ID\":\"abc\",\"peerURLs\":[\"http://\\u003ch\\u003e\"]}]}\n",
-                printed("json", true, printer -> printer.memberAdd(added)));
+                captureOutput("json", true, printer -> printer.memberAdd(addResponse)));
     }
 
     @Test
@@ -219,28 +229,28 @@ final class PrinterTest {
         assertEquals(
                 "h:1, abc, 3.7.3, 3.7.0, 20 kB, 16 kB, 20%, 2.1 GB, true, false, 2, 4, 4, , ,"
                         + " false\n",
-                printed("simple", false, printer -> printer.status(List.of(status))));
-        assertEquals("null\n", printed("json", false, printer -> printer.status(List.of())));
+                captureOutput("simple", false, printer -> printer.status(List.of(status))));
+        assertEquals("null\n", captureOutput("json", false, printer -> printer.status(List.of())));
     }
 
     @Test
     @Tag("CT-40")
     void healthIsPrintedInAllFormats() {
-        var healthy = List.of(new EndpointResults.Health("h:1", true, "1ms", ""));
+        var healthyResults = List.of(new EndpointResults.Health("h:1", true, "1ms", ""));
         assertEquals(
                 "h:1 is healthy: successfully committed proposal: took = 1ms\n",
-                printed("simple", false, printer -> printer.health(healthy)));
-        var unhealthy =
+                captureOutput("simple", false, printer -> printer.health(healthyResults)));
+        var unhealthyResults =
                 List.of(
                         new EndpointResults.Health(
                                 "h:1", false, "1ms", "context deadline exceeded"));
         assertEquals(
                 "h:1 is unhealthy: failed to commit proposal: context deadline exceeded\n",
-                printed("simple", false, printer -> printer.health(unhealthy)));
+                captureOutput("simple", false, printer -> printer.health(unhealthyResults)));
         assertEquals(
                 "[{\"endpoint\":\"h:1\",\"health\":false,\"took\":\"1ms\",\"error\":\"context"
                         + " deadline exceeded\"}]\n",
-                printed("json", false, printer -> printer.health(unhealthy)));
+                captureOutput("json", false, printer -> printer.health(unhealthyResults)));
     }
 
     @Test
@@ -255,7 +265,7 @@ final class PrinterTest {
                         .build();
         assertEquals(
                 "memberID:18446744073709551615 alarm:NOSPACE\n",
-                printed("simple", false, printer -> printer.alarm(alarms)));
+                captureOutput("simple", false, printer -> printer.alarm(alarms)));
     }
 
     @Test
@@ -277,7 +287,7 @@ final class PrinterTest {
                 \t[\0, <open ended>
                 \tk
                 """,
-                printed("simple", false, printer -> printer.roleGet("r", role)));
+                captureOutput("simple", false, printer -> printer.roleGet("r", role)));
         assertEquals(
                 """
                 Role root
@@ -286,7 +296,7 @@ final class PrinterTest {
                 KV Write:
                 \t[, <open ended>
                 """,
-                printed(
+                captureOutput(
                         "simple",
                         false,
                         printer ->
@@ -296,8 +306,8 @@ final class PrinterTest {
     private static Permission permission(Permission.Type type, String key, String end) {
         return Permission.newBuilder()
                 .setPermType(type)
-                .setKey(KeyRanges.toBytes(key))
-                .setRangeEnd(KeyRanges.toBytes(end))
+                .setKey(KeyRanges.fromLatin1(key))
+                .setRangeEnd(KeyRanges.fromLatin1(end))
                 .build();
     }
 
@@ -309,7 +319,7 @@ final class PrinterTest {
                     assertThrows(
                             ExitException.class,
                             () ->
-                                    printed(
+                                    captureOutput(
                                             format,
                                             false,
                                             printer ->
@@ -319,9 +329,9 @@ final class PrinterTest {
             assertEquals(4, exit.code());
             assertEquals(format + " not supported as output format", exit.getMessage());
         }
-        var put = PutResponse.newBuilder().setHeader(HEADER).build();
+        var putResponse = PutResponse.newBuilder().setHeader(HEADER).build();
         assertEquals(
-                ByteStrings.of(put.toByteArray()),
-                printed("protobuf", false, printer -> printer.put(put)));
+                ByteStrings.of(putResponse.toByteArray()),
+                captureOutput("protobuf", false, printer -> printer.put(putResponse)));
     }
 }

@@ -81,20 +81,21 @@ final class EtcdctlV2Test {
     @Tag("C2-02")
     void requestsGoToAdvertisedClientUrls() {
         String node = "{\"action\":\"get\",\"node\":{\"key\":\"/a\",\"value\":\"1\"}}";
-        try (var advertised = new FakeMember(request -> ok(node));
-                var seed = new FakeMember(request -> ok(members(advertised.url())))) {
-            assertEquals(0, run(seed.url(), "get /a"), this::err);
+        try (var advertisedMember = new FakeMember(request -> ok(node));
+                var seedMember =
+                        new FakeMember(request -> ok(membersJson(advertisedMember.url())))) {
+            assertEquals(0, run(seedMember.url(), "get /a"), this::err);
             assertEquals("1\n", out());
-            assertEquals(List.of("GET /v2/members"), seed.requests());
+            assertEquals(List.of("GET /v2/members"), seedMember.requests());
             assertEquals(
                     List.of("GET /v2/keys/a?quorum=false&recursive=false&sorted=false"),
-                    advertised.requests());
-            assertEquals(4, run(seed.url(), "--no-sync get /a"), this::out);
+                    advertisedMember.requests());
+            assertEquals(4, run(seedMember.url(), "--no-sync get /a"), this::out);
             assertTrue(err().startsWith("Error:  client: response is invalid json."), err());
         }
     }
 
-    private static String members(String url) {
+    private static String membersJson(String url) {
         return "{\"members\":[{\"id\":\"1\",\"name\":\"m\",\"peerURLs\":[],\"clientURLs\":[\"%s\"]}]}"
                 .formatted(url);
     }
@@ -102,16 +103,17 @@ final class EtcdctlV2Test {
     @Test
     @Tag("C2-16")
     void memberAddPrintsStartupVariables() {
-        String added =
+        String addedMemberJson =
                 "{\"id\":\"b\",\"name\":\"\",\"peerURLs\":[\"http://n:1\"],\"clientURLs\":[]}";
-        String existing =
+        String existingMemberJson =
                 "{\"id\":\"a\",\"name\":\"m\",\"peerURLs\":[\"http://o:1\"],\"clientURLs\":[]}";
-        String both = ok("{\"members\":[" + existing + "," + added + "]}");
+        String listResponse =
+                ok("{\"members\":[" + existingMemberJson + "," + addedMemberJson + "]}");
         try (var member =
                 new FakeMember(request ->
                         request.startsWith("POST")
-                                ? ok(added).replace("200 OK", "201 Created")
-                                : both)) {
+                                ? ok(addedMemberJson).replace("200 OK", "201 Created")
+                                : listResponse)) {
             assertEquals(0, run(member.url(), "--no-sync member add new http://n:1"), this::err);
             assertEquals(
                     """
@@ -134,14 +136,14 @@ final class EtcdctlV2Test {
      */
     @Test
     void nonIdempotentRequestIsNotRetried() {
-        try (var first = new FakeMember(request -> "");
-                var second = new FakeMember(request -> "")) {
-            String both = first.url() + "," + second.url();
-            assertEquals(4, run(both, "--no-sync mk --in-order /q job"));
+        try (var firstMember = new FakeMember(request -> "");
+                var secondMember = new FakeMember(request -> "")) {
+            String endpoints = firstMember.url() + "," + secondMember.url();
+            assertEquals(4, run(endpoints, "--no-sync mk --in-order /q job"));
             assertEquals("Error:  EOF\n", err());
-            assertEquals(1, first.requests().size() + second.requests().size());
-            assertEquals(4, run(both, "--no-sync get /q"));
-            assertEquals(3, first.requests().size() + second.requests().size());
+            assertEquals(1, firstMember.requests().size() + secondMember.requests().size());
+            assertEquals(4, run(endpoints, "--no-sync get /q"));
+            assertEquals(3, firstMember.requests().size() + secondMember.requests().size());
             assertTrue(err().contains("; error #1: EOF\n"), err());
         }
     }
@@ -151,14 +153,14 @@ final class EtcdctlV2Test {
         String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
         String firstChunk = chunk("{\"action\":\"get\",\"node\":{\"k");
         String lastChunk = chunk("ey\":\"/a\",\"value\":\"\u00fc\"}}\n") + "0\r\n\r\n";
-        try (var complete = new FakeMember(request -> head + firstChunk + lastChunk);
-                var truncated = new FakeMember(request -> head + firstChunk);
-                var garbage = new FakeMember(request -> "SSH-2.0-OpenSSH_9.2\r\n")) {
-            assertEquals(0, run(complete.url(), "--no-sync get /a"), this::err);
+        try (var completeMember = new FakeMember(request -> head + firstChunk + lastChunk);
+                var truncatingMember = new FakeMember(request -> head + firstChunk);
+                var nonHttpMember = new FakeMember(request -> "SSH-2.0-OpenSSH_9.2\r\n")) {
+            assertEquals(0, run(completeMember.url(), "--no-sync get /a"), this::err);
             assertEquals("\u00fc\n", out());
-            assertEquals(4, run(truncated.url(), "--no-sync get /a"));
+            assertEquals(4, run(truncatingMember.url(), "--no-sync get /a"));
             assertTrue(err().contains("error #0: EOF\n"), err());
-            assertEquals(4, run(garbage.url(), "--no-sync get /a"));
+            assertEquals(4, run(nonHttpMember.url(), "--no-sync get /a"));
             assertTrue(err().contains("malformed HTTP response \"SSH-2.0-OpenSSH_9.2\""), err());
         }
     }

@@ -18,16 +18,16 @@ import java.util.function.UnaryOperator;
  */
 final class FakeMember implements AutoCloseable {
     private final ServerSocket listener;
-    private final UnaryOperator<String> responses;
+    private final UnaryOperator<String> responder;
     private final List<String> requests = new CopyOnWriteArrayList<>();
 
     /**
      * Starts the server.
      *
-     * @param responses maps a request line, without the HTTP version, to the raw response
+     * @param responder maps a request line, without the HTTP version, to the raw response
      */
-    FakeMember(UnaryOperator<String> responses) {
-        this.responses = responses;
+    FakeMember(UnaryOperator<String> responder) {
+        this.responder = responder;
         try {
             listener = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
         } catch (IOException e) {
@@ -79,7 +79,7 @@ final class FakeMember implements AutoCloseable {
         for (int read = 0; read < length; ) read += in.read(body, read, length - read);
         String request = requestLine.replace(" HTTP/1.1", "");
         requests.add((request + " " + new String(body)).strip());
-        socket.getOutputStream().write(responses.apply(request).getBytes(StandardCharsets.UTF_8));
+        socket.getOutputStream().write(responder.apply(request).getBytes(StandardCharsets.UTF_8));
     }
 
     @Override

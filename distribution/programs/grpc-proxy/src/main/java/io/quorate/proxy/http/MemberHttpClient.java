@@ -50,13 +50,13 @@ final class MemberHttpClient {
         Optional<ClientTlsConfig> tls = client.config().tls();
         String scheme = tls.isPresent() ? "https://" : "http://";
         HttpUrl url = HttpUrl.parse(endpoint.contains("://") ? endpoint : scheme + endpoint);
-        TlsLayer layer =
+        TlsLayer tlsLayer =
                 tls.map(files -> TlsLayer.of(files::context, files.serverName()))
                         .orElse(TlsLayer.DEFAULT);
         Request request =
                 Request.of("GET", url.resolve(path), REQUEST_TIMEOUT).withReadTimeout(IDLE_TIMEOUT);
-        try (var http = new HttpClient(layer, IDLE_TIMEOUT, 1)) {
-            Response response = http.send(url.origin(), request);
+        try (var httpClient = new HttpClient(tlsLayer, IDLE_TIMEOUT, 1)) {
+            Response response = httpClient.send(url.origin(), request);
             if (response.status() != 200) {
                 throw new IOException(endpoint + " responded with status " + response.status());
             }

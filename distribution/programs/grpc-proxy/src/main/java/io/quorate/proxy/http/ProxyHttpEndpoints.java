@@ -25,12 +25,12 @@ public final class ProxyHttpEndpoints {
 
     private final Upstream upstream;
     private final MetricRegistry metrics;
-    private final MemberHttpClient members;
+    private final MemberHttpClient memberClient;
 
     public ProxyHttpEndpoints(Upstream upstream, MetricRegistry metrics) {
         this.upstream = upstream;
         this.metrics = metrics;
-        this.members = new MemberHttpClient(upstream.client());
+        this.memberClient = new MemberHttpClient(upstream.client());
     }
 
     /**
@@ -48,7 +48,7 @@ public final class ProxyHttpEndpoints {
 
     private void memberMetrics(ServerRequest request, ServerResponse response) {
         try {
-            String body = members.get("/metrics");
+            String body = memberClient.get("/metrics");
             response.header(PROMETHEUS_CONTENT_TYPE);
             PlainResponses.send(request, response, body);
         } catch (IOException e) {

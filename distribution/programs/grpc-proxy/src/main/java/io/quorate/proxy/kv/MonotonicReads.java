@@ -22,7 +22,7 @@ public final class MonotonicReads {
     public UnaryCall trackRevision(UnaryCall next) {
         return (request, caller) -> {
             byte[] response = next.invoke(request, caller);
-            highestRevision.accumulateAndGet(revision(response), Math::max);
+            highestRevision.accumulateAndGet(parseRevision(response), Math::max);
             return response;
         };
     }
@@ -34,25 +34,25 @@ public final class MonotonicReads {
      *     read
      */
     public UnaryCall enforce(UnaryCall next, int attempts) {
-        UnaryCall tracked = trackRevision(next);
+        UnaryCall trackedCall = trackRevision(next);
         return (message, caller) -> {
             RangeRequest request = MessageTranslation.parse(RangeRequest.parser(), message);
             if (request.getSerializable()) {
                 for (int i = 0; i < attempts; i++) {
                     long minRevision = highestRevision.get();
-                    byte[] response = tracked.invoke(message, caller);
-                    if (revision(response) >= minRevision) {
+                    byte[] response = trackedCall.invoke(message, caller);
+                    if (parseRevision(response) >= minRevision) {
                         return response;
                     }
                 }
             }
-            return tracked.invoke(
+            return trackedCall.invoke(
                     request.toBuilder().setSerializable(false).build().toByteArray(), caller);
         };
     }
 
     /** Reads the revision from the header, which is the first field of every response. */
-    private static long revision(byte[] response) {
+    private static long parseRevision(byte[] response) {
         try {
             CodedInputStream in = CodedInputStream.newInstance(response);
             return in.readTag() == 0

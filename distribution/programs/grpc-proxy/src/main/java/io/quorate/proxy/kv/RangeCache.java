@@ -58,7 +58,7 @@ public final class RangeCache {
 
     private record Entry(byte[] message, long readNanos) {}
 
-    /** A read in flight. A concurrent write to its range makes the response unfit for caching. */
+    /** A read in flight. If its range is written concurrently, the response is not cached. */
     private static final class PendingRead {
         private final KeyRange range;
         private boolean stale;
@@ -99,29 +99,30 @@ public final class RangeCache {
             RangeRequest request = MessageTranslation.parse(RangeRequest.parser(), message);
             RangeRequest cacheKey = request.toBuilder().setSerializable(true).build();
             if (request.getSerializable()) {
-                byte[] cached = find(cacheKey);
-                if (cached != null) {
+                byte[] cachedResponse = find(cacheKey);
+                if (cachedResponse != null) {
                     hits.increment();
-                    return cached;
+                    return cachedResponse;
                 }
                 misses.increment();
             }
-            return read(next, message, caller, cacheKey);
+            return readThrough(next, message, caller, cacheKey);
         };
     }
 
-    private byte[] read(
+    private byte[] readThrough(
             UnaryCall next, byte[] message, CallerMetadata caller, RangeRequest cacheKey) {
-        PendingRead read = new PendingRead(KeyRange.of(cacheKey.getKey(), cacheKey.getRangeEnd()));
+        PendingRead pendingRead =
+                new PendingRead(KeyRange.of(cacheKey.getKey(), cacheKey.getRangeEnd()));
         synchronized (this) {
-            pendingReads.add(read);
+            pendingReads.add(pendingRead);
         }
         byte[] response = null;
         try {
             response = next.invoke(message, caller);
             return response;
         } finally {
-            completeRead(read, cacheKey, response);
+            completeRead(pendingRead, cacheKey, response);
         }
     }
 
@@ -139,9 +140,9 @@ public final class RangeCache {
     }
 
     private synchronized void completeRead(
-            PendingRead read, RangeRequest cacheKey, byte @Nullable [] response) {
-        pendingReads.remove(read);
-        if (response == null || read.stale || response.length > MAX_RESPONSE_BYTES) {
+            PendingRead pendingRead, RangeRequest cacheKey, byte @Nullable [] response) {
+        pendingReads.remove(pendingRead);
+        if (response == null || pendingRead.stale || response.length > MAX_RESPONSE_BYTES) {
             return;
         }
         evict(cacheKey);
@@ -166,9 +167,10 @@ public final class RangeCache {
         }
         totalBytes -= entry.message.length;
         if (!rangeRequests.remove(cacheKey)) {
-            Set<RangeRequest> sameKey = requireNonNull(singleKeyRequests.get(cacheKey.getKey()));
-            sameKey.remove(cacheKey);
-            if (sameKey.isEmpty()) {
+            Set<RangeRequest> requestsForKey =
+                    requireNonNull(singleKeyRequests.get(cacheKey.getKey()));
+            requestsForKey.remove(cacheKey);
+            if (requestsForKey.isEmpty()) {
                 singleKeyRequests.remove(cacheKey.getKey());
             }
         }
@@ -198,33 +200,37 @@ public final class RangeCache {
         return invalidating(
                 next,
                 message -> {
-                    List<KeyRange> written = new ArrayList<>();
-                    addWritten(MessageTranslation.parse(TxnRequest.parser(), message), written);
-                    return written;
+                    List<KeyRange> writtenRanges = new ArrayList<>();
+                    addWrittenRanges(
+                            MessageTranslation.parse(TxnRequest.parser(), message), writtenRanges);
+                    return writtenRanges;
                 });
     }
 
-    private static void addWritten(TxnRequest txn, List<KeyRange> written) {
+    private static void addWrittenRanges(TxnRequest txn, List<KeyRange> writtenRanges) {
         for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
             for (RequestOp operation : branch) {
                 switch (operation.getRequestCase()) {
                     case REQUEST_PUT ->
-                            written.add(
+                            writtenRanges.add(
                                     KeyRange.of(
                                             operation.getRequestPut().getKey(), ByteString.EMPTY));
                     case REQUEST_DELETE_RANGE ->
-                            written.add(
+                            writtenRanges.add(
                                     KeyRange.of(
                                             operation.getRequestDeleteRange().getKey(),
                                             operation.getRequestDeleteRange().getRangeEnd()));
-                    case REQUEST_TXN -> addWritten(operation.getRequestTxn(), written);
+                    case REQUEST_TXN -> addWrittenRanges(operation.getRequestTxn(), writtenRanges);
                     case REQUEST_RANGE, REQUEST_NOT_SET -> {}
                 }
             }
         }
     }
 
-    /** Decorates an RPC that may change keys that it does not name, such as a lease revocation. */
+    /**
+     * Decorates an RPC that may change keys that its request does not name, such as a lease
+     * revocation. It invalidates the whole cache.
+     */
     public UnaryCall invalidateAll(UnaryCall next) {
         return invalidating(next, message -> List.of(KeyRange.ALL));
     }
@@ -250,24 +256,24 @@ public final class RangeCache {
     }
 
     private synchronized void invalidate(KeyRange range) {
-        for (PendingRead read : pendingReads) {
-            read.stale |= read.range.overlaps(range);
+        for (PendingRead pendingRead : pendingReads) {
+            pendingRead.stale |= pendingRead.range.overlaps(range);
         }
-        Set<RangeRequest> stale = new HashSet<>();
+        Set<RangeRequest> staleKeys = new HashSet<>();
         if (range.equals(KeyRange.of(range.from(), ByteString.EMPTY))) {
-            stale.addAll(singleKeyRequests.getOrDefault(range.from(), Set.of()));
+            staleKeys.addAll(singleKeyRequests.getOrDefault(range.from(), Set.of()));
         } else {
             singleKeyRequests.forEach((key, cacheKeys) -> {
                 if (KeyRange.of(key, ByteString.EMPTY).overlaps(range)) {
-                    stale.addAll(cacheKeys);
+                    staleKeys.addAll(cacheKeys);
                 }
             });
         }
         for (RangeRequest cacheKey : rangeRequests) {
             if (KeyRange.of(cacheKey.getKey(), cacheKey.getRangeEnd()).overlaps(range)) {
-                stale.add(cacheKey);
+                staleKeys.add(cacheKey);
             }
         }
-        stale.forEach(this::evict);
+        staleKeys.forEach(this::evict);
     }
 }

@@ -38,14 +38,15 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
     private static final int MAX_IN_FLIGHT_RENEWALS = 64;
 
     private final Upstream upstream;
-    private final ThreadFactory threads = Thread.ofVirtual().name("lease-", 0).factory();
-    private final Map<CallerMetadata, UpstreamStream> streams = new HashMap<>();
+    private final ThreadFactory threadFactory = Thread.ofVirtual().name("lease-", 0).factory();
+    private final Map<CallerMetadata, UpstreamStream> upstreamStreams = new HashMap<>();
 
     public LeaseKeepAliveProxy(Upstream upstream) {
         this.upstream = upstream;
     }
 
-    public ServerMethodDefinition<LeaseKeepAliveRequest, LeaseKeepAliveResponse> method() {
+    public ServerMethodDefinition<LeaseKeepAliveRequest, LeaseKeepAliveResponse>
+            methodDefinition() {
         return ServerMethodDefinition.create(
                 LeaseGrpc.getLeaseKeepAliveMethod(),
                 (call, headers) ->
@@ -53,29 +54,29 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
     }
 
     private Executor executor() {
-        return task -> threads.newThread(task).start();
+        return task -> threadFactory.newThread(task).start();
     }
 
     /** Closes all client streams with {@code UNAVAILABLE}, so that clients fail over. */
     @Override
     public synchronized void close() {
-        Status stopping = Status.UNAVAILABLE.withDescription("the proxy is stopping");
-        for (UpstreamStream stream : streams.values()) {
-            stream.calls.forEach(call -> call.closeWith(stopping));
+        Status stoppingStatus = Status.UNAVAILABLE.withDescription("the proxy is stopping");
+        for (UpstreamStream stream : upstreamStreams.values()) {
+            stream.clientStreams.forEach(call -> call.closeWith(stoppingStatus));
             stream.stream.close();
         }
-        streams.clear();
+        upstreamStreams.clear();
     }
 
     /** A keep-alive request that awaits its response. */
-    private record Renewal(ClientStream call, LeaseKeepAliveRequest request) {}
+    private record Renewal(ClientStream clientStream, LeaseKeepAliveRequest request) {}
 
     /** The upstream stream of one user. Members respond in request order. */
     private final class UpstreamStream
             implements ReconnectingStream.Handler<LeaseKeepAliveResponse> {
         private final CallerMetadata caller;
-        private final ArrayDeque<Renewal> pending = new ArrayDeque<>();
-        private final Set<ClientStream> calls = new HashSet<>();
+        private final ArrayDeque<Renewal> pendingRenewals = new ArrayDeque<>();
+        private final Set<ClientStream> clientStreams = new HashSet<>();
         private final ReconnectingStream<LeaseKeepAliveResponse> stream;
 
         UpstreamStream(CallerMetadata caller) {
@@ -92,7 +93,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         }
 
         void send(Renewal renewal) {
-            pending.add(renewal);
+            pendingRenewals.add(renewal);
             if (stream.isConnected()) {
                 stream.send(renewal.request);
             } else {
@@ -102,12 +103,12 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
 
         @Override
         public boolean needsStream() {
-            return !pending.isEmpty();
+            return !pendingRenewals.isEmpty();
         }
 
         @Override
         public void onConnected() {
-            pending.forEach(renewal -> stream.send(renewal.request));
+            pendingRenewals.forEach(renewal -> stream.send(renewal.request));
         }
 
         @Override
@@ -117,7 +118,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
 
         @Override
         public void onResponse(LeaseKeepAliveResponse response) {
-            pending.remove().call.respond(response);
+            pendingRenewals.remove().clientStream.respond(response);
         }
 
         @Override
@@ -127,9 +128,9 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
 
         @Override
         public void onRejected(Status status) {
-            List<Renewal> rejected = List.copyOf(pending);
-            pending.clear();
-            rejected.forEach(renewal -> renewal.call.closeWith(status));
+            List<Renewal> rejectedRenewals = List.copyOf(pendingRenewals);
+            pendingRenewals.clear();
+            rejectedRenewals.forEach(renewal -> renewal.clientStream.closeWith(status));
         }
     }
 
@@ -143,7 +144,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         private volatile @Nullable Status closeStatus;
 
         // Guarded by the enclosing instance.
-        private int pending;
+        private int pendingCount;
         private boolean halfClosed;
 
         // Accessed only by send().
@@ -155,8 +156,8 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
                 CallerMetadata caller) {
             this.call = call;
             synchronized (LeaseKeepAliveProxy.this) {
-                this.upstreamStream = streams.computeIfAbsent(caller, UpstreamStream::new);
-                upstreamStream.calls.add(this);
+                this.upstreamStream = upstreamStreams.computeIfAbsent(caller, UpstreamStream::new);
+                upstreamStream.clientStreams.add(this);
             }
             call.request(MAX_IN_FLIGHT_RENEWALS);
         }
@@ -164,7 +165,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         @Override
         public void onMessage(LeaseKeepAliveRequest request) {
             synchronized (LeaseKeepAliveProxy.this) {
-                pending++;
+                pendingCount++;
                 upstreamStream.send(new Renewal(this, request));
             }
         }
@@ -178,7 +179,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         }
 
         private void closeIfDone() {
-            if (halfClosed && pending == 0) {
+            if (halfClosed && pendingCount == 0) {
                 closeWith(Status.OK);
             }
         }
@@ -191,16 +192,16 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         @Override
         public void onComplete() {
             synchronized (LeaseKeepAliveProxy.this) {
-                upstreamStream.calls.remove(this);
-                if (upstreamStream.calls.isEmpty()
-                        && streams.remove(upstreamStream.caller, upstreamStream)) {
+                upstreamStream.clientStreams.remove(this);
+                if (upstreamStream.clientStreams.isEmpty()
+                        && upstreamStreams.remove(upstreamStream.caller, upstreamStream)) {
                     upstreamStream.stream.close();
                 }
             }
         }
 
         void respond(LeaseKeepAliveResponse response) {
-            pending--;
+            pendingCount--;
             responses.add(response);
             sendTask.schedule();
             closeIfDone();

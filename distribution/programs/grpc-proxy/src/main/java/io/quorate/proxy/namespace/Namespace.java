@@ -62,53 +62,53 @@ public final class Namespace {
      */
     public Namespace(ByteString prefix) {
         this.prefix = prefix;
-        this.translations = prefix.isEmpty() ? Map.of() : translations();
+        this.translations = prefix.isEmpty() ? Map.of() : createTranslations();
     }
 
-    private Map<String, MessageTranslation> translations() {
+    private Map<String, MessageTranslation> createTranslations() {
         return Map.ofEntries(
                 entry(
                         KVGrpc.getRangeMethod(),
                         MessageTranslation.of(
                                 RangeRequest.parser(),
-                                this::rangeRequest,
+                                this::translateRangeRequest,
                                 RangeResponse.parser(),
-                                this::rangeResponse)),
+                                this::translateRangeResponse)),
                 entry(
                         KVGrpc.getRangeStreamMethod(),
                         MessageTranslation.of(
                                 RangeRequest.parser(),
-                                this::rangeRequest,
+                                this::translateRangeRequest,
                                 RangeStreamResponse.parser(),
-                                this::rangeStreamResponse)),
+                                this::translateRangeStreamResponse)),
                 entry(
                         KVGrpc.getPutMethod(),
                         MessageTranslation.of(
                                 PutRequest.parser(),
-                                this::putRequest,
+                                this::translatePutRequest,
                                 PutResponse.parser(),
-                                this::putResponse)),
+                                this::translatePutResponse)),
                 entry(
                         KVGrpc.getDeleteRangeMethod(),
                         MessageTranslation.of(
                                 DeleteRangeRequest.parser(),
-                                this::deleteRequest,
+                                this::translateDeleteRequest,
                                 DeleteRangeResponse.parser(),
-                                this::deleteResponse)),
+                                this::translateDeleteResponse)),
                 entry(
                         KVGrpc.getTxnMethod(),
                         MessageTranslation.of(
                                 TxnRequest.parser(),
-                                this::txnRequest,
+                                this::translateTxnRequest,
                                 TxnResponse.parser(),
-                                this::txnResponse)),
+                                this::translateTxnResponse)),
                 entry(
                         LeaseGrpc.getLeaseTimeToLiveMethod(),
                         MessageTranslation.of(
                                 LeaseTimeToLiveRequest.parser(),
                                 UnaryOperator.identity(),
                                 LeaseTimeToLiveResponse.parser(),
-                                this::timeToLiveResponse)),
+                                this::translateTimeToLiveResponse)),
                 entry(
                         LockGrpc.getLockMethod(),
                         MessageTranslation.of(
@@ -141,7 +141,7 @@ public final class Namespace {
                                 response ->
                                         response.toBuilder()
                                                 .setLeader(
-                                                        leader(
+                                                        translateLeaderKey(
                                                                 response.getLeader(),
                                                                 this::stripPrefix))
                                                 .build())),
@@ -152,7 +152,7 @@ public final class Namespace {
                                 request ->
                                         request.toBuilder()
                                                 .setLeader(
-                                                        leader(
+                                                        translateLeaderKey(
                                                                 request.getLeader(),
                                                                 this::addPrefix))
                                                 .build(),
@@ -165,7 +165,7 @@ public final class Namespace {
                                 request ->
                                         request.toBuilder()
                                                 .setLeader(
-                                                        leader(
+                                                        translateLeaderKey(
                                                                 request.getLeader(),
                                                                 this::addPrefix))
                                                 .build(),
@@ -218,105 +218,112 @@ public final class Namespace {
 
     // ---- requests and responses
 
-    private RangeRequest rangeRequest(RangeRequest range) {
+    private RangeRequest translateRangeRequest(RangeRequest range) {
         return range.toBuilder()
                 .setKey(prefixKey(range.getKey()))
                 .setRangeEnd(prefixRangeEnd(range.getRangeEnd()))
                 .build();
     }
 
-    private RangeResponse rangeResponse(RangeResponse response) {
+    private RangeResponse translateRangeResponse(RangeResponse response) {
         return response.toBuilder()
                 .clearKvs()
                 .addAllKvs(stripPrefix(response.getKvsList()))
                 .build();
     }
 
-    private RangeStreamResponse rangeStreamResponse(RangeStreamResponse chunk) {
-        return chunk.toBuilder().setRangeResponse(rangeResponse(chunk.getRangeResponse())).build();
+    private RangeStreamResponse translateRangeStreamResponse(RangeStreamResponse chunk) {
+        return chunk.toBuilder()
+                .setRangeResponse(translateRangeResponse(chunk.getRangeResponse()))
+                .build();
     }
 
-    private PutRequest putRequest(PutRequest put) {
+    private PutRequest translatePutRequest(PutRequest put) {
         return put.toBuilder().setKey(prefixKey(put.getKey())).build();
     }
 
-    private PutResponse putResponse(PutResponse put) {
+    private PutResponse translatePutResponse(PutResponse put) {
         return put.hasPrevKv()
                 ? put.toBuilder().setPrevKv(stripPrefix(put.getPrevKv())).build()
                 : put;
     }
 
-    private DeleteRangeRequest deleteRequest(DeleteRangeRequest delete) {
+    private DeleteRangeRequest translateDeleteRequest(DeleteRangeRequest delete) {
         return delete.toBuilder()
                 .setKey(prefixKey(delete.getKey()))
                 .setRangeEnd(prefixRangeEnd(delete.getRangeEnd()))
                 .build();
     }
 
-    private DeleteRangeResponse deleteResponse(DeleteRangeResponse response) {
+    private DeleteRangeResponse translateDeleteResponse(DeleteRangeResponse response) {
         return response.toBuilder()
                 .clearPrevKvs()
                 .addAllPrevKvs(stripPrefix(response.getPrevKvsList()))
                 .build();
     }
 
-    private TxnRequest txnRequest(TxnRequest txn) {
+    private TxnRequest translateTxnRequest(TxnRequest txn) {
         return txn.toBuilder()
                 .clearCompare()
-                .addAllCompare(txn.getCompareList().stream().map(this::compare).toList())
+                .addAllCompare(txn.getCompareList().stream().map(this::translateCompare).toList())
                 .clearSuccess()
-                .addAllSuccess(txn.getSuccessList().stream().map(this::requestOp).toList())
+                .addAllSuccess(txn.getSuccessList().stream().map(this::translateRequestOp).toList())
                 .clearFailure()
-                .addAllFailure(txn.getFailureList().stream().map(this::requestOp).toList())
+                .addAllFailure(txn.getFailureList().stream().map(this::translateRequestOp).toList())
                 .build();
     }
 
-    private Compare compare(Compare compare) {
+    private Compare translateCompare(Compare compare) {
         return compare.toBuilder()
                 .setKey(prefixKey(compare.getKey()))
                 .setRangeEnd(prefixRangeEnd(compare.getRangeEnd()))
                 .build();
     }
 
-    private RequestOp requestOp(RequestOp operation) {
-        RequestOp.Builder prefixed = operation.toBuilder();
+    private RequestOp translateRequestOp(RequestOp operation) {
+        RequestOp.Builder builder = operation.toBuilder();
         switch (operation.getRequestCase()) {
             case REQUEST_RANGE ->
-                    prefixed.setRequestRange(rangeRequest(operation.getRequestRange()));
-            case REQUEST_PUT -> prefixed.setRequestPut(putRequest(operation.getRequestPut()));
+                    builder.setRequestRange(translateRangeRequest(operation.getRequestRange()));
+            case REQUEST_PUT ->
+                    builder.setRequestPut(translatePutRequest(operation.getRequestPut()));
             case REQUEST_DELETE_RANGE ->
-                    prefixed.setRequestDeleteRange(
-                            deleteRequest(operation.getRequestDeleteRange()));
-            case REQUEST_TXN -> prefixed.setRequestTxn(txnRequest(operation.getRequestTxn()));
+                    builder.setRequestDeleteRange(
+                            translateDeleteRequest(operation.getRequestDeleteRange()));
+            case REQUEST_TXN ->
+                    builder.setRequestTxn(translateTxnRequest(operation.getRequestTxn()));
             case REQUEST_NOT_SET -> {}
         }
-        return prefixed.build();
+        return builder.build();
     }
 
-    private TxnResponse txnResponse(TxnResponse txn) {
+    private TxnResponse translateTxnResponse(TxnResponse txn) {
         return txn.toBuilder()
                 .clearResponses()
-                .addAllResponses(txn.getResponsesList().stream().map(this::responseOp).toList())
+                .addAllResponses(
+                        txn.getResponsesList().stream().map(this::translateResponseOp).toList())
                 .build();
     }
 
-    private ResponseOp responseOp(ResponseOp response) {
-        ResponseOp.Builder stripped = response.toBuilder();
+    private ResponseOp translateResponseOp(ResponseOp response) {
+        ResponseOp.Builder builder = response.toBuilder();
         switch (response.getResponseCase()) {
             case RESPONSE_RANGE ->
-                    stripped.setResponseRange(rangeResponse(response.getResponseRange()));
-            case RESPONSE_PUT -> stripped.setResponsePut(putResponse(response.getResponsePut()));
+                    builder.setResponseRange(translateRangeResponse(response.getResponseRange()));
+            case RESPONSE_PUT ->
+                    builder.setResponsePut(translatePutResponse(response.getResponsePut()));
             case RESPONSE_DELETE_RANGE ->
-                    stripped.setResponseDeleteRange(
-                            deleteResponse(response.getResponseDeleteRange()));
-            case RESPONSE_TXN -> stripped.setResponseTxn(txnResponse(response.getResponseTxn()));
+                    builder.setResponseDeleteRange(
+                            translateDeleteResponse(response.getResponseDeleteRange()));
+            case RESPONSE_TXN ->
+                    builder.setResponseTxn(translateTxnResponse(response.getResponseTxn()));
             case RESPONSE_NOT_SET -> {}
         }
-        return stripped.build();
+        return builder.build();
     }
 
     /** Hides the lease's keys outside the namespace. */
-    private LeaseTimeToLiveResponse timeToLiveResponse(LeaseTimeToLiveResponse lease) {
+    private LeaseTimeToLiveResponse translateTimeToLiveResponse(LeaseTimeToLiveResponse lease) {
         return lease.toBuilder()
                 .clearKeys()
                 .addAllKeys(
@@ -327,7 +334,8 @@ public final class Namespace {
                 .build();
     }
 
-    private static LeaderKey leader(LeaderKey leader, UnaryOperator<ByteString> mapper) {
+    private static LeaderKey translateLeaderKey(
+            LeaderKey leader, UnaryOperator<ByteString> mapper) {
         return leader.toBuilder()
                 .setName(mapper.apply(leader.getName()))
                 .setKey(mapper.apply(leader.getKey()))
@@ -345,7 +353,7 @@ public final class Namespace {
     // ---- watches
 
     /** Translates a watch request. An empty key stands for the smallest key. */
-    public WatchCreateRequest watchRequest(WatchCreateRequest request) {
+    public WatchCreateRequest translateWatchRequest(WatchCreateRequest request) {
         if (prefix.isEmpty()) {
             return request;
         }
@@ -357,22 +365,22 @@ public final class Namespace {
     }
 
     /** Translates a serialized watch response. */
-    public byte[] watchResponse(byte[] message) {
+    public byte[] translateWatchResponse(byte[] message) {
         if (prefix.isEmpty()) {
             return message;
         }
         WatchResponse response = MessageTranslation.parse(WatchResponse.parser(), message);
         return response.toBuilder()
                 .clearEvents()
-                .addAllEvents(response.getEventsList().stream().map(this::event).toList())
+                .addAllEvents(response.getEventsList().stream().map(this::translateEvent).toList())
                 .build()
                 .toByteArray();
     }
 
-    private Event event(Event event) {
-        Event.Builder stripped = event.toBuilder().setKv(stripPrefix(event.getKv()));
+    private Event translateEvent(Event event) {
+        Event.Builder builder = event.toBuilder().setKv(stripPrefix(event.getKv()));
         return event.hasPrevKv()
-                ? stripped.setPrevKv(stripPrefix(event.getPrevKv())).build()
-                : stripped.build();
+                ? builder.setPrevKv(stripPrefix(event.getPrevKv())).build()
+                : builder.build();
     }
 }

@@ -18,11 +18,11 @@ public record MessageTranslation(UnaryOperator<byte[]> request, UnaryOperator<by
     public static final MessageTranslation NONE =
             new MessageTranslation(UnaryOperator.identity(), UnaryOperator.identity());
 
-    public static <Q extends MessageLite, S extends MessageLite> MessageTranslation of(
-            Parser<Q> requestParser,
-            UnaryOperator<Q> request,
-            Parser<S> responseParser,
-            UnaryOperator<S> response) {
+    public static <ReqT extends MessageLite, RespT extends MessageLite> MessageTranslation of(
+            Parser<ReqT> requestParser,
+            UnaryOperator<ReqT> request,
+            Parser<RespT> responseParser,
+            UnaryOperator<RespT> response) {
         return new MessageTranslation(
                 onBytes(requestParser, request), onBytes(responseParser, response));
     }

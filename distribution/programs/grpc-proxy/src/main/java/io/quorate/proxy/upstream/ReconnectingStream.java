@@ -23,14 +23,15 @@ import java.util.concurrent.ThreadLocalRandom;
  * A bidirectional stream to the cluster that reconnects to the next member for as long as its
  * handler needs it.
  *
- * <p>State is guarded by the handler's monitor, which must be held for all methods except {@link
- * #sendTask}. That method connects and sends, runs on one thread at a time, and may block.
+ * <p>State is guarded by the handler's monitor, which callers must hold for all methods. Only
+ * {@link #sendTask} runs without it: that task connects and sends, runs on one thread at a time,
+ * and may block.
  *
- * @param <A> the parsed response type
+ * @param <RespT> the parsed response type
  */
-public final class ReconnectingStream<A> {
+public final class ReconnectingStream<RespT> {
     /** Callbacks of the stream. All except {@link #parse} are invoked with the monitor held. */
-    public interface Handler<A> {
+    public interface Handler<RespT> {
         /** Returns whether the stream should be connected. */
         boolean needsStream();
 
@@ -43,10 +44,10 @@ public final class ReconnectingStream<A> {
          * @throws InvalidProtocolBufferException if the response is malformed, which closes the
          *     connection
          */
-        A parse(byte[] message) throws InvalidProtocolBufferException;
+        RespT parse(byte[] message) throws InvalidProtocolBufferException;
 
         /** Called for each response, in order. */
-        void onResponse(A response);
+        void onResponse(RespT response);
 
         /** Returns whether to stop receiving until {@link ReconnectingStream#resume} is called. */
         default boolean shouldPause() {
@@ -76,7 +77,7 @@ public final class ReconnectingStream<A> {
     private final Upstream upstream;
     private final MethodDescriptor<byte[], byte[]> method;
     private final CallerMetadata caller;
-    private final Handler<A> handler;
+    private final Handler<RespT> handler;
     private final Object monitor;
     private final int prefetch;
     private final CoalescingTask sendTask;
@@ -85,8 +86,8 @@ public final class ReconnectingStream<A> {
     private @Nullable Connection connection;
     private boolean paused;
     private boolean closed;
-    private int failures;
-    private long leaderlessSince;
+    private int consecutiveFailures;
+    private long leaderlessSinceNanos;
 
     /**
      * Creates a stream that connects on the first {@link #connectIfNeeded}.
@@ -99,7 +100,7 @@ public final class ReconnectingStream<A> {
             Upstream upstream,
             MethodDescriptor<?, ?> method,
             CallerMetadata caller,
-            Handler<A> handler,
+            Handler<RespT> handler,
             Object monitor,
             int prefetch,
             Executor executor) {
@@ -150,47 +151,47 @@ public final class ReconnectingStream<A> {
 
     private void connectAndSend() {
         while (true) {
-            Connection current;
+            Connection currentConnection;
             MessageLite request;
-            boolean needed;
+            boolean isNeeded;
             synchronized (monitor) {
-                current = connection;
+                currentConnection = connection;
                 request = requests.poll();
-                needed = !closed && (current != null || handler.needsStream());
-                if (!needed) {
+                isNeeded = !closed && (currentConnection != null || handler.needsStream());
+                if (!isNeeded) {
                     connection = null;
                 }
             }
-            if (!needed) {
-                if (current != null) {
-                    current.call.cancel("the stream is no longer needed", null);
+            if (!isNeeded) {
+                if (currentConnection != null) {
+                    currentConnection.call.cancel("the stream is no longer needed", null);
                 }
                 return;
             }
-            if (current == null) {
+            if (currentConnection == null) {
                 connect();
             } else if (request == null) {
                 return;
             } else {
-                current.call.sendMessage(request.toByteArray());
+                currentConnection.call.sendMessage(request.toByteArray());
             }
         }
     }
 
     private void connect() {
         try {
-            if (failures > 1) {
-                Thread.sleep(backoffMillis(failures));
+            if (consecutiveFailures > 1) {
+                Thread.sleep(backoffMillis(consecutiveFailures));
             }
-            Connection next = new Connection(upstream.open(method));
+            Connection newConnection = new Connection(upstream.newStreamingCall(method));
             synchronized (monitor) {
-                connection = next;
+                connection = newConnection;
                 paused = false;
                 requests.clear();
                 handler.onConnected();
             }
-            next.call.start(next, caller.toMetadata());
-            next.call.request(prefetch);
+            newConnection.call.start(newConnection, caller.toMetadata());
+            newConnection.call.request(prefetch);
         } catch (StatusRuntimeException e) {
             synchronized (monitor) {
                 onFailure(e.getStatus());
@@ -200,16 +201,18 @@ public final class ReconnectingStream<A> {
         }
     }
 
-    private static long backoffMillis(int failures) {
+    private static long backoffMillis(int consecutiveFailures) {
         long ceiling =
-                Math.min(MAX_BACKOFF_MILLIS, INITIAL_BACKOFF_MILLIS << Math.min(failures - 2, 10));
+                Math.min(
+                        MAX_BACKOFF_MILLIS,
+                        INITIAL_BACKOFF_MILLIS << Math.min(consecutiveFailures - 2, 10));
         return ThreadLocalRandom.current().nextLong(ceiling / 2, ceiling + 1);
     }
 
     /** Handles a failed connection attempt or a closed connection. */
     private void onFailure(Status status) {
-        failures++;
-        if (failures == 1) {
+        consecutiveFailures++;
+        if (consecutiveFailures == 1) {
             LOG.log(
                     Level.INFO,
                     "lost stream to member; reconnecting to another member",
@@ -223,10 +226,10 @@ public final class ReconnectingStream<A> {
     private boolean isPermanent(Status status) {
         if (NO_LEADER.equals(status.getDescription())) {
             long now = System.nanoTime();
-            if (leaderlessSince == 0) {
-                leaderlessSince = now;
+            if (leaderlessSinceNanos == 0) {
+                leaderlessSinceNanos = now;
             }
-            return now - leaderlessSince > MAX_LEADERLESS_NANOS;
+            return now - leaderlessSinceNanos > MAX_LEADERLESS_NANOS;
         }
         return switch (status.getCode()) {
             case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED, INVALID_ARGUMENT -> true;
@@ -257,7 +260,7 @@ public final class ReconnectingStream<A> {
 
         @Override
         public void onMessage(byte[] message) {
-            A response;
+            RespT response;
             try {
                 response = handler.parse(message);
             } catch (InvalidProtocolBufferException e) {
@@ -268,8 +271,8 @@ public final class ReconnectingStream<A> {
                 if (connection != this) {
                     return;
                 }
-                failures = 0;
-                leaderlessSince = 0;
+                consecutiveFailures = 0;
+                leaderlessSinceNanos = 0;
                 handler.onResponse(response);
                 paused = handler.shouldPause();
                 if (paused) {

@@ -132,12 +132,12 @@ public final class Upstream implements AutoCloseable {
 
     /** Returns a call that forwards a unary method with the caller's metadata. */
     public UnaryCall unaryCall(MethodDescriptor<?, ?> method) {
-        MethodDescriptor<byte[], byte[]> raw = RawMarshaller.forMethod(method);
+        MethodDescriptor<byte[], byte[]> rawMethod = RawMarshaller.forMethod(method);
         RetryPolicy retry =
                 IDEMPOTENT_METHODS.contains(method.getFullMethodName())
                         ? RetryPolicy.IDEMPOTENT
                         : RetryPolicy.NON_IDEMPOTENT;
-        return (request, caller) -> call(raw, request, retry, caller);
+        return (request, caller) -> call(rawMethod, request, retry, caller);
     }
 
     /**
@@ -145,10 +145,13 @@ public final class Upstream implements AutoCloseable {
      *
      * @throws io.grpc.StatusRuntimeException with the member's status and trailers
      */
-    <Q, S> S call(
-            MethodDescriptor<Q, S> method, Q request, RetryPolicy retry, CallerMetadata caller) {
+    <ReqT, RespT> RespT call(
+            MethodDescriptor<ReqT, RespT> method,
+            ReqT request,
+            RetryPolicy retry,
+            CallerMetadata caller) {
         Context context = Context.current();
-        CompletableFuture<S> future =
+        CompletableFuture<RespT> future =
                 client.callAsync(
                         method, request, retry, caller.toMetadata(), context.getDeadline());
         Context.CancellationListener onCancel = cancelled -> future.cancel(false);
@@ -166,7 +169,8 @@ public final class Upstream implements AutoCloseable {
      *
      * @throws io.grpc.StatusRuntimeException if no member is reachable
      */
-    public <Q, S> ClientCall<Q, S> open(MethodDescriptor<Q, S> method) {
+    public <ReqT, RespT> ClientCall<ReqT, RespT> newStreamingCall(
+            MethodDescriptor<ReqT, RespT> method) {
         var deadline = Context.current().getDeadline();
         return client.channel(deadline).newCall(method, CallOptions.DEFAULT.withDeadline(deadline));
     }

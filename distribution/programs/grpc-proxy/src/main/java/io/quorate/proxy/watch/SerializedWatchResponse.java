@@ -111,10 +111,10 @@ public record SerializedWatchResponse(byte[] envelope, EncodedEvents events) {
             boolean inHead = position < head.length;
             byte[] source = inHead ? head : tail;
             int start = inHead ? position : position - head.length;
-            int copied = Math.min(length, source.length - start);
-            System.arraycopy(source, start, target, offset, copied);
-            position += copied;
-            return copied;
+            int count = Math.min(length, source.length - start);
+            System.arraycopy(source, start, target, offset, count);
+            position += count;
+            return count;
         }
     }
 }

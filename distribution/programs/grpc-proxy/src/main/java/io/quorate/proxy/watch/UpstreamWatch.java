@@ -7,7 +7,7 @@ import java.util.Set;
 
 /** A watch on a member and the client watches that it serves. Guarded by {@link WatchCoalescer}. */
 final class UpstreamWatch {
-    final CoalescingKey range;
+    final CoalescingKey key;
     final Set<ClientWatch> watchers = new LinkedHashSet<>();
 
     /** The upstream stream that carries this watch. */
@@ -29,8 +29,8 @@ final class UpstreamWatch {
     /** Fragments of a response whose last fragment has not arrived yet. */
     final List<UpstreamWatchResponse> fragments = new ArrayList<>();
 
-    UpstreamWatch(CoalescingKey range, long nextRevision) {
-        this.range = range;
+    UpstreamWatch(CoalescingKey key, long nextRevision) {
+        this.key = key;
         this.nextRevision = nextRevision;
     }
 

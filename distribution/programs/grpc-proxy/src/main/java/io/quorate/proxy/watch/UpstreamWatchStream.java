@@ -64,7 +64,10 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
     /** Client progress requests that the upstream request in flight will complete. */
     private List<ProgressRequest> inFlightProgressRequests = new ArrayList<>();
 
-    /** Client progress requests that arrived too late for it and need another upstream request. */
+    /**
+     * Client progress requests that arrived after the upstream request in flight was sent, and need
+     * another one.
+     */
     private final List<ProgressRequest> queuedProgressRequests = new ArrayList<>();
 
     private boolean progressInFlight;
@@ -108,7 +111,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         pendingCreates.add(watch);
         stream.send(
                 WatchRequest.newBuilder()
-                        .setCreateRequest(watch.range.toRequest(watch.nextRevision))
+                        .setCreateRequest(watch.key.toRequest(watch.nextRevision))
                         .build());
     }
 
@@ -158,9 +161,9 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         for (UpstreamWatch watch : List.copyOf(watchesById.values())) {
             coalescer.advance(watch, header.getRevision());
         }
-        List<ProgressRequest> completed = inFlightProgressRequests;
+        List<ProgressRequest> completedRequests = inFlightProgressRequests;
         inFlightProgressRequests = new ArrayList<>();
-        completed.forEach(request -> coalescer.onProgressResponse(request, this, header));
+        completedRequests.forEach(request -> coalescer.onProgressResponse(request, this, header));
         if (!queuedProgressRequests.isEmpty()) {
             requestProgress();
         }
@@ -172,8 +175,9 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
      */
     void tick() {
         ticksSinceProgress++;
-        boolean due = ticksSinceProgress >= PROGRESS_INTERVAL_TICKS;
-        if (progressInFlight && ticksSinceProgress > 1 || due && !upstreamWatches.isEmpty()) {
+        boolean isProgressDue = ticksSinceProgress >= PROGRESS_INTERVAL_TICKS;
+        if (progressInFlight && ticksSinceProgress > 1
+                || isProgressDue && !upstreamWatches.isEmpty()) {
             progressInFlight = false;
             requestProgress();
         }
@@ -243,7 +247,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
     @Override
     public void onResponse(UpstreamWatchResponse response) {
         WatchResponse envelope = response.envelope();
-        coalescer.observe(response.header());
+        coalescer.updateLatestHeader(response.header());
         if (envelope.getCreated()) {
             onCreated(envelope);
         } else if (envelope.getWatchId() == WatchCoalescer.NO_WATCH_ID) {

@@ -76,7 +76,7 @@ public final class WatchCoalescer implements AutoCloseable {
     private final Map<CoalescingKey, UpstreamWatch> sharedWatches = new HashMap<>();
 
     private final Set<ClientWatchStream> clientStreams = new HashSet<>();
-    private final ThreadFactory threads = Thread.ofVirtual().name("watch-", 0).factory();
+    private final ThreadFactory threadFactory = Thread.ofVirtual().name("watch-", 0).factory();
     private final ScheduledThreadPoolExecutor timer;
     private final Counter coalescedEvents;
     private ResponseHeader latestHeader = ResponseHeader.getDefaultInstance();
@@ -100,26 +100,31 @@ public final class WatchCoalescer implements AutoCloseable {
                                 + " members.");
     }
 
-    public ServerMethodDefinition<WatchRequest, SerializedWatchResponse> method() {
+    public ServerMethodDefinition<WatchRequest, SerializedWatchResponse> methodDefinition() {
         MethodDescriptor<WatchRequest, WatchResponse> descriptor = WatchGrpc.getWatchMethod();
         return ServerMethodDefinition.create(
                 descriptor.toBuilder(
                                 descriptor.getRequestMarshaller(),
                                 SerializedWatchResponse.Marshaller.INSTANCE)
                         .build(),
-                (call, headers) ->
+                (clientStream, headers) ->
                         open(
                                 new ClientWatchStream(
-                                        this, call, CallerMetadata.of(headers).forSharedStream())));
+                                        this,
+                                        clientStream,
+                                        CallerMetadata.of(headers).forSharedStream())));
     }
 
     /** Returns an executor for tasks that may block. */
     Executor executor() {
-        return task -> threads.newThread(task).start();
+        return task -> threadFactory.newThread(task).start();
     }
 
     private synchronized double coalescedWatchCount() {
-        long watchers = clientStreams.stream().mapToLong(call -> call.watchers.size()).sum();
+        long watchers =
+                clientStreams.stream()
+                        .mapToLong(clientStream -> clientStream.watchers.size())
+                        .sum();
         long upstreamWatches =
                 allStreams().stream().mapToLong(stream -> stream.upstreamWatches.size()).sum();
         return Math.max(0, watchers - upstreamWatches);
@@ -127,26 +132,26 @@ public final class WatchCoalescer implements AutoCloseable {
 
     // ---- client requests
 
-    private synchronized ClientWatchStream open(ClientWatchStream call) {
+    private synchronized ClientWatchStream open(ClientWatchStream clientStream) {
         if (closed) {
-            call.close(stoppingStatus());
+            clientStream.close(stoppingStatus());
         } else {
-            clientStreams.add(call);
+            clientStreams.add(clientStream);
         }
-        return call;
+        return clientStream;
     }
 
     /**
      * Starts creating a watch. Either {@link ClientWatchStream#onCreated} or {@link
      * ClientWatchStream#onCreateRejected} is called with the result.
      */
-    synchronized void create(ClientWatchStream call, WatchCreateRequest request) {
-        if (!clientStreams.contains(call)) {
+    synchronized void create(ClientWatchStream clientStream, WatchCreateRequest request) {
+        if (!clientStreams.contains(clientStream)) {
             return;
         }
         long id = request.getWatchId();
-        if (id != 0 && call.watchers.containsKey(id)) {
-            call.onCreateRejected(
+        if (id != 0 && clientStream.watchers.containsKey(id)) {
+            clientStream.onCreateRejected(
                     WatchResponse.newBuilder()
                             .setHeader(latestHeader)
                             .setWatchId(NO_WATCH_ID)
@@ -156,18 +161,20 @@ public final class WatchCoalescer implements AutoCloseable {
                             .build());
             return;
         }
-        CoalescingKey key = CoalescingKey.of(namespace.watchRequest(request), call.caller);
+        CoalescingKey key =
+                CoalescingKey.of(namespace.translateWatchRequest(request), clientStream.caller);
         UpstreamWatch watch = new UpstreamWatch(key, request.getStartRevision());
-        call.pendingCreate = new ClientWatch(call, key, request.getProgressNotify(), id);
-        watch.add(call.pendingCreate);
-        stream(call.caller).open(watch);
+        clientStream.pendingCreate =
+                new ClientWatch(clientStream, key, request.getProgressNotify(), id);
+        watch.add(clientStream.pendingCreate);
+        sharedStreamFor(clientStream.caller).open(watch);
     }
 
-    synchronized void cancel(ClientWatchStream call, long id) {
-        ClientWatch watcher = call.watchers.remove(id);
+    synchronized void cancel(ClientWatchStream clientStream, long id) {
+        ClientWatch watcher = clientStream.watchers.remove(id);
         if (watcher != null) {
             detach(watcher);
-            call.send(
+            clientStream.send(
                     WatchResponse.newBuilder()
                             .setHeader(latestHeader)
                             .setWatchId(id)
@@ -180,15 +187,15 @@ public final class WatchCoalescer implements AutoCloseable {
      * Handles a client's progress request. Like a member, the proxy does not respond while one of
      * the client's watches is lagging; the client has to retry.
      */
-    synchronized void requestProgress(ClientWatchStream call) {
+    synchronized void requestProgress(ClientWatchStream clientStream) {
         Set<UpstreamWatchStream> upstreamStreams = new HashSet<>();
-        for (ClientWatch watcher : call.watchers.values()) {
+        for (ClientWatch watcher : clientStream.watchers.values()) {
             if (watcher.upstream == null) {
                 return;
             }
             upstreamStreams.add(watcher.upstream.stream);
         }
-        ProgressRequest request = new ProgressRequest(call, upstreamStreams);
+        ProgressRequest request = new ProgressRequest(clientStream, upstreamStreams);
         List.copyOf(upstreamStreams).forEach(stream -> stream.enqueueProgressRequest(request));
     }
 
@@ -197,40 +204,44 @@ public final class WatchCoalescer implements AutoCloseable {
      *
      * @param pendingStreams the upstream streams that have not responded yet
      */
-    record ProgressRequest(ClientWatchStream call, Set<UpstreamWatchStream> pendingStreams) {}
+    record ProgressRequest(
+            ClientWatchStream clientStream, Set<UpstreamWatchStream> pendingStreams) {}
 
     /** Resumes a client's lagging watches after it has drained its queue. */
-    synchronized void catchUp(ClientWatchStream call) {
-        if (!clientStreams.contains(call)) {
+    synchronized void catchUp(ClientWatchStream clientStream) {
+        if (!clientStreams.contains(clientStream)) {
             return;
         }
         UpstreamWatchStream stream =
                 catchUpStreams.computeIfAbsent(
-                        call,
+                        clientStream,
                         unused ->
                                 new UpstreamWatchStream(
-                                        this, upstream, call.caller, Optional.of(call)));
+                                        this,
+                                        upstream,
+                                        clientStream.caller,
+                                        Optional.of(clientStream)));
         stream.resume();
         Map<CoalescingKey, UpstreamWatch> upstreamWatches = new HashMap<>();
-        for (ClientWatch watcher : call.laggingWatchers) {
+        for (ClientWatch watcher : clientStream.laggingWatchers) {
             UpstreamWatch watch =
                     upstreamWatches.computeIfAbsent(
                             watcher.key, key -> new UpstreamWatch(key, watcher.nextRevision));
             watch.nextRevision = Math.min(watch.nextRevision, watcher.nextRevision);
             watch.add(watcher);
         }
-        call.laggingWatchers.clear();
+        clientStream.laggingWatchers.clear();
         upstreamWatches.values().forEach(stream::open);
     }
 
-    synchronized void close(ClientWatchStream call) {
-        clientStreams.remove(call);
-        call.watchers.values().forEach(this::detach);
-        call.watchers.clear();
-        if (call.pendingCreate != null) {
-            detach(call.pendingCreate);
+    synchronized void close(ClientWatchStream clientStream) {
+        clientStreams.remove(clientStream);
+        clientStream.watchers.values().forEach(this::detach);
+        clientStream.watchers.clear();
+        if (clientStream.pendingCreate != null) {
+            detach(clientStream.pendingCreate);
         }
-        UpstreamWatchStream catchUpStream = catchUpStreams.remove(call);
+        UpstreamWatchStream catchUpStream = catchUpStreams.remove(clientStream);
         if (catchUpStream != null) {
             catchUpStream.close();
         }
@@ -248,7 +259,7 @@ public final class WatchCoalescer implements AutoCloseable {
 
     private void closeIfUnused(UpstreamWatch watch) {
         if (watch.watchers.isEmpty()) {
-            sharedWatches.remove(watch.range, watch);
+            sharedWatches.remove(watch.key, watch);
             watch.stream.close(watch);
         }
     }
@@ -257,36 +268,36 @@ public final class WatchCoalescer implements AutoCloseable {
 
     /** Strips the namespace prefix from a serialized response. */
     byte[] translate(byte[] response) {
-        return namespace.watchResponse(response);
+        return namespace.translateWatchResponse(response);
     }
 
-    private UpstreamWatchStream stream(CallerMetadata caller) {
+    private UpstreamWatchStream sharedStreamFor(CallerMetadata caller) {
         return streams.computeIfAbsent(
                 caller, key -> new UpstreamWatchStream(this, upstream, key, Optional.empty()));
     }
 
     private List<UpstreamWatchStream> allStreams() {
-        List<UpstreamWatchStream> all = new ArrayList<>(streams.values());
-        all.addAll(catchUpStreams.values());
-        return all;
+        List<UpstreamWatchStream> result = new ArrayList<>(streams.values());
+        result.addAll(catchUpStreams.values());
+        return result;
     }
 
     /** Called when the member has created or recreated an upstream watch. */
     void onCreated(UpstreamWatch watch, ResponseHeader header) {
         long nextRevision = header.getRevision() + 1;
-        long start = watch.nextRevision == 0 ? nextRevision : watch.nextRevision;
-        watch.nextRevision = start;
+        long startRevision = watch.nextRevision == 0 ? nextRevision : watch.nextRevision;
+        watch.nextRevision = startRevision;
         watch.established = true;
         ClientWatch firstWatcher = watch.watchers.iterator().next();
         boolean startsInFuture =
-                firstWatcher == firstWatcher.stream.pendingCreate && start > nextRevision;
+                firstWatcher == firstWatcher.stream.pendingCreate && startRevision > nextRevision;
         if (firstWatcher == firstWatcher.stream.pendingCreate) {
-            firstWatcher.nextRevision = start;
+            firstWatcher.nextRevision = startRevision;
             firstWatcher.stream.onCreated(header);
         }
         if (startsInFuture) {
-            // A member sends no progress on a stream that has a watch with a future start revision,
-            // so watch from now on.
+            // A member sends no progress notifications on a stream that has a watch with a future
+            // start revision, so restart the upstream watch at the next revision.
             watch.nextRevision = nextRevision;
         }
         tryCoalesce(watch);
@@ -297,7 +308,7 @@ public final class WatchCoalescer implements AutoCloseable {
 
     /** Called when the member has rejected the creation of an upstream watch. */
     void onCreateRejected(UpstreamWatch watch, WatchResponse response) {
-        sharedWatches.remove(watch.range, watch);
+        sharedWatches.remove(watch.key, watch);
         for (ClientWatch watcher : List.copyOf(watch.watchers)) {
             watch.remove(watcher);
             if (watcher == watcher.stream.pendingCreate) {
@@ -353,7 +364,7 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     /** A complete response or one fragment of it, shared by all client watches. */
-    private record Fragment(byte[] header, boolean hasMore, EncodedEvents onEvents) {
+    private record Fragment(byte[] header, boolean hasMore, EncodedEvents events) {
         static Fragment of(UpstreamWatchResponse response) {
             byte[] header =
                     WatchResponse.newBuilder().setHeader(response.header()).build().toByteArray();
@@ -361,10 +372,10 @@ public final class WatchCoalescer implements AutoCloseable {
         }
 
         void sendTo(ClientWatch watcher) {
-            EncodedEvents unseen = onEvents.startingAt(watcher.nextRevision);
-            if (!unseen.isEmpty()) {
+            EncodedEvents unsentEvents = events.startingAt(watcher.nextRevision);
+            if (!unsentEvents.isEmpty()) {
                 watcher.stream.send(
-                        SerializedWatchResponse.of(header, watcher.id, hasMore, unseen));
+                        SerializedWatchResponse.of(header, watcher.id, hasMore, unsentEvents));
             }
         }
     }
@@ -391,14 +402,14 @@ public final class WatchCoalescer implements AutoCloseable {
         tryCoalesce(watch);
         if (watch.established && watch.stream.isPaced() && !hasSharedWatch(watch)) {
             // The client has caught up and there is no shared watch to join, so create one.
-            UpstreamWatch sharedWatch = new UpstreamWatch(watch.range, watch.nextRevision);
+            UpstreamWatch sharedWatch = new UpstreamWatch(watch.key, watch.nextRevision);
             move(watch, sharedWatch);
-            stream(watch.stream.caller).open(sharedWatch);
+            sharedStreamFor(watch.stream.caller).open(sharedWatch);
         }
     }
 
     private boolean hasSharedWatch(UpstreamWatch watch) {
-        UpstreamWatch sharedWatch = sharedWatches.get(watch.range);
+        UpstreamWatch sharedWatch = sharedWatches.get(watch.key);
         return sharedWatch != null && sharedWatch.established;
     }
 
@@ -408,19 +419,19 @@ public final class WatchCoalescer implements AutoCloseable {
      */
     void onProgressResponse(
             ProgressRequest request, UpstreamWatchStream stream, ResponseHeader header) {
-        ClientWatchStream call = request.call();
+        ClientWatchStream clientStream = request.clientStream();
         request.pendingStreams().remove(stream);
-        if (!request.pendingStreams().isEmpty() || call.watchers.isEmpty()) {
+        if (!request.pendingStreams().isEmpty() || clientStream.watchers.isEmpty()) {
             return;
         }
         long revision = header.getRevision();
-        for (ClientWatch watcher : call.watchers.values()) {
+        for (ClientWatch watcher : clientStream.watchers.values()) {
             if (watcher.upstream == null) {
                 return;
             }
             revision = Math.min(revision, watcher.resumeRevision() - 1);
         }
-        call.sendProgress(header.toBuilder().setRevision(revision).build());
+        clientStream.sendProgress(header.toBuilder().setRevision(revision).build());
     }
 
     /**
@@ -428,13 +439,13 @@ public final class WatchCoalescer implements AutoCloseable {
      * If there is no shared watch, this one takes that role.
      */
     private void tryCoalesce(UpstreamWatch watch) {
-        UpstreamWatch sharedWatch = sharedWatches.get(watch.range);
+        UpstreamWatch sharedWatch = sharedWatches.get(watch.key);
         if (sharedWatch == watch || !watch.established) {
             return;
         }
         if (sharedWatch == null || !sharedWatch.established) {
             if (!watch.stream.isPaced()) {
-                sharedWatches.put(watch.range, watch);
+                sharedWatches.put(watch.key, watch);
             }
         } else if (watch.nextRevision < sharedWatch.nextRevision) {
             watch.stream.requestProgress();
@@ -456,20 +467,21 @@ public final class WatchCoalescer implements AutoCloseable {
      * watches that need no compacted revision continue on a new upstream watch.
      */
     void onCanceled(UpstreamWatch watch, WatchResponse response) {
-        sharedWatches.remove(watch.range, watch);
+        sharedWatches.remove(watch.key, watch);
         long compactRevision = response.getCompactRevision();
-        UpstreamWatch survivors = new UpstreamWatch(watch.range, Long.MAX_VALUE);
+        UpstreamWatch replacementWatch = new UpstreamWatch(watch.key, Long.MAX_VALUE);
         for (ClientWatch watcher : List.copyOf(watch.watchers)) {
             watch.remove(watcher);
             if (compactRevision != 0 && watcher.nextRevision >= compactRevision) {
-                survivors.nextRevision = Math.min(survivors.nextRevision, watcher.nextRevision);
-                survivors.add(watcher);
+                replacementWatch.nextRevision =
+                        Math.min(replacementWatch.nextRevision, watcher.nextRevision);
+                replacementWatch.add(watcher);
             } else {
                 cancelWatcher(watcher, response.toBuilder());
             }
         }
-        if (!survivors.watchers.isEmpty()) {
-            watch.stream.open(survivors);
+        if (!replacementWatch.watchers.isEmpty()) {
+            watch.stream.open(replacementWatch);
         }
     }
 
@@ -481,31 +493,34 @@ public final class WatchCoalescer implements AutoCloseable {
         for (UpstreamWatch watch : List.copyOf(stream.upstreamWatches)) {
             watch.established = false;
             watch.fragments.clear();
-            Map<CallerMetadata, UpstreamWatch> byCaller = new HashMap<>();
+            Map<CallerMetadata, UpstreamWatch> watchesByCaller = new HashMap<>();
             for (ClientWatch watcher : List.copyOf(watch.watchers)) {
                 CallerMetadata caller = watcher.stream.caller;
                 if (!caller.equals(stream.caller)) {
-                    long next = watch.nextRevision;
+                    long nextRevision = watch.nextRevision;
                     watch.remove(watcher);
-                    byCaller.computeIfAbsent(caller, key -> new UpstreamWatch(watch.range, next))
+                    watchesByCaller
+                            .computeIfAbsent(
+                                    caller, key -> new UpstreamWatch(watch.key, nextRevision))
                             .add(watcher);
                 }
             }
             closeIfUnused(watch);
-            byCaller.forEach((caller, other) -> stream(caller).open(other));
+            watchesByCaller.forEach(
+                    (caller, callerWatch) -> sharedStreamFor(caller).open(callerWatch));
         }
     }
 
     /** Closes the client streams of a caller that the cluster has permanently rejected. */
     void onRejected(UpstreamWatchStream stream, Status status) {
-        Set<ClientWatchStream> affected = new HashSet<>();
+        Set<ClientWatchStream> affectedStreams = new HashSet<>();
         for (UpstreamWatch watch : stream.upstreamWatches) {
-            watch.watchers.forEach(watcher -> affected.add(watcher.stream));
+            watch.watchers.forEach(watcher -> affectedStreams.add(watcher.stream));
         }
-        affected.forEach(call -> call.close(status));
+        affectedStreams.forEach(clientStream -> clientStream.close(status));
     }
 
-    void observe(ResponseHeader header) {
+    void updateLatestHeader(ResponseHeader header) {
         if (header.getRevision() >= latestHeader.getRevision()) {
             latestHeader = header;
         }
@@ -534,7 +549,7 @@ public final class WatchCoalescer implements AutoCloseable {
     public synchronized void close() {
         closed = true;
         timer.shutdownNow();
-        List.copyOf(clientStreams).forEach(call -> call.close(stoppingStatus()));
+        List.copyOf(clientStreams).forEach(clientStream -> clientStream.close(stoppingStatus()));
         allStreams().forEach(UpstreamWatchStream::close);
         streams.clear();
         catchUpStreams.clear();

@@ -14,13 +14,13 @@ final class WatchResponseQueue {
     private static final int MAX_RESPONSES = 1000;
 
     private ArrayDeque<SerializedWatchResponse> incoming = new ArrayDeque<>();
-    private long bytes;
+    private long queuedBytes;
 
     /** Confined to the consumer. */
     private ArrayDeque<SerializedWatchResponse> draining = new ArrayDeque<>();
 
     synchronized boolean hasCapacity() {
-        return bytes < MAX_BYTES;
+        return queuedBytes < MAX_BYTES;
     }
 
     synchronized boolean hasTooManyResponses() {
@@ -29,7 +29,7 @@ final class WatchResponseQueue {
 
     synchronized void add(SerializedWatchResponse response) {
         incoming.add(response);
-        bytes += response.queuedBytes();
+        queuedBytes += response.queuedBytes();
     }
 
     /** Returns the next response, or null if the queue is empty. */
@@ -41,9 +41,9 @@ final class WatchResponseQueue {
     }
 
     private synchronized void swap() {
-        ArrayDeque<SerializedWatchResponse> empty = draining;
+        ArrayDeque<SerializedWatchResponse> emptyQueue = draining;
         draining = incoming;
-        incoming = empty;
-        bytes = 0;
+        incoming = emptyQueue;
+        queuedBytes = 0;
     }
 }

@@ -24,11 +24,11 @@ final class RangeCacheTest {
     private static final CallerMetadata ANONYMOUS = new CallerMetadata("", false, "");
     private static final CallerMetadata ALICE = new CallerMetadata("token", false, "");
 
-    private long now;
+    private long nowNanos;
     private int upstreamCalls;
-    private final RangeCache cache = new RangeCache(new MetricRegistry(), () -> now);
+    private final RangeCache cache = new RangeCache(new MetricRegistry(), () -> nowNanos);
     private final UnaryCall upstream = (request, caller) -> bytes("response " + ++upstreamCalls);
-    private final UnaryCall reads = cache.cacheReads(upstream);
+    private final UnaryCall cachedRangeCall = cache.cacheReads(upstream);
 
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
@@ -44,7 +44,8 @@ final class RangeCacheTest {
 
     private String read(RangeRequest.Builder request, CallerMetadata caller) {
         return new String(
-                reads.invoke(request.build().toByteArray(), caller), StandardCharsets.UTF_8);
+                cachedRangeCall.invoke(request.build().toByteArray(), caller),
+                StandardCharsets.UTF_8);
     }
 
     private String readSerializable(RangeRequest.Builder request) {
@@ -65,18 +66,18 @@ final class RangeCacheTest {
         readSerializable(key("a"));
         readSerializable(key("b"));
         readSerializable(prefix("a"));
-        UnaryCall write = (request, caller) -> bytes("done");
-        var put = PutRequest.newBuilder().setKey(Keys.of("a")).build().toByteArray();
-        cache.invalidateOnPut(write).invoke(put, ALICE);
+        UnaryCall writeCall = (request, caller) -> bytes("done");
+        var putRequest = PutRequest.newBuilder().setKey(Keys.of("a")).build().toByteArray();
+        cache.invalidateOnPut(writeCall).invoke(putRequest, ALICE);
         assertEquals("response 4", readSerializable(key("a")));
         assertEquals("response 2", readSerializable(key("b")));
         assertEquals("response 5", readSerializable(prefix("a")));
-        var delete =
+        var deleteRequest =
                 DeleteRangeRequest.newBuilder()
                         .setKey(Keys.of("b"))
                         .setRangeEnd(Keys.unboundedEnd())
                         .build();
-        cache.invalidateOnDelete(write).invoke(delete.toByteArray(), ANONYMOUS);
+        cache.invalidateOnDelete(writeCall).invoke(deleteRequest.toByteArray(), ANONYMOUS);
         assertEquals("response 4", readSerializable(key("a")));
         assertEquals("response 6", readSerializable(key("b")));
         var txn =
@@ -85,20 +86,20 @@ final class RangeCacheTest {
                                 RequestOp.newBuilder()
                                         .setRequestPut(
                                                 PutRequest.newBuilder().setKey(Keys.of("b"))));
-        cache.invalidateOnTxn(write).invoke(txn.build().toByteArray(), ANONYMOUS);
+        cache.invalidateOnTxn(writeCall).invoke(txn.build().toByteArray(), ANONYMOUS);
         assertEquals("response 7", readSerializable(key("b")));
-        cache.invalidateAll(write).invoke(new byte[0], ANONYMOUS);
+        cache.invalidateAll(writeCall).invoke(new byte[0], ANONYMOUS);
         assertEquals("response 8", readSerializable(key("a")));
     }
 
     /** The response may predate the write, and no later invalidation would remove it. */
     @Test
     void readConcurrentWithWriteIsNotCached() {
-        var put = PutRequest.newBuilder().setKey(Keys.of("a")).build().toByteArray();
+        var putRequest = PutRequest.newBuilder().setKey(Keys.of("a")).build().toByteArray();
         UnaryCall racingRead =
                 cache.cacheReads((request, caller) -> {
-                    cache.invalidateOnPut((written, writer) -> bytes("done"))
-                            .invoke(put, ANONYMOUS);
+                    cache.invalidateOnPut((writeRequest, writeCaller) -> bytes("done"))
+                            .invoke(putRequest, ANONYMOUS);
                     return bytes("before the write");
                 });
         racingRead.invoke(key("a").build().toByteArray(), ANONYMOUS);
@@ -116,9 +117,9 @@ final class RangeCacheTest {
     @Test
     void entryExpiresAfterOneMinute() {
         readSerializable(key("a"));
-        now += Duration.ofSeconds(59).toNanos();
+        nowNanos += Duration.ofSeconds(59).toNanos();
         assertEquals("response 1", readSerializable(key("a")));
-        now += Duration.ofSeconds(2).toNanos();
+        nowNanos += Duration.ofSeconds(2).toNanos();
         assertEquals("response 2", readSerializable(key("a")));
     }
 

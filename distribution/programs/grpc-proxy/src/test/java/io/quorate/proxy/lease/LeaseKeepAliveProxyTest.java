@@ -26,44 +26,45 @@ import java.util.Optional;
 @Timeout(120)
 final class LeaseKeepAliveProxyTest {
     private static void renew(
-            BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream, long lease) {
-        stream.send(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+            BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream, long leaseId) {
+        stream.send(LeaseKeepAliveRequest.newBuilder().setID(leaseId).build());
     }
 
     @Test
     @Tag("GP-06")
     void clientsShareOneUpstreamStreamAcrossFailover() {
         try (TestMember member = new TestMember()) {
-            keepAlive(member, member.openListener(), member.openListener());
+            assertKeepAlivesSurviveFailover(member, member.openListener(), member.openListener());
         }
     }
 
-    private static void keepAlive(TestMember member, ClientListener first, ClientListener second) {
-        try (GrpcProxy proxy = TestProxies.start(ClientConfig.of(first.endpoint()));
+    private static void assertKeepAlivesSurviveFailover(
+            TestMember member, ClientListener firstListener, ClientListener secondListener) {
+        try (GrpcProxy proxy = TestProxies.start(ClientConfig.of(firstListener.endpoint()));
                 Client client = TestMember.client(proxy.address().text())) {
             List<BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> streams =
                     new ArrayList<>();
-            List<Long> leases = new ArrayList<>();
+            List<Long> leaseIds = new ArrayList<>();
             for (int i = 0; i < 10; i++) {
-                leases.add(client.leases().grant(100 + i).getID());
+                leaseIds.add(client.leases().grant(100 + i).getID());
                 streams.add(client.open(LeaseGrpc.getLeaseKeepAliveMethod(), Duration.ZERO));
             }
             for (int round = 0; round < 3; round++) {
                 for (int i = 0; i < 10; i++) {
-                    renew(streams.get(i), leases.get(i));
+                    renew(streams.get(i), leaseIds.get(i));
                     renew(streams.get(i), 4711);
                 }
                 for (int i = 0; i < 10; i++) {
-                    LeaseKeepAliveResponse renewed = streams.get(i).next().orElseThrow();
-                    assertEquals(leases.get(i), renewed.getID());
-                    assertEquals(100 + i, renewed.getTTL());
+                    LeaseKeepAliveResponse response = streams.get(i).next().orElseThrow();
+                    assertEquals(leaseIds.get(i), response.getID());
+                    assertEquals(100 + i, response.getTTL());
                     // An unknown or expired lease has a TTL of 0.
                     assertEquals(0, streams.get(i).next().orElseThrow().getTTL());
                 }
-                assertEquals(round == 0 ? 1 : 2, member.startedRpcs("LeaseKeepAlive"));
+                assertEquals(round == 0 ? 1 : 2, member.startedRpcCount("LeaseKeepAlive"));
                 if (round == 0) {
-                    proxy.setEndpoints(List.of(second.endpoint()));
-                    first.close();
+                    proxy.setEndpoints(List.of(secondListener.endpoint()));
+                    firstListener.close();
                 }
             }
             streams.getFirst().halfClose();

@@ -43,7 +43,7 @@ final class NamespaceTest {
     private static GrpcProxy proxyB;
     private static Client clientA;
     private static Client clientB;
-    private static Client direct;
+    private static Client directClient;
 
     @BeforeAll
     static void start() {
@@ -53,12 +53,12 @@ final class NamespaceTest {
         proxyB = TestProxies.startWithNamespace("b/", ClientConfig.of(listener.endpoint()));
         clientA = TestMember.client(proxyA.address().text());
         clientB = TestMember.client(proxyB.address().text());
-        direct = TestMember.client(listener.endpoint());
+        directClient = TestMember.client(listener.endpoint());
     }
 
     @AfterAll
     static void stop() {
-        List.of(clientA, clientB, direct).forEach(Client::close);
+        List.of(clientA, clientB, directClient).forEach(Client::close);
         List.of(proxyA, proxyB).forEach(GrpcProxy::close);
         member.close();
     }
@@ -73,24 +73,24 @@ final class NamespaceTest {
 
     @Test
     void unboundedRangeIsLimitedToNamespace() {
-        direct.kv().put("a0", "just past namespace a/");
+        directClient.kv().put("a0", "just past namespace a/");
         clientA.kv().put("k", "ours");
         clientB.kv().put("k", "other");
         assertEquals("ours", clientA.kv().get("k").orElseThrow().getValue().toStringUtf8());
-        assertEquals("other", direct.kv().get("b/k").orElseThrow().getValue().toStringUtf8());
+        assertEquals("other", directClient.kv().get("b/k").orElseThrow().getValue().toStringUtf8());
         assertEquals(List.of("k"), allKeys(clientA));
-        List<String> streamed = new ArrayList<>();
+        List<String> streamedKeys = new ArrayList<>();
         var range = RangeRequest.newBuilder().setKey(Keys.of("k")).setRangeEnd(Keys.unboundedEnd());
         try (var chunks = clientA.kv().rangeStream(range.build(), Duration.ZERO)) {
             for (var chunk = chunks.next(); chunk.isPresent(); chunk = chunks.next()) {
-                streamed.addAll(keys(chunk.get().getRangeResponse().getKvsList()));
+                streamedKeys.addAll(keys(chunk.get().getRangeResponse().getKvsList()));
             }
         }
-        assertEquals(List.of("k"), streamed);
+        assertEquals(List.of("k"), streamedKeys);
         assertTrue(clientA.kv().delete("k"));
         assertEquals(List.of("k"), allKeys(clientB));
         clientB.kv().delete("k");
-        direct.kv().delete("a0");
+        directClient.kv().delete("a0");
     }
 
     @Test
@@ -104,8 +104,8 @@ final class NamespaceTest {
 
     @Test
     void transactionsAreNamespaced() {
-        direct.kv().put("t", "elsewhere");
-        Compare missing =
+        directClient.kv().put("t", "elsewhere");
+        Compare keyIsAbsent =
                 Compare.newBuilder()
                         .setKey(Keys.of("t"))
                         .setTarget(Compare.CompareTarget.VERSION)
@@ -122,33 +122,33 @@ final class NamespaceTest {
                 RequestOp.newBuilder()
                         .setRequestRange(RangeRequest.newBuilder().setKey(Keys.of("t")))
                         .build();
-        TxnRequest nested = TxnRequest.newBuilder().addSuccess(get).build();
+        TxnRequest nestedTxn = TxnRequest.newBuilder().addSuccess(get).build();
         TxnResponse response =
                 clientA.kv()
                         .txn(
                                 TxnRequest.newBuilder()
-                                        .addCompare(missing)
+                                        .addCompare(keyIsAbsent)
                                         .addSuccess(put)
-                                        .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
+                                        .addSuccess(RequestOp.newBuilder().setRequestTxn(nestedTxn))
                                         .build());
         assertTrue(response.getSucceeded());
-        KeyValue read =
+        KeyValue keyValue =
                 response.getResponses(1)
                         .getResponseTxn()
                         .getResponses(0)
                         .getResponseRange()
                         .getKvs(0);
-        assertEquals("t", read.getKey().toStringUtf8());
-        assertEquals("inside", read.getValue().toStringUtf8());
+        assertEquals("t", keyValue.getKey().toStringUtf8());
+        assertEquals("inside", keyValue.getValue().toStringUtf8());
         clientA.kv().delete("t");
-        direct.kv().delete("t");
+        directClient.kv().delete("t");
     }
 
     @Test
     void watchLockAndLeaseKeysAreNamespaced() {
-        long base = member.revision();
-        long lease = clientA.leases().grant(60).getID();
-        try (TestWatchStream watch = new TestWatchStream(clientA, base)) {
+        long baseRevision = member.revision();
+        long leaseId = clientA.leases().grant(60).getID();
+        try (TestWatchStream watch = new TestWatchStream(clientA, baseRevision)) {
             watch.create(TestWatchStream.prefix("w/").setPrevKv(true));
             watch.expect("0 created @0");
             clientB.kv().put("w/x", "1");
@@ -156,13 +156,13 @@ final class NamespaceTest {
             clientA.kv().delete("w/x");
             watch.expect("0 @2: w/x=2 (2)", "0 @3: del w/x was 2 (3)");
         }
-        ByteString lock = clientA.locks().lock(Keys.of("l"), lease).getKey();
-        assertTrue(lock.startsWith(Keys.of("l/")), lock.toStringUtf8());
-        assertEquals(1, direct.kv().prefix("a/l/").size());
-        assertEquals(List.of(lock), clientA.leases().timeToLive(lease, true).getKeysList());
-        assertEquals(List.of(), clientB.leases().timeToLive(lease, true).getKeysList());
-        clientA.locks().unlock(lock);
-        assertFalse(direct.kv().get("a/" + lock.toStringUtf8()).isPresent());
+        ByteString lockKey = clientA.locks().lock(Keys.of("l"), leaseId).getKey();
+        assertTrue(lockKey.startsWith(Keys.of("l/")), lockKey.toStringUtf8());
+        assertEquals(1, directClient.kv().prefix("a/l/").size());
+        assertEquals(List.of(lockKey), clientA.leases().timeToLive(leaseId, true).getKeysList());
+        assertEquals(List.of(), clientB.leases().timeToLive(leaseId, true).getKeysList());
+        clientA.locks().unlock(lockKey);
+        assertFalse(directClient.kv().get("a/" + lockKey.toStringUtf8()).isPresent());
         clientB.kv().delete("w/x");
     }
 
@@ -179,11 +179,11 @@ final class NamespaceTest {
         KeyValue leaderKv = clientA.elections().leader(name).getKv();
         assertEquals(leaderA.getKey(), leaderKv.getKey());
         assertEquals("three", leaderKv.getValue().toStringUtf8());
-        try (var observed = clientA.elections().observe(name)) {
-            assertEquals(leaderKv, observed.next().orElseThrow().getKv());
+        try (var leaderStream = clientA.elections().observe(name)) {
+            assertEquals(leaderKv, leaderStream.next().orElseThrow().getKv());
         }
         clientA.elections().resign(leaderA);
         clientB.elections().resign(leaderB);
-        assertEquals(List.of(), direct.kv().prefix("a/e/"));
+        assertEquals(List.of(), directClient.kv().prefix("a/e/"));
     }
 }

@@ -35,13 +35,13 @@ import java.util.stream.LongStream;
 final class WatchCoalescerTest {
     private static TestMember member;
 
-    private ClientListener first;
-    private ClientListener second;
+    private ClientListener firstListener;
+    private ClientListener secondListener;
     private GrpcProxy proxy;
     private Client client;
 
     /** Connects to the member without the proxy. */
-    private Client direct;
+    private Client directClient;
 
     private long baseRevision;
     private final List<AutoCloseable> resources = new ArrayList<>();
@@ -58,13 +58,22 @@ final class WatchCoalescerTest {
 
     @BeforeEach
     void startProxy() {
-        first = member.openListener();
-        second = member.openListener();
+        firstListener = member.openListener();
+        secondListener = member.openListener();
         ClientListener directListener = member.openListener();
-        proxy = TestProxies.start(ClientConfig.of(first.endpoint(), second.endpoint()));
+        proxy =
+                TestProxies.start(
+                        ClientConfig.of(firstListener.endpoint(), secondListener.endpoint()));
         client = TestMember.client(proxy.address().text());
-        direct = TestMember.client(directListener.endpoint());
-        resources.addAll(List.of(first, second, directListener, proxy, client, direct));
+        directClient = TestMember.client(directListener.endpoint());
+        resources.addAll(
+                List.of(
+                        firstListener,
+                        secondListener,
+                        directListener,
+                        proxy,
+                        client,
+                        directClient));
         baseRevision = member.revision();
     }
 
@@ -76,7 +85,7 @@ final class WatchCoalescerTest {
         TestMember.await("the member has no watches", () -> member.watcherCount() == 0);
     }
 
-    private TestWatchStream watch() {
+    private TestWatchStream openWatchStream() {
         TestWatchStream stream = new TestWatchStream(client, baseRevision);
         resources.add(stream);
         return stream;
@@ -84,12 +93,12 @@ final class WatchCoalescerTest {
 
     @Test
     void watchReceivesSubsequentEvents() {
-        TestWatchStream watch = watch().create(TestWatchStream.prefix("next/"));
+        TestWatchStream watch = openWatchStream().create(TestWatchStream.prefix("next/"));
         watch.expect("0 created @0");
-        direct.kv().put("next/a", "1");
-        direct.kv().put("elsewhere", "2");
+        directClient.kv().put("next/a", "1");
+        directClient.kv().put("elsewhere", "2");
         client.kv().put("next/b", "3");
-        direct.kv().delete("next/a");
+        directClient.kv().delete("next/a");
         watch.expect("0 @1: next/a=1 (1)", "0 @3: next/b=3 (3)", "0 @4: del next/a (4)");
     }
 
@@ -99,7 +108,7 @@ final class WatchCoalescerTest {
     void watchesOnSameRangeShareOneUpstreamWatch() {
         List<TestWatchStream> streams = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
-            TestWatchStream watch = watch();
+            TestWatchStream watch = openWatchStream();
             for (int j = 0; j < 4; j++) {
                 watch.create(TestWatchStream.key("one"));
                 watch.expect(j + " created @0");
@@ -107,7 +116,7 @@ final class WatchCoalescerTest {
             streams.add(watch);
         }
         TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
-        direct.kv().put("one", "x");
+        directClient.kv().put("one", "x");
         for (TestWatchStream watch : streams) {
             List<Long> ids = new ArrayList<>();
             for (int j = 0; j < 4; j++) {
@@ -118,60 +127,63 @@ final class WatchCoalescerTest {
             assertEquals(List.of(0L, 1L, 2L, 3L), ids.stream().sorted().toList());
         }
         streams.subList(1, 5).forEach(TestWatchStream::close);
-        direct.kv().put("one", "y");
-        assertEquals(List.of(2L, 2L, 2L, 2L), streams.getFirst().revisions(4));
+        directClient.kv().put("one", "y");
+        assertEquals(List.of(2L, 2L, 2L, 2L), streams.getFirst().nextRevisions(4));
         assertEquals(1, member.watcherCount());
     }
 
     @Test
     void historicalWatchCatchesUpBeforeCoalescing() {
         for (int i = 1; i <= 50; i++) {
-            direct.kv().put("past", "v" + i);
+            directClient.kv().put("past", "v" + i);
         }
-        TestWatchStream live = watch().create(TestWatchStream.key("past"));
-        live.expect("0 created @50");
-        direct.kv().put("past", "v51");
-        TestWatchStream late =
-                watch().create(TestWatchStream.key("past").setStartRevision(baseRevision + 11));
-        late.expect("0 created @51");
+        TestWatchStream liveWatch = openWatchStream().create(TestWatchStream.key("past"));
+        liveWatch.expect("0 created @50");
+        directClient.kv().put("past", "v51");
+        TestWatchStream historicalWatch =
+                openWatchStream()
+                        .create(TestWatchStream.key("past").setStartRevision(baseRevision + 11));
+        historicalWatch.expect("0 created @51");
         for (int i = 52; i <= 70; i++) {
-            direct.kv().put("past", "v" + i);
+            directClient.kv().put("past", "v" + i);
         }
-        assertEquals(LongStream.rangeClosed(11, 70).boxed().toList(), late.revisions(60));
-        assertEquals(LongStream.rangeClosed(51, 70).boxed().toList(), live.revisions(20));
+        assertEquals(
+                LongStream.rangeClosed(11, 70).boxed().toList(), historicalWatch.nextRevisions(60));
+        assertEquals(LongStream.rangeClosed(51, 70).boxed().toList(), liveWatch.nextRevisions(20));
         TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
-        direct.kv().put("past", "last");
-        late.expect("0 @71: past=last (71)");
-        live.expect("0 @71: past=last (71)");
+        directClient.kv().put("past", "last");
+        historicalWatch.expect("0 @71: past=last (71)");
+        liveWatch.expect("0 @71: past=last (71)");
     }
 
     @Test
     void futureWatchSkipsEventsBeforeStartRevision() {
-        TestWatchStream early =
-                watch().create(TestWatchStream.key("future").setStartRevision(baseRevision + 3));
-        early.expect("0 created @0");
+        TestWatchStream futureWatch =
+                openWatchStream()
+                        .create(TestWatchStream.key("future").setStartRevision(baseRevision + 3));
+        futureWatch.expect("0 created @0");
         for (int i = 1; i <= 4; i++) {
-            direct.kv().put("future", "v" + i);
+            directClient.kv().put("future", "v" + i);
         }
-        early.expect("0 @3: future=v3 (3)", "0 @4: future=v4 (4)");
+        futureWatch.expect("0 @3: future=v3 (3)", "0 @4: future=v4 (4)");
     }
 
     @Test
     void filtersAndPrevKvApplyPerWatch() {
-        TestWatchStream watch = watch();
+        TestWatchStream watch = openWatchStream();
         watch.create(TestWatchStream.key("own").addFilters(FilterType.NOPUT).setPrevKv(true));
         watch.expect("0 created @0");
         watch.create(TestWatchStream.key("own").addFilters(FilterType.NODELETE));
         watch.expect("1 created @0");
-        direct.kv().put("own", "a");
+        directClient.kv().put("own", "a");
         watch.expect("1 @1: own=a (1)");
-        direct.kv().delete("own");
+        directClient.kv().delete("own");
         watch.expect("0 @2: del own was a (2)");
     }
 
     @Test
     void watchIdsAreAssignedAsOnMember() {
-        TestWatchStream watch = watch();
+        TestWatchStream watch = openWatchStream();
         watch.create(TestWatchStream.key("ids").setWatchId(7));
         watch.create(TestWatchStream.key("ids"));
         watch.create(TestWatchStream.key("ids").setWatchId(7));
@@ -190,13 +202,13 @@ final class WatchCoalescerTest {
     @Test
     @Tag("GP-05")
     void requestedProgressFollowsPendingEvents() {
-        TestWatchStream watch = watch();
+        TestWatchStream watch = openWatchStream();
         watch.create(TestWatchStream.key("progress"));
         watch.expect("0 created @0");
         watch.create(TestWatchStream.key("quiet"));
         watch.expect("1 created @0");
         for (int i = 1; i <= 20; i++) {
-            direct.kv().put("progress", "v" + i);
+            directClient.kv().put("progress", "v" + i);
             watch.requestProgress();
             WatchResponse event = watch.next();
             assertEquals(baseRevision + i, event.getEvents(0).getKv().getModRevision());
@@ -207,95 +219,97 @@ final class WatchCoalescerTest {
     @Test
     @Tag("GP-05")
     void periodicProgressGoesOnlyToWatchesThatEnableIt() {
-        TestWatchStream silent = watch().create(TestWatchStream.key("notify"));
-        silent.expect("0 created @0");
-        TestWatchStream notified =
-                watch().create(TestWatchStream.key("notify").setProgressNotify(true));
-        notified.expect("0 created @0", "0 @0");
-        direct.kv().put("elsewhere", "x");
-        WatchResponse progress = notified.next();
+        TestWatchStream plainWatch = openWatchStream().create(TestWatchStream.key("notify"));
+        plainWatch.expect("0 created @0");
+        TestWatchStream progressWatch =
+                openWatchStream().create(TestWatchStream.key("notify").setProgressNotify(true));
+        progressWatch.expect("0 created @0", "0 @0");
+        directClient.kv().put("elsewhere", "x");
+        WatchResponse progress = progressWatch.next();
         while (progress.getHeader().getRevision() == baseRevision) {
-            progress = notified.next();
+            progress = progressWatch.next();
         }
         assertEquals(0, progress.getEventsCount());
-        direct.kv().put("notify", "y");
-        silent.expect("0 @2: notify=y (2)");
+        directClient.kv().put("notify", "y");
+        plainWatch.expect("0 @2: notify=y (2)");
     }
 
     @Test
     void watchesResumeAfterMemberFailure() {
-        TestWatchStream watchA = watch().create(TestWatchStream.key("move"));
+        TestWatchStream watchA = openWatchStream().create(TestWatchStream.key("move"));
         watchA.expect("0 created @0");
-        TestWatchStream watchB = watch().create(TestWatchStream.key("move"));
+        TestWatchStream watchB = openWatchStream().create(TestWatchStream.key("move"));
         watchB.expect("0 created @0");
         for (int i = 1; i <= 90; i++) {
-            direct.kv().put("move", "v" + i);
+            directClient.kv().put("move", "v" + i);
             if (i == 30) {
-                first.close();
+                firstListener.close();
             }
             if (i == 60) {
-                first = member.openListener();
-                resources.add(first);
-                proxy.setEndpoints(List.of(first.endpoint(), second.endpoint()));
-                second.close();
+                firstListener = member.openListener();
+                resources.add(firstListener);
+                proxy.setEndpoints(List.of(firstListener.endpoint(), secondListener.endpoint()));
+                secondListener.close();
             }
         }
         List<Long> expected = LongStream.rangeClosed(1, 90).boxed().toList();
-        assertEquals(expected, watchA.revisions(90));
-        assertEquals(expected, watchB.revisions(90));
+        assertEquals(expected, watchA.nextRevisions(90));
+        assertEquals(expected, watchB.nextRevisions(90));
     }
 
     @Test
     void compactedWatchIsCanceledWhileOthersResume() {
-        TestWatchStream quiet = watch().create(TestWatchStream.key("quiet"));
-        quiet.expect("0 created @0");
+        TestWatchStream idleWatch = openWatchStream().create(TestWatchStream.key("quiet"));
+        idleWatch.expect("0 created @0");
         for (int i = 1; i <= 9; i++) {
-            direct.kv().put("busy", "v" + i);
+            directClient.kv().put("busy", "v" + i);
         }
-        quiet.requestProgress();
-        quiet.expect("-1 @9");
-        direct.kv().compact(baseRevision + 8, true);
-        TestWatchStream late =
-                watch().create(TestWatchStream.key("busy").setStartRevision(baseRevision + 2));
-        late.expect("0 created @9", "0 canceled compacted 8");
-        first.close();
-        second.close();
-        ClientListener third = member.openListener();
-        resources.add(third);
-        proxy.setEndpoints(List.of(third.endpoint()));
-        direct.kv().put("quiet", "still there");
-        quiet.expect("0 @10: quiet=still there (10)");
+        idleWatch.requestProgress();
+        idleWatch.expect("-1 @9");
+        directClient.kv().compact(baseRevision + 8, true);
+        TestWatchStream historicalWatch =
+                openWatchStream()
+                        .create(TestWatchStream.key("busy").setStartRevision(baseRevision + 2));
+        historicalWatch.expect("0 created @9", "0 canceled compacted 8");
+        firstListener.close();
+        secondListener.close();
+        ClientListener thirdListener = member.openListener();
+        resources.add(thirdListener);
+        proxy.setEndpoints(List.of(thirdListener.endpoint()));
+        directClient.kv().put("quiet", "still there");
+        idleWatch.expect("0 @10: quiet=still there (10)");
     }
 
     @Test
     void slowClientNeitherBlocksOthersNorMissesEvents() {
-        String large = "x".repeat(100_000);
-        TestWatchStream slow = watch().create(TestWatchStream.key("slow"));
-        slow.expect("0 created @0");
-        TestWatchStream fast = watch().create(TestWatchStream.key("slow"));
-        fast.expect("0 created @0");
+        String largeValue = "x".repeat(100_000);
+        TestWatchStream slowWatch = openWatchStream().create(TestWatchStream.key("slow"));
+        slowWatch.expect("0 created @0");
+        TestWatchStream fastWatch = openWatchStream().create(TestWatchStream.key("slow"));
+        fastWatch.expect("0 created @0");
         for (int i = 1; i <= 60; i++) {
-            direct.kv().put("slow", large);
-            fast.next();
+            directClient.kv().put("slow", largeValue);
+            fastWatch.next();
         }
-        assertEquals(LongStream.rangeClosed(1, 60).boxed().toList(), slow.revisions(60));
+        assertEquals(LongStream.rangeClosed(1, 60).boxed().toList(), slowWatch.nextRevisions(60));
         TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
-        direct.kv().put("slow", "end");
-        slow.expect("0 @61: slow=end (61)");
-        fast.expect("0 @61: slow=end (61)");
+        directClient.kv().put("slow", "end");
+        slowWatch.expect("0 @61: slow=end (61)");
+        fastWatch.expect("0 @61: slow=end (61)");
     }
 
     @Test
     void largeResponsesAreFragmentedWhenRequested() {
         TestWatchStream watch =
-                watch().create(
+                openWatchStream()
+                        .create(
                                 TestWatchStream.prefix("fragment/")
                                         .setFragment(true)
                                         .setPrevKv(true));
         watch.expect("0 created @0");
-        direct.kv().txn(twoLargePuts("a"));
+        directClient.kv().txn(twoLargePuts("a"));
         assertFalse(watch.next().getFragment());
-        direct.kv().txn(twoLargePuts("b"));
+        directClient.kv().txn(twoLargePuts("b"));
         WatchResponse fragment = watch.next();
         assertTrue(fragment.getFragment());
         assertEquals(1, fragment.getEventsCount());

@@ -38,9 +38,9 @@ public final class GrpcConnections implements ChannelPool, AutoCloseable {
                 }
 
                 @Override
-                public byte[] parse(InputStream bidiStream) {
+                public byte[] parse(InputStream stream) {
                     try {
-                        return bidiStream.readAllBytes();
+                        return stream.readAllBytes();
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
@@ -128,15 +128,15 @@ public final class GrpcConnections implements ChannelPool, AutoCloseable {
         return connections.size();
     }
 
-    public static MethodDescriptor<byte[], byte[]> unary(String fullMethodName) {
+    public static MethodDescriptor<byte[], byte[]> unaryMethod(String fullMethodName) {
         return method(fullMethodName, MethodDescriptor.MethodType.UNARY);
     }
 
-    public static MethodDescriptor<byte[], byte[]> bidiStream(String fullMethodName) {
+    public static MethodDescriptor<byte[], byte[]> bidiStreamingMethod(String fullMethodName) {
         return method(fullMethodName, MethodDescriptor.MethodType.BIDI_STREAMING);
     }
 
-    public static MethodDescriptor<byte[], byte[]> serverStream(String fullMethodName) {
+    public static MethodDescriptor<byte[], byte[]> serverStreamingMethod(String fullMethodName) {
         return method(fullMethodName, MethodDescriptor.MethodType.SERVER_STREAMING);
     }
 

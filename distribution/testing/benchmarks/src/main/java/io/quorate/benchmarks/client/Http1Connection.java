@@ -47,8 +47,8 @@ public final class Http1Connection {
     public void send(ClientCall.Listener<byte[]> listener, ByteBuffer... request)
             throws IOException {
         this.listener = listener;
-        ByteBuffer last = request[request.length - 1];
-        while (last.hasRemaining()) {
+        ByteBuffer lastBuffer = request[request.length - 1];
+        while (lastBuffer.hasRemaining()) {
             // Spinning is brief, because the server reads concurrently.
             socket.write(request);
         }
@@ -67,8 +67,8 @@ public final class Http1Connection {
         Optional<HttpResponse> response = HttpResponse.parse(buffer, length);
         if (response.isEmpty()) return Optional.empty();
         length = 0;
-        ClientCall.Listener<byte[]> pending = listener;
-        return Optional.of(() -> complete(pending, response.get()));
+        ClientCall.Listener<byte[]> pendingListener = listener;
+        return Optional.of(() -> complete(pendingListener, response.get()));
     }
 
     private static void complete(ClientCall.Listener<byte[]> listener, HttpResponse response) {
@@ -90,9 +90,9 @@ public final class Http1Connection {
 
     /** Fails the request in flight, if any. */
     void fail(IOException cause) {
-        ClientCall.Listener<byte[]> pending = listener;
-        if (pending != null) {
-            pending.onClose(
+        ClientCall.Listener<byte[]> pendingListener = listener;
+        if (pendingListener != null) {
+            pendingListener.onClose(
                     Status.UNAVAILABLE.withDescription(cause.getMessage()).withCause(cause),
                     new Metadata());
         }

@@ -41,7 +41,10 @@ public record HttpResponse(int status, byte[] body) {
         }
     }
 
-    /** Throws at its end, which HttpCore would otherwise accept as the end of a line. */
+    /**
+     * Throws {@link EOFException} at the end of the input, because HttpCore would otherwise treat
+     * an incomplete line as complete.
+     */
     private static final class PartialInputStream extends FilterInputStream {
         PartialInputStream(byte[] bytes, int length) {
             super(new ByteArrayInputStream(bytes, 0, length));

@@ -44,14 +44,14 @@ final class JsonChannel extends Channel implements AutoCloseable {
     private final Selector selector;
 
     /** Guarded by itself. */
-    private final Deque<Http1Connection> idle = new ArrayDeque<>();
+    private final Deque<Http1Connection> idleConnections = new ArrayDeque<>();
 
     JsonChannel(List<Http1Connection> connections) throws IOException {
         selector = Selector.open();
         for (Http1Connection connection : connections) {
             connection.socket().register(selector, SelectionKey.OP_READ, connection);
         }
-        idle.addAll(connections);
+        idleConnections.addAll(connections);
         Thread.ofPlatform().daemon().name("json-reader").start(this::read);
     }
 
@@ -74,8 +74,8 @@ final class JsonChannel extends Channel implements AutoCloseable {
                     .ifPresent(callback -> {
                         // Release the connection first, because the callback sends the next
                         // request.
-                        synchronized (idle) {
-                            idle.push(connection);
+                        synchronized (idleConnections) {
+                            idleConnections.push(connection);
                         }
                         callback.run();
                     });
@@ -91,7 +91,8 @@ final class JsonChannel extends Channel implements AutoCloseable {
     }
 
     @Override
-    public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
+    public <ReqT, RespT> ClientCall<ReqT, RespT> newCall(
+            MethodDescriptor<ReqT, RespT> method, CallOptions options) {
         return new Call<>(method);
     }
 
@@ -107,8 +108,8 @@ final class JsonChannel extends Channel implements AutoCloseable {
                         + body.length
                         + "\r\n\r\n";
         Http1Connection connection;
-        synchronized (idle) {
-            connection = idle.pop();
+        synchronized (idleConnections) {
+            connection = idleConnections.pop();
         }
         try {
             connection.send(
@@ -127,8 +128,8 @@ final class JsonChannel extends Channel implements AutoCloseable {
     }
 
     /** A unary call. The methods in {@link Rpcs} use byte arrays for requests and responses. */
-    private final class Call<Q, A> extends ClientCall<Q, A> {
-        private final MethodDescriptor<Q, A> method;
+    private final class Call<ReqT, RespT> extends ClientCall<ReqT, RespT> {
+        private final MethodDescriptor<ReqT, RespT> method;
 
         @SuppressWarnings("NullAway.Init") // Set by start().
         private Listener<byte[]> listener;
@@ -136,18 +137,18 @@ final class JsonChannel extends Channel implements AutoCloseable {
         @SuppressWarnings("NullAway.Init") // Set by sendMessage().
         private byte[] message;
 
-        Call(MethodDescriptor<Q, A> method) {
+        Call(MethodDescriptor<ReqT, RespT> method) {
             this.method = method;
         }
 
         @Override
         @SuppressWarnings("unchecked")
-        public void start(Listener<A> listener, Metadata headers) {
+        public void start(Listener<RespT> listener, Metadata headers) {
             this.listener = (Listener<byte[]>) listener;
         }
 
         @Override
-        public void sendMessage(Q message) {
+        public void sendMessage(ReqT message) {
             this.message = (byte[]) message;
         }
 

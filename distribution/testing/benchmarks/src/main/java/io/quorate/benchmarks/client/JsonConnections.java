@@ -17,11 +17,12 @@ public final class JsonConnections implements ChannelPool, AutoCloseable {
 
     /** Connects to several members round-robin. */
     public JsonConnections(List<Integer> ports, int connections) throws IOException {
-        int readers = Math.min(READER_THREADS, connections);
+        int readerCount = Math.min(READER_THREADS, connections);
         List<List<Http1Connection>> groups = new ArrayList<>();
-        for (int i = 0; i < readers; i++) groups.add(new ArrayList<>());
+        for (int i = 0; i < readerCount; i++) groups.add(new ArrayList<>());
         for (int i = 0; i < connections; i++) {
-            groups.get(i % readers).add(new Http1Connection(ports.get(i / readers % ports.size())));
+            groups.get(i % readerCount)
+                    .add(new Http1Connection(ports.get(i / readerCount % ports.size())));
         }
         for (List<Http1Connection> group : groups) channels.add(new JsonChannel(group));
     }

@@ -42,15 +42,15 @@ public record LoadProfile(
     /**
      * Returns the profile's name in the results: the client count and any non-default parameters.
      */
-    public String title() {
-        StringBuilder title = new StringBuilder(pluralize(clients, "client"));
-        if (members > 1) title.append(", ").append(pluralize(members, "member"));
-        if (keyBytes != DEFAULT_KEY_BYTES) title.append(", keys of ").append(keyBytes).append(" B");
+    public String displayName() {
+        StringBuilder name = new StringBuilder(pluralize(clients, "client"));
+        if (members > 1) name.append(", ").append(pluralize(members, "member"));
+        if (keyBytes != DEFAULT_KEY_BYTES) name.append(", keys of ").append(keyBytes).append(" B");
         if (valueBytes != DEFAULT_VALUE_BYTES) {
-            title.append(String.format(Locale.ROOT, ", values of %,d B", valueBytes));
+            name.append(String.format(Locale.ROOT, ", values of %,d B", valueBytes));
         }
-        if (rate > 0) title.append(String.format(Locale.ROOT, ", %,d requests/s", rate));
-        return title.toString();
+        if (rate > 0) name.append(String.format(Locale.ROOT, ", %,d requests/s", rate));
+        return name.toString();
     }
 
     public static String pluralize(long count, String noun) {

@@ -14,37 +14,37 @@ import java.util.function.LongFunction;
 public final class RequestLoop {
     private final ChannelPool channels;
     private final MethodDescriptor<byte[], byte[]> method;
-    private final long count;
-    private final int clients;
+    private final long requestCount;
+    private final int clientCount;
     private final LongFunction<byte[]> requestFactory;
     private final AtomicLong nextIndex = new AtomicLong();
 
     public RequestLoop(
             ChannelPool channels,
             MethodDescriptor<byte[], byte[]> method,
-            long count,
-            int clients,
+            long requestCount,
+            int clientCount,
             LongFunction<byte[]> requestFactory) {
         this.channels = channels;
         this.method = method;
-        this.count = count;
-        this.clients = clients;
+        this.requestCount = requestCount;
+        this.clientCount = clientCount;
         this.requestFactory = requestFactory;
     }
 
     public Histogram run() {
-        Client[] workers = new Client[clients];
-        for (int i = 0; i < clients; i++) workers[i] = new Client(channels.channelFor(i));
+        Client[] workers = new Client[clientCount];
+        for (int i = 0; i < clientCount; i++) workers[i] = new Client(channels.channelFor(i));
         for (Client client : workers) client.sendNext();
         Histogram latencies = new Histogram();
-        for (Client client : workers) latencies.add(client.done.join());
+        for (Client client : workers) latencies.add(client.completion.join());
         return latencies;
     }
 
     private final class Client implements StreamObserver<byte[]> {
         private final Channel channel;
         private final Histogram latencies = new Histogram();
-        private final CompletableFuture<Histogram> done = new CompletableFuture<>();
+        private final CompletableFuture<Histogram> completion = new CompletableFuture<>();
         private long sentNanos;
 
         Client(Channel channel) {
@@ -53,8 +53,8 @@ public final class RequestLoop {
 
         void sendNext() {
             long i = nextIndex.getAndIncrement();
-            if (i >= count) {
-                done.complete(latencies);
+            if (i >= requestCount) {
+                completion.complete(latencies);
                 return;
             }
             byte[] message = requestFactory.apply(i);
@@ -68,7 +68,7 @@ public final class RequestLoop {
 
         @Override
         public void onError(Throwable cause) {
-            done.completeExceptionally(cause);
+            completion.completeExceptionally(cause);
         }
 
         @Override

@@ -23,23 +23,23 @@ import java.util.concurrent.TimeUnit;
 /** Method descriptors for serialized messages, and helpers for unmeasured RPCs. */
 public final class Rpcs {
     public static final MethodDescriptor<byte[], byte[]> PUT =
-            GrpcConnections.unary(KVGrpc.getPutMethod().getFullMethodName());
+            GrpcConnections.unaryMethod(KVGrpc.getPutMethod().getFullMethodName());
     public static final MethodDescriptor<byte[], byte[]> RANGE =
-            GrpcConnections.unary(KVGrpc.getRangeMethod().getFullMethodName());
+            GrpcConnections.unaryMethod(KVGrpc.getRangeMethod().getFullMethodName());
     public static final MethodDescriptor<byte[], byte[]> DELETE =
-            GrpcConnections.unary(KVGrpc.getDeleteRangeMethod().getFullMethodName());
+            GrpcConnections.unaryMethod(KVGrpc.getDeleteRangeMethod().getFullMethodName());
     public static final MethodDescriptor<byte[], byte[]> TXN =
-            GrpcConnections.unary(KVGrpc.getTxnMethod().getFullMethodName());
+            GrpcConnections.unaryMethod(KVGrpc.getTxnMethod().getFullMethodName());
     public static final MethodDescriptor<byte[], byte[]> COMPACT =
-            GrpcConnections.unary(KVGrpc.getCompactMethod().getFullMethodName());
+            GrpcConnections.unaryMethod(KVGrpc.getCompactMethod().getFullMethodName());
     public static final MethodDescriptor<byte[], byte[]> DEFRAGMENT =
-            GrpcConnections.unary(MaintenanceGrpc.getDefragmentMethod().getFullMethodName());
+            GrpcConnections.unaryMethod(MaintenanceGrpc.getDefragmentMethod().getFullMethodName());
     static final MethodDescriptor<byte[], byte[]> STATUS =
-            GrpcConnections.unary(MaintenanceGrpc.getStatusMethod().getFullMethodName());
+            GrpcConnections.unaryMethod(MaintenanceGrpc.getStatusMethod().getFullMethodName());
     public static final MethodDescriptor<byte[], byte[]> HASH_KV =
-            GrpcConnections.unary(MaintenanceGrpc.getHashKVMethod().getFullMethodName());
+            GrpcConnections.unaryMethod(MaintenanceGrpc.getHashKVMethod().getFullMethodName());
     public static final MethodDescriptor<byte[], byte[]> MEMBER_ADD =
-            GrpcConnections.unary(ClusterGrpc.getMemberAddMethod().getFullMethodName());
+            GrpcConnections.unaryMethod(ClusterGrpc.getMemberAddMethod().getFullMethodName());
 
     private static final int TIMEOUT_SECONDS = 60;
     private static final int FILL_CONCURRENCY = 256;

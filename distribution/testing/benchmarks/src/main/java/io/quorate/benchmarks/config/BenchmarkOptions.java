@@ -43,14 +43,14 @@ public final class BenchmarkOptions {
         private final int keys;
         private final int clients;
         private final int warmUpSeconds;
-        private final int seconds;
+        private final int durationSeconds;
 
-        Mode(int rounds, int keys, int clients, int warmUpSeconds, int seconds) {
+        Mode(int rounds, int keys, int clients, int warmUpSeconds, int durationSeconds) {
             this.rounds = rounds;
             this.keys = keys;
             this.clients = clients;
             this.warmUpSeconds = warmUpSeconds;
-            this.seconds = seconds;
+            this.durationSeconds = durationSeconds;
         }
 
         private int members() {
@@ -107,7 +107,7 @@ public final class BenchmarkOptions {
     private final int rounds;
     private final int kills;
     private final int busyLoops;
-    private final Duration idle;
+    private final Duration idleDuration;
     private final Optional<Duration> budget;
     private final Path directory;
     private final Optional<Path> json;
@@ -151,14 +151,14 @@ public final class BenchmarkOptions {
             }
             valuesByOption.computeIfAbsent(option, name -> new ArrayList<>()).add(args.get(i + 1));
         }
-        servers = values("--server").stream().map(BenchmarkOptions::parseServer).toList();
+        servers = optionValues("--server").stream().map(BenchmarkOptions::parseServer).toList();
         if (servers.isEmpty() || servers.size() > 2) {
             throw new IllegalArgumentException("--server must be given once or twice");
         }
         if (servers.size() == 2 && servers.get(0).name().equals(servers.get(1).name())) {
             throw new IllegalArgumentException("both servers are named " + servers.get(0).name());
         }
-        members = number("--members", mode.members());
+        members = intOption("--members", mode.members());
         int minMembers = mode == Mode.FAILOVER || mode == Mode.RESTART ? 3 : 1;
         if (members < minMembers) {
             throw new IllegalArgumentException(mode.command() + " requires at least 3 members");
@@ -169,15 +169,15 @@ public final class BenchmarkOptions {
                     "restart sends requests to all members; remove --target");
         }
         workloads = workloads(lastValue("--workloads").orElse(mode.workloads()));
-        watchers = numbers("--watchers", "1000");
-        leases = number("--leases", 1_000);
-        warmUp = Duration.ofSeconds(number("--warm-up", mode.warmUpSeconds));
-        duration = Duration.ofSeconds(number("--duration", mode.seconds));
-        requestLimit = number("--total", 0);
-        rounds = number("--rounds", mode.rounds);
-        kills = number("--kills", 5);
-        busyLoops = number("--busy-loops", 0);
-        idle = Duration.ofSeconds(number("--idle", 5));
+        watchers = intListOption("--watchers", "1000");
+        leases = intOption("--leases", 1_000);
+        warmUp = Duration.ofSeconds(intOption("--warm-up", mode.warmUpSeconds));
+        duration = Duration.ofSeconds(intOption("--duration", mode.durationSeconds));
+        requestLimit = intOption("--total", 0);
+        rounds = intOption("--rounds", mode.rounds);
+        kills = intOption("--kills", 5);
+        busyLoops = intOption("--busy-loops", 0);
+        idleDuration = Duration.ofSeconds(intOption("--idle", 5));
         budget =
                 lastValue("--seconds")
                         .map(text -> Duration.ofSeconds(parsePositive("--seconds", text)));
@@ -198,11 +198,11 @@ public final class BenchmarkOptions {
     private void buildProfiles() {
         String defaultClients =
                 mode == Mode.FSYNCS ? "1,10,100,1000" : String.valueOf(mode.clients);
-        int keys = lastValue("--keys").isEmpty() ? mode.keys : number("--keys", 0);
-        for (int keyBytes : numbers("--key-bytes", "16")) {
-            for (int valueBytes : numbers("--value-bytes", "256")) {
-                for (int clients : numbers("--clients", defaultClients)) {
-                    for (int connections : numbers("--connections", "4")) {
+        int keys = lastValue("--keys").isEmpty() ? mode.keys : intOption("--keys", 0);
+        for (int keyBytes : intListOption("--key-bytes", "16")) {
+            for (int valueBytes : intListOption("--value-bytes", "256")) {
+                for (int clients : intListOption("--clients", defaultClients)) {
+                    for (int connections : intListOption("--connections", "4")) {
                         for (int rate : rates()) {
                             profiles.add(
                                     new LoadProfile(
@@ -221,7 +221,7 @@ public final class BenchmarkOptions {
     }
 
     private List<Integer> rates() {
-        return lastValue("--rate").isEmpty() ? mode.rates() : numbers("--rate", "");
+        return lastValue("--rate").isEmpty() ? mode.rates() : intListOption("--rate", "");
     }
 
     /**
@@ -266,7 +266,7 @@ public final class BenchmarkOptions {
     }
 
     public List<String> serverFlags() {
-        return values("--server-flag");
+        return optionValues("--server-flag");
     }
 
     public List<Workload.Kind> workloads() {
@@ -328,8 +328,8 @@ public final class BenchmarkOptions {
         return busyLoops;
     }
 
-    public Duration idle() {
-        return idle;
+    public Duration idleDuration() {
+        return idleDuration;
     }
 
     /** Returns the time budget. Rounds that would exceed it are skipped. */
@@ -368,32 +368,35 @@ public final class BenchmarkOptions {
 
     /** Estimates how long one server takes for one round, for the progress bar. */
     public double estimatedRoundSeconds() {
-        double window = warmUp.toSeconds() + duration.toSeconds();
+        double windowSeconds = warmUp.toSeconds() + duration.toSeconds();
         double populateSeconds = profiles.getLast().keys() / (double) ESTIMATED_PUTS_PER_SECOND;
-        double start = 1.5 + 1.5 * members;
-        return start
+        double startupSeconds = 1.5 + 1.5 * members;
+        return startupSeconds
                 + switch (mode) {
-                    case LOAD -> profiles.size() * workloads.size() * window + populateSeconds;
-                    case GAP -> window + members * populateSeconds;
-                    case JSON -> profiles.size() * workloads.size() * 2 * window + populateSeconds;
-                    case FSYNCS, STEADY -> profiles.size() * window;
-                    case WATCH, PROXY -> watchers.size() * window;
-                    case KEEPALIVE, IDLE -> window;
-                    case RESTART -> window + 4.0 * members;
+                    case LOAD ->
+                            profiles.size() * workloads.size() * windowSeconds + populateSeconds;
+                    case GAP -> windowSeconds + members * populateSeconds;
+                    case JSON ->
+                            profiles.size() * workloads.size() * 2 * windowSeconds
+                                    + populateSeconds;
+                    case FSYNCS, STEADY -> profiles.size() * windowSeconds;
+                    case WATCH, PROXY -> watchers.size() * windowSeconds;
+                    case KEEPALIVE, IDLE -> windowSeconds;
+                    case RESTART -> windowSeconds + 4.0 * members;
                     case V2 ->
-                            profiles.size() * V2LoadGenerator.Kind.values().length * window
+                            profiles.size() * V2LoadGenerator.Kind.values().length * windowSeconds
                                     + 10 * populateSeconds;
                     case NEIGHBOUR -> warmUp.toSeconds() + 10 * duration.toSeconds();
-                    case SNAPSHOT -> window + populateSeconds;
+                    case SNAPSHOT -> windowSeconds + populateSeconds;
                     case START, MEMORY ->
                             2.5 * populateSeconds
-                                    + idle.toSeconds() * (populateSeconds == 0 ? 1 : 2)
+                                    + idleDuration.toSeconds() * (populateSeconds == 0 ? 1 : 2)
                                     + 2;
                     case FAILOVER -> kills * 5.0;
                     case CATCH_UP -> 2 * populateSeconds + 2;
                     case COMPACTION, DEFRAGMENTATION ->
-                            populateSeconds + window + duration.toSeconds() + 2;
-                    case DISK_STALL -> window + 2;
+                            populateSeconds + windowSeconds + duration.toSeconds() + 2;
+                    case DISK_STALL -> windowSeconds + 2;
                 };
     }
 
@@ -417,20 +420,20 @@ public final class BenchmarkOptions {
         };
     }
 
-    private List<String> values(String option) {
+    private List<String> optionValues(String option) {
         return valuesByOption.getOrDefault(option, List.of());
     }
 
     private Optional<String> lastValue(String option) {
-        List<String> values = values(option);
+        List<String> values = optionValues(option);
         return values.isEmpty() ? Optional.empty() : Optional.of(values.getLast());
     }
 
-    private int number(String option, int defaultValue) {
+    private int intOption(String option, int defaultValue) {
         return lastValue(option).map(text -> parsePositive(option, text)).orElse(defaultValue);
     }
 
-    private List<Integer> numbers(String option, String defaultValue) {
+    private List<Integer> intListOption(String option, String defaultValue) {
         List<Integer> numbers = new ArrayList<>();
         for (String text : lastValue(option).orElse(defaultValue).split(",")) {
             numbers.add(parsePositive(option, text.trim()));

@@ -8,13 +8,13 @@ import java.util.Optional;
 /**
  * Options of the {@code report} command.
  *
- * @param from the directory of result files
- * @param into a Markdown page with table placeholders
+ * @param resultsDirectory the directory of result files
+ * @param pageFile a Markdown page with table placeholders
  */
-public record ReportOptions(Path from, Optional<Path> into) {
+public record ReportOptions(Path resultsDirectory, Optional<Path> pageFile) {
     public static ReportOptions parse(List<String> args, Path home) {
-        Path from = home.resolve("../../../docs/reference/performance").normalize();
-        Optional<Path> into = Optional.empty();
+        Path resultsDirectory = home.resolve("../../../docs/reference/performance").normalize();
+        Optional<Path> pageFile = Optional.empty();
         Iterator<String> iterator = args.listIterator(1);
         while (iterator.hasNext()) {
             String option = iterator.next();
@@ -23,11 +23,11 @@ public record ReportOptions(Path from, Optional<Path> into) {
             }
             String value = iterator.next();
             switch (option) {
-                case "--from" -> from = Path.of(value);
-                case "--into" -> into = Optional.of(Path.of(value));
+                case "--from" -> resultsDirectory = Path.of(value);
+                case "--into" -> pageFile = Optional.of(Path.of(value));
                 default -> throw new IllegalArgumentException("unknown option " + option);
             }
         }
-        return new ReportOptions(from, into);
+        return new ReportOptions(resultsDirectory, pageFile);
     }
 }

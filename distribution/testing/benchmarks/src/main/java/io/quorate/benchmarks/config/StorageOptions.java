@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * @param backend the storage plugin, for the {@code state} and {@code log} commands
  * @param server the server, for the {@code member} command
  * @param settings the plugin's settings
- * @param batch the number of records per commit
+ * @param batchSize the number of records per commit
  * @param clients the number of requests in flight
  * @param deletes whether {@code member} also deletes, compacts and defragments
  * @param directory the parent of the data directories
@@ -24,7 +24,7 @@ public record StorageOptions(
         Map<String, String> settings,
         int keys,
         int valueBytes,
-        int batch,
+        int batchSize,
         int clients,
         int rounds,
         boolean deletes,
@@ -36,7 +36,7 @@ public record StorageOptions(
         Map<String, String> settings = new TreeMap<>();
         int keys = 1_000_000;
         int valueBytes = 300;
-        int batch = 1_000;
+        int batchSize = 1_000;
         int clients = 256;
         int rounds = 25;
         boolean deletes = true;
@@ -58,7 +58,7 @@ public record StorageOptions(
                                 value.substring(settingName(value).length() + 1));
                 case "--keys" -> keys = BenchmarkOptions.parsePositive(option, value);
                 case "--value-bytes" -> valueBytes = BenchmarkOptions.parsePositive(option, value);
-                case "--batch" -> batch = BenchmarkOptions.parsePositive(option, value);
+                case "--batch" -> batchSize = BenchmarkOptions.parsePositive(option, value);
                 case "--clients" -> clients = BenchmarkOptions.parsePositive(option, value);
                 case "--rounds" -> rounds = BenchmarkOptions.parsePositive(option, value);
                 case "--deletes" -> deletes = !value.equals("no");
@@ -73,7 +73,7 @@ public record StorageOptions(
                 Map.copyOf(settings),
                 keys,
                 valueBytes,
-                batch,
+                batchSize,
                 clients,
                 rounds,
                 deletes,

@@ -11,7 +11,7 @@ public record ProcessStats(long pid) {
 
     /** Returns the user and system CPU time so far, in nanoseconds. */
     public long cpuNanos() throws IOException {
-        String stat = Files.readString(proc("stat"));
+        String stat = Files.readString(procFile("stat"));
         // The second field is the command name in parentheses, which may contain spaces.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
         return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) * TICK_NANOS;
@@ -28,15 +28,15 @@ public record ProcessStats(long pid) {
     }
 
     private long statusBytes(String field) throws IOException {
-        for (String line : Files.readAllLines(proc("status"))) {
+        for (String line : Files.readAllLines(procFile("status"))) {
             if (line.startsWith(field)) {
                 return Long.parseLong(line.replaceAll("\\D", "")) * 1024;
             }
         }
-        throw new IOException("no " + field + " in " + proc("status"));
+        throw new IOException("no " + field + " in " + procFile("status"));
     }
 
-    private Path proc(String file) {
+    private Path procFile(String file) {
         return Path.of("/proc", Long.toString(pid), file);
     }
 }

@@ -63,9 +63,9 @@ public final class ServerCluster implements AutoCloseable {
     }
 
     private ServerProcess start(int index) throws IOException {
-        boolean added = index >= initialMembers;
+        boolean joinsExistingCluster = index >= initialMembers;
         String initialCluster =
-                members.subList(0, added ? index + 1 : initialMembers).stream()
+                members.subList(0, joinsExistingCluster ? index + 1 : initialMembers).stream()
                         .map(member -> member.name() + "=" + member.peerUrl())
                         .collect(Collectors.joining(","));
         Path memberDirectory =
@@ -76,7 +76,7 @@ public final class ServerCluster implements AutoCloseable {
                 flags,
                 members.get(index),
                 initialCluster,
-                added,
+                joinsExistingCluster,
                 memberDirectory);
     }
 

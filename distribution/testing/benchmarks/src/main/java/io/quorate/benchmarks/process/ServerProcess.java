@@ -75,7 +75,7 @@ public final class ServerProcess implements AutoCloseable {
      *
      * @param commandPrefix arguments that precede the server binary, such as a tracer
      * @param initialCluster the value of {@code --initial-cluster}
-     * @param existing whether the member joins an existing cluster
+     * @param joinsExistingCluster whether the member joins an existing cluster
      */
     ServerProcess(
             BenchmarkOptions.Server server,
@@ -83,7 +83,7 @@ public final class ServerProcess implements AutoCloseable {
             List<String> flags,
             Member member,
             String initialCluster,
-            boolean existing,
+            boolean joinsExistingCluster,
             Path directory)
             throws IOException {
         this.name = server.name();
@@ -97,7 +97,8 @@ public final class ServerProcess implements AutoCloseable {
         command.addAll(List.of("--listen-peer-urls", member.peerUrl()));
         command.addAll(List.of("--initial-advertise-peer-urls", member.peerUrl()));
         command.addAll(List.of("--initial-cluster", initialCluster));
-        command.addAll(List.of("--initial-cluster-state", existing ? "existing" : "new"));
+        command.addAll(
+                List.of("--initial-cluster-state", joinsExistingCluster ? "existing" : "new"));
         command.addAll(flags);
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));

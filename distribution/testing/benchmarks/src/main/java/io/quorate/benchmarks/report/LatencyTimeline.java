@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 /** Latencies grouped by the second in which their requests were scheduled. Thread-safe. */
 public final class LatencyTimeline {
     private final long startNanos;
-    private final List<Histogram> seconds = new ArrayList<>();
+    private final List<Histogram> histogramsBySecond = new ArrayList<>();
 
     /**
      * Creates an empty timeline.
@@ -27,8 +27,8 @@ public final class LatencyTimeline {
 
     public synchronized void record(long dueNanos, long endNanos) {
         int second = secondOf(dueNanos);
-        while (seconds.size() <= second) seconds.add(new Histogram());
-        seconds.get(second).record(Math.max(0, endNanos - dueNanos));
+        while (histogramsBySecond.size() <= second) histogramsBySecond.add(new Histogram());
+        histogramsBySecond.get(second).record(Math.max(0, endNanos - dueNanos));
     }
 
     /** Returns the latencies of the requests scheduled in this second or later. */
@@ -42,15 +42,15 @@ public final class LatencyTimeline {
      */
     public synchronized Histogram between(int second, int end) {
         Histogram merged = new Histogram();
-        seconds.stream().limit(end).skip(second).forEach(merged::add);
+        histogramsBySecond.stream().limit(end).skip(second).forEach(merged::add);
         return merged;
     }
 
     /** Returns one sample for each second that had requests. */
     public synchronized List<ResultFile.Sample> samples() {
         List<ResultFile.Sample> samples = new ArrayList<>();
-        for (int second = 0; second < seconds.size(); second++) {
-            Histogram latencies = seconds.get(second);
+        for (int second = 0; second < histogramsBySecond.size(); second++) {
+            Histogram latencies = histogramsBySecond.get(second);
             if (latencies.count() == 0) continue;
             samples.add(
                     new ResultFile.Sample(

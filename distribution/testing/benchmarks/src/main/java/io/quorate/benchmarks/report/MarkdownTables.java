@@ -69,12 +69,16 @@ public final class MarkdownTables {
                     String pattern = placeholder.group(2);
                     Pattern names =
                             Pattern.compile(Pattern.quote(pattern).replace("*", "\\E.*\\Q"));
-                    String generated = tables(names, resultFiles);
-                    if (generated.isEmpty()) onMissing.accept(pattern);
+                    String generatedTable = tables(names, resultFiles);
+                    if (generatedTable.isEmpty()) onMissing.accept(pattern);
                     String replacement =
-                            placeholder.group(1) + "\n" + generated + "\n" + placeholder.group(3);
+                            placeholder.group(1)
+                                    + "\n"
+                                    + generatedTable
+                                    + "\n"
+                                    + placeholder.group(3);
                     return Matcher.quoteReplacement(
-                            generated.isEmpty() ? placeholder.group() : replacement);
+                            generatedTable.isEmpty() ? placeholder.group() : replacement);
                 });
     }
 
@@ -122,8 +126,8 @@ public final class MarkdownTables {
         for (ResultFile.Row row : rows) {
             if (Report.Metric.of(row.metric()).filter(metrics::contains).isEmpty()) continue;
             rowsByOperation
-                    .computeIfAbsent(row.title(), title -> new LinkedHashMap<>())
-                    .computeIfAbsent(row.setup(), setup -> new ArrayList<>())
+                    .computeIfAbsent(row.operation(), operation -> new LinkedHashMap<>())
+                    .computeIfAbsent(row.loadLabel(), loadLabel -> new ArrayList<>())
                     .add(row);
         }
         List<Report.Metric> columns =
@@ -137,11 +141,11 @@ public final class MarkdownTables {
             if (hasRatio(metric, servers)) header.add("ratio");
         }
         List<List<String>> lines = new ArrayList<>();
-        rowsByOperation.forEach((title, setups) ->
-                setups.forEach((setup, matching) -> {
-                    List<String> cells = new ArrayList<>(List.of(title, setup));
+        rowsByOperation.forEach((operation, setups) ->
+                setups.forEach((loadLabel, matching) -> {
+                    List<String> cells = new ArrayList<>(List.of(operation, loadLabel));
                     for (Report.Metric metric : columns) {
-                        cells.addAll(cells(metric, matching, servers));
+                        cells.addAll(metricCells(metric, matching, servers));
                     }
                     lines.add(cells);
                 }));
@@ -152,7 +156,7 @@ public final class MarkdownTables {
         return servers.size() == 2 && WITH_RATIO.contains(metric);
     }
 
-    private static List<String> cells(
+    private static List<String> metricCells(
             Report.Metric metric, List<ResultFile.Row> rows, List<String> servers) {
         Optional<ResultFile.Row> row =
                 rows.stream().filter(candidate -> candidate.hasMetric(metric)).findAny();
@@ -224,13 +228,13 @@ public final class MarkdownTables {
 
     private static String markdown(List<String> header, List<List<String>> lines) {
         StringBuilder out = new StringBuilder();
-        append(out, header);
-        append(out, Collections.nCopies(header.size(), "---"));
-        for (List<String> line : lines) append(out, line);
+        appendRow(out, header);
+        appendRow(out, Collections.nCopies(header.size(), "---"));
+        for (List<String> line : lines) appendRow(out, line);
         return out.toString();
     }
 
-    private static void append(StringBuilder out, List<String> cells) {
+    private static void appendRow(StringBuilder out, List<String> cells) {
         out.append("| ").append(String.join(" | ", cells)).append(" |\n");
     }
 }

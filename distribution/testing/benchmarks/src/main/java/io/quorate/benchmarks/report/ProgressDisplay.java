@@ -36,7 +36,7 @@ public final class ProgressDisplay implements AutoCloseable {
         this.out = out;
         this.interactive = interactive;
         this.totalSeconds = totalSeconds;
-        if (interactive) Thread.ofVirtual().start(this::repaint);
+        if (interactive) Thread.ofVirtual().start(this::repaintUntilClosed);
     }
 
     /** Creates a progress display on standard error, where it does not mix with the results. */
@@ -52,7 +52,7 @@ public final class ProgressDisplay implements AutoCloseable {
         stepStartNanos = System.nanoTime();
         this.text = text;
         if (interactive) paint();
-        else out.println(line());
+        else out.println(statusLine());
     }
 
     /** Accounts for steps that will not run. */
@@ -60,7 +60,7 @@ public final class ProgressDisplay implements AutoCloseable {
         doneSeconds += seconds;
     }
 
-    private void repaint() {
+    private void repaintUntilClosed() {
         while (paintUnlessClosed()) Sleep.millis(REPAINT_MILLIS);
     }
 
@@ -71,7 +71,7 @@ public final class ProgressDisplay implements AutoCloseable {
 
     private void paint() {
         // ANSI "erase to end of line", because the previous text may have been longer.
-        out.print("\r" + line() + "\u001b[K");
+        out.print("\r" + statusLine() + "\u001b[K");
         out.flush();
     }
 
@@ -81,7 +81,7 @@ public final class ProgressDisplay implements AutoCloseable {
         return Math.clamp((doneSeconds + stepElapsed) / Math.max(totalSeconds, 1e-9), 0, 1);
     }
 
-    private String line() {
+    private String statusLine() {
         long now = System.nanoTime();
         double fraction = fractionDone(now);
         int filled = (int) (fraction * WIDTH);

@@ -64,14 +64,14 @@ public final class Report {
     }
 
     /** Identifies a row by operation, load profile and metric. */
-    record Row(String title, String setup, Metric metric) {
+    record Row(String operation, String loadLabel, Metric metric) {
         String name() {
-            return setup.isEmpty() ? title : title + ", " + setup;
+            return loadLabel.isEmpty() ? operation : operation + ", " + loadLabel;
         }
     }
 
     /** Identifies the latency distribution of one server over all rounds. */
-    record Curve(String title, String setup, String server) {}
+    record Curve(String operation, String loadLabel, String server) {}
 
     /** The quantiles that are stored for a latency curve. */
     private static final double[] QUANTILES = {
@@ -87,8 +87,9 @@ public final class Report {
         this.servers = servers;
     }
 
-    public void add(String server, String title, String setup, Metric metric, double value) {
-        rows.computeIfAbsent(new Row(title, setup, metric), row -> new LinkedHashMap<>())
+    public void add(
+            String server, String operation, String loadLabel, Metric metric, double value) {
+        rows.computeIfAbsent(new Row(operation, loadLabel, metric), row -> new LinkedHashMap<>())
                 .computeIfAbsent(server, name -> new ArrayList<>())
                 .add(value);
     }
@@ -102,24 +103,26 @@ public final class Report {
      * Adds the latency quantiles of one round, and merges the histogram into the curve of all
      * rounds.
      */
-    public void addLatencies(String server, String title, String setup, Histogram latencies) {
-        addQuantiles(server, title, setup, latencies);
-        curves.computeIfAbsent(new Curve(title, setup, server), curve -> new Histogram())
+    public void addLatencies(
+            String server, String operation, String loadLabel, Histogram latencies) {
+        addQuantiles(server, operation, loadLabel, latencies);
+        curves.computeIfAbsent(new Curve(operation, loadLabel, server), curve -> new Histogram())
                 .add(latencies);
     }
 
-    public void addQuantiles(String server, String title, String setup, Histogram latencies) {
-        add(server, title, setup, Metric.P50, latencies.quantile(0.5) / 1e3);
-        add(server, title, setup, Metric.P99, latencies.quantile(0.99) / 1e3);
-        add(server, title, setup, Metric.P999, latencies.quantile(0.999) / 1e3);
-        add(server, title, setup, Metric.MAX, latencies.max() / 1e3);
+    public void addQuantiles(
+            String server, String operation, String loadLabel, Histogram latencies) {
+        add(server, operation, loadLabel, Metric.P50, latencies.quantile(0.5) / 1e3);
+        add(server, operation, loadLabel, Metric.P99, latencies.quantile(0.99) / 1e3);
+        add(server, operation, loadLabel, Metric.P999, latencies.quantile(0.999) / 1e3);
+        add(server, operation, loadLabel, Metric.MAX, latencies.max() / 1e3);
     }
 
     /** Stores a time series of put latencies, replacing that of an earlier round. */
-    public void addTimeSeries(String server, String setup, List<ResultFile.Sample> samples) {
+    public void addTimeSeries(String server, String loadLabel, List<ResultFile.Sample> samples) {
         timeSeries.removeIf(
-                series -> series.server().equals(server) && series.setup().equals(setup));
-        timeSeries.add(new ResultFile.TimeSeries(setup, server, samples));
+                series -> series.server().equals(server) && series.loadLabel().equals(loadLabel));
+        timeSeries.add(new ResultFile.TimeSeries(loadLabel, server, samples));
         timeSeries.sort(Comparator.comparing(series -> servers.indexOf(series.server())));
     }
 
@@ -176,8 +179,8 @@ public final class Report {
 
     private String json(Row row, Map<String, List<Double>> values) {
         StringBuilder out =
-                new StringBuilder("    {\"title\": ").append(JsonWriter.quote(row.title));
-        out.append(", \"setup\": ").append(JsonWriter.quote(row.setup));
+                new StringBuilder("    {\"title\": ").append(JsonWriter.quote(row.operation));
+        out.append(", \"setup\": ").append(JsonWriter.quote(row.loadLabel));
         out.append(", \"metric\": ").append(JsonWriter.quote(row.metric.label));
         out.append(", \"values\": {");
         List<String> parts = new ArrayList<>();
@@ -212,8 +215,8 @@ public final class Report {
         return String.format(
                 Locale.ROOT,
                 "    {\"title\": %s, \"setup\": %s, \"server\": %s, \"share_us\": [%s]}",
-                JsonWriter.quote(curve.title),
-                JsonWriter.quote(curve.setup),
+                JsonWriter.quote(curve.operation),
+                JsonWriter.quote(curve.loadLabel),
                 JsonWriter.quote(curve.server),
                 String.join(", ", points));
     }
@@ -230,7 +233,7 @@ public final class Report {
                         .toList();
         return String.format(
                 "    {\"setup\": %s, \"server\": %s, \"second_p50_p99_us\": [%s]}",
-                JsonWriter.quote(series.setup()),
+                JsonWriter.quote(series.loadLabel()),
                 JsonWriter.quote(series.server()),
                 String.join(", ", samples));
     }

@@ -36,13 +36,13 @@ public record ResultFile(
      * @param ratios the per-round ratios of the first server to the second
      */
     public record Row(
-            String title,
-            String setup,
+            String operation,
+            String loadLabel,
             String metric,
             Map<String, List<Double>> values,
             List<Double> ratios) {
         String label() {
-            return setup.isEmpty() ? title : title + ", " + setup;
+            return loadLabel.isEmpty() ? operation : operation + ", " + loadLabel;
         }
 
         boolean hasMetric(Report.Metric expected) {
@@ -53,13 +53,13 @@ public record ResultFile(
     /** The latency at one quantile. */
     public record Point(double quantile, double micros) {}
 
-    public record Curve(String title, String setup, String server, List<Point> points) {}
+    public record Curve(String operation, String loadLabel, String server, List<Point> points) {}
 
     /** Latency of the puts scheduled in one second of a run. */
     public record Sample(int second, double p50Micros, double p99Micros) {}
 
     /** Put latency over time. */
-    public record TimeSeries(String setup, String server, List<Sample> samples) {}
+    public record TimeSeries(String loadLabel, String server, List<Sample> samples) {}
 
     /** Reads all result files in a directory, sorted by name. */
     public static List<ResultFile> readAll(Path directory) throws IOException {
@@ -82,7 +82,7 @@ public record ResultFile(
     }
 
     static ResultFile parse(String name, String text) {
-        Map<String, Object> file = object(JsonReader.parse(text));
+        Map<String, Object> file = asObject(JsonReader.parse(text));
         if (!file.containsKey("rows")) {
             Map<String, Double> storageResults = new LinkedHashMap<>();
             file.forEach((metric, value) -> storageResults.put(metric, (Double) value));
@@ -92,68 +92,70 @@ public record ResultFile(
         file.forEach((key, value) -> {
             if (value instanceof String string) metadata.put(key, string);
         });
-        List<Row> rows = list(file.get("rows")).stream().map(ResultFile::row).toList();
-        List<Curve> curves = list(file.get("curves")).stream().map(ResultFile::curve).toList();
+        List<Row> rows = asList(file.get("rows")).stream().map(ResultFile::parseRow).toList();
+        List<Curve> curves =
+                asList(file.get("curves")).stream().map(ResultFile::parseCurve).toList();
         List<TimeSeries> timeSeries =
-                list(file.getOrDefault("time_series", List.of())).stream()
+                asList(file.getOrDefault("time_series", List.of())).stream()
                         .map(ResultFile::parseTimeSeries)
                         .toList();
         return new ResultFile(name, metadata, rows, curves, timeSeries, Map.of());
     }
 
-    private static Row row(Object json) {
-        Map<String, Object> row = object(json);
+    private static Row parseRow(Object json) {
+        Map<String, Object> row = asObject(json);
         Map<String, List<Double>> values = new LinkedHashMap<>();
-        object(row.get("values"))
-                .forEach((server, serverValues) -> values.put(server, numbers(serverValues)));
+        asObject(row.get("values"))
+                .forEach((server, serverValues) -> values.put(server, asNumbers(serverValues)));
         return new Row(
-                string(row.get("title")),
-                string(row.get("setup")),
-                string(row.get("metric")),
+                asString(row.get("title")),
+                asString(row.get("setup")),
+                asString(row.get("metric")),
                 values,
-                numbers(row.getOrDefault("ratio", List.of())));
+                asNumbers(row.getOrDefault("ratio", List.of())));
     }
 
-    private static Curve curve(Object json) {
-        Map<String, Object> curve = object(json);
+    private static Curve parseCurve(Object json) {
+        Map<String, Object> curve = asObject(json);
         List<Point> points = new ArrayList<>();
-        for (Object point : list(curve.get("share_us"))) {
-            List<Double> pair = numbers(point);
+        for (Object point : asList(curve.get("share_us"))) {
+            List<Double> pair = asNumbers(point);
             points.add(new Point(pair.get(0), pair.get(1)));
         }
         return new Curve(
-                string(curve.get("title")),
-                string(curve.get("setup")),
-                string(curve.get("server")),
+                asString(curve.get("title")),
+                asString(curve.get("setup")),
+                asString(curve.get("server")),
                 points);
     }
 
     private static TimeSeries parseTimeSeries(Object json) {
-        Map<String, Object> series = object(json);
+        Map<String, Object> series = asObject(json);
         List<Sample> samples =
-                list(series.get("second_p50_p99_us")).stream()
-                        .map(ResultFile::numbers)
+                asList(series.get("second_p50_p99_us")).stream()
+                        .map(ResultFile::asNumbers)
                         .map(values ->
                                 new Sample(values.get(0).intValue(), values.get(1), values.get(2)))
                         .toList();
-        return new TimeSeries(string(series.get("setup")), string(series.get("server")), samples);
+        return new TimeSeries(
+                asString(series.get("setup")), asString(series.get("server")), samples);
     }
 
-    private static List<Double> numbers(Object json) {
-        return list(json).stream().map(number -> (Double) number).toList();
+    private static List<Double> asNumbers(Object json) {
+        return asList(json).stream().map(number -> (Double) number).toList();
     }
 
     @SuppressWarnings("unchecked")
-    private static Map<String, Object> object(@Nullable Object json) {
+    private static Map<String, Object> asObject(@Nullable Object json) {
         return (Map<String, Object>) requireNonNull(json);
     }
 
     @SuppressWarnings("unchecked")
-    private static List<Object> list(@Nullable Object json) {
+    private static List<Object> asList(@Nullable Object json) {
         return (List<Object>) requireNonNull(json);
     }
 
-    private static String string(@Nullable Object json) {
+    private static String asString(@Nullable Object json) {
         return (String) requireNonNull(json);
     }
 }

@@ -61,11 +61,11 @@ public final class BenchmarkRunner {
             case RESTART -> SteadyLoadScenarios::rollingRestart;
             case GAP -> SteadyLoadScenarios::duringMaintenance;
             case IDLE -> SteadyLoadScenarios::idle;
-            case FSYNCS -> LoadScenarios::fsyncs;
-            case WATCH -> LoadScenarios::watch;
+            case FSYNCS -> LoadScenarios::measureFsyncs;
+            case WATCH -> LoadScenarios::measureWatch;
             case PROXY -> ProxyScenario::measure;
-            case KEEPALIVE -> LoadScenarios::keepAlive;
-            case V2 -> LoadScenarios::v2;
+            case KEEPALIVE -> LoadScenarios::measureKeepAlive;
+            case V2 -> LoadScenarios::measureV2;
             case NEIGHBOUR -> NoisyNeighbourScenario::measure;
             case SNAPSHOT -> SnapshotScenario::measure;
             case START, MEMORY -> StartupScenario::measure;

@@ -34,7 +34,7 @@ final class CatchUpScenario {
     static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         LoadProfile profile = options.profile();
-        String title = LoadProfile.pluralize(profile.keys(), "key");
+        String loadLabel = LoadProfile.pluralize(profile.keys(), "key");
         try (ServerCluster cluster = new ServerCluster(options, server, List.of(), 2, 1);
                 GrpcConnections leader = cluster.connect(options, profile.connections())) {
             Rpcs.populate(leader, profile, profile.keys());
@@ -48,14 +48,14 @@ final class CatchUpScenario {
             ServerProcess follower = cluster.startAddedMember();
             awaitRevision(follower, revision);
             double millis = (System.nanoTime() - follower.startedNanos()) / 1e6;
-            report.add(server.name(), "catch-up", title, Report.Metric.MILLIS, millis);
+            report.add(server.name(), "catch-up", loadLabel, Report.Metric.MILLIS, millis);
             report.add(
                     server.name(),
                     "catch-up",
-                    title,
+                    loadLabel,
                     Report.Metric.RSS,
                     follower.residentBytes() / 1048576.0);
-            compareHashes(leader, follower, revision);
+            verifyHashesMatch(leader, follower, revision);
         }
     }
 
@@ -63,7 +63,8 @@ final class CatchUpScenario {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(TIMEOUT_MINUTES);
         while (System.nanoTime() - deadline < 0) {
             if (!follower.isAlive()) {
-                follower.awaitReady(); // throws, with the end of the member's log
+                follower.awaitReady(); // Throws an exception that includes the tail of the member's
+                // log.
             }
             try (GrpcConnections connections = new GrpcConnections(follower.clientPort(), 1)) {
                 while (Rpcs.revision(connections.channelFor(0), true) < revision) {
@@ -78,8 +79,8 @@ final class CatchUpScenario {
                 "the follower did not catch up within " + TIMEOUT_MINUTES + " minutes");
     }
 
-    private static void compareHashes(GrpcConnections leader, ServerProcess follower, long revision)
-            throws IOException {
+    private static void verifyHashesMatch(
+            GrpcConnections leader, ServerProcess follower, long revision) throws IOException {
         try (GrpcConnections followerConnections = new GrpcConnections(follower.clientPort(), 1)) {
             long expected = hash(leader, revision);
             long actual = hash(followerConnections, revision);

@@ -55,14 +55,19 @@ final class DiskStallScenario {
             report.add(
                     name,
                     "range with disk stalls",
-                    profile.title(),
+                    profile.displayName(),
                     Report.Metric.PER_SECOND,
                     measurement.perSecond());
             report.addLatencies(
-                    name, "range with disk stalls", profile.title(), measurement.latencies());
+                    name, "range with disk stalls", profile.displayName(), measurement.latencies());
             report.add(
-                    name, "range with disk stalls", profile.title(), Report.Metric.GAP, gap / 1e6);
-            report.addLatencies(name, "put with disk stalls", writerProfile.title(), putLatencies);
+                    name,
+                    "range with disk stalls",
+                    profile.displayName(),
+                    Report.Metric.GAP,
+                    gap / 1e6);
+            report.addLatencies(
+                    name, "put with disk stalls", writerProfile.displayName(), putLatencies);
             if (putLatencies.max() < STALL_MICROS * 1_000L) {
                 throw new IOException("no put to " + name + " was stalled; try --duration 30");
             }

@@ -29,9 +29,10 @@ import java.util.function.Consumer;
  */
 final class FailoverScenario {
     private static final ByteString KEY = ByteString.copyFromUtf8("failover");
-    private static final byte[] PUT =
+    private static final byte[] PUT_REQUEST =
             PutRequest.newBuilder().setKey(KEY).setValue(KEY).build().toByteArray();
-    private static final byte[] RANGE = RangeRequest.newBuilder().setKey(KEY).build().toByteArray();
+    private static final byte[] RANGE_REQUEST =
+            RangeRequest.newBuilder().setKey(KEY).build().toByteArray();
     private static final long PROBE_INTERVAL_MILLIS = 10;
     private static final int TIMEOUT_SECONDS = 60;
 
@@ -39,7 +40,7 @@ final class FailoverScenario {
 
     static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
-        String title = LoadProfile.pluralize(options.members(), "member");
+        String loadLabel = LoadProfile.pluralize(options.members(), "member");
         try (ServerCluster cluster = new ServerCluster(options, server)) {
             for (int kill = 0; kill < options.kills(); kill++) {
                 int leader = cluster.awaitLeader();
@@ -49,13 +50,13 @@ final class FailoverScenario {
                 report.add(
                         server.name(),
                         "failover, first put",
-                        title,
+                        loadLabel,
                         Report.Metric.MILLIS,
                         outage.putNanos / 1e6);
                 report.add(
                         server.name(),
                         "failover, first read",
-                        title,
+                        loadLabel,
                         Report.Metric.MILLIS,
                         outage.readNanos / 1e6);
                 cluster.restart(leader);
@@ -74,7 +75,7 @@ final class FailoverScenario {
         }
         try (GrpcConnections survivors = new GrpcConnections(ports, ports.size())) {
             for (int i = 0; i < ports.size(); i++) {
-                Rpcs.call(survivors.channelFor(i), Rpcs.PUT, PUT);
+                Rpcs.call(survivors.channelFor(i), Rpcs.PUT, PUT_REQUEST);
             }
             long start = System.nanoTime();
             cluster.process(leader).kill();
@@ -85,7 +86,7 @@ final class FailoverScenario {
                     throw new IOException("no leader was elected within " + TIMEOUT_SECONDS + " s");
                 }
                 for (int i = 0; i < ports.size(); i++) {
-                    probe(survivors.channelFor(i), start, put, read);
+                    sendProbes(survivors.channelFor(i), start, put, read);
                 }
                 Sleep.millis(PROBE_INTERVAL_MILLIS);
             }
@@ -93,15 +94,16 @@ final class FailoverScenario {
         }
     }
 
-    private static void probe(
+    private static void sendProbes(
             Channel channel,
             long start,
             CompletableFuture<Long> put,
             CompletableFuture<Long> read) {
         Consumer<CompletableFuture<Long>> recordElapsed =
                 result -> result.complete(System.nanoTime() - start);
-        Rpcs.callAsync(channel, Rpcs.PUT, PUT).thenAccept(response -> recordElapsed.accept(put));
-        Rpcs.callAsync(channel, Rpcs.RANGE, RANGE)
+        Rpcs.callAsync(channel, Rpcs.PUT, PUT_REQUEST)
+                .thenAccept(response -> recordElapsed.accept(put));
+        Rpcs.callAsync(channel, Rpcs.RANGE, RANGE_REQUEST)
                 .thenAccept(response -> recordElapsed.accept(read));
     }
 }

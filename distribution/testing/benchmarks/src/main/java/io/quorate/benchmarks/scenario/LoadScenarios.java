@@ -39,7 +39,7 @@ final class LoadScenarios {
                     Rpcs.populate(connections, profile, profile.keys());
                     for (Workload.Kind kind : options.workloads()) {
                         measure(options, kind, kind.title(), profile, cluster, connections)
-                                .addTo(report, server.name(), kind.title(), profile.title());
+                                .addTo(report, server.name(), kind.title(), profile.displayName());
                     }
                 }
                 if (options.mode() == BenchmarkOptions.Mode.JSON) {
@@ -64,9 +64,9 @@ final class LoadScenarios {
             throws IOException {
         try (JsonConnections connections = cluster.connectJson(options, profile.clients())) {
             for (Workload.Kind kind : options.workloads()) {
-                String title = kind.title() + " as JSON";
-                measure(options, kind, title, profile, cluster, connections)
-                        .addTo(report, server.name(), title, profile.title());
+                String operation = kind.title() + " as JSON";
+                measure(options, kind, operation, profile, cluster, connections)
+                        .addTo(report, server.name(), operation, profile.displayName());
             }
         }
     }
@@ -74,20 +74,21 @@ final class LoadScenarios {
     private static Measurement measure(
             BenchmarkOptions options,
             Workload.Kind kind,
-            String title,
+            String operation,
             LoadProfile profile,
             ServerCluster cluster,
             ChannelPool channels)
             throws IOException {
         UnaryLoadGenerator load =
                 new UnaryLoadGenerator(
-                        kind.create(profile), title, profile, channels, options.requestLimit());
+                        kind.create(profile), operation, profile, channels, options.requestLimit());
         Duration duration = options.requestLimit() > 0 ? UNLIMITED : options.duration();
         return Measurement.take(load, options.warmUp(), duration, cluster);
     }
 
     /** Measures puts and reports only throughput and fsync counts. */
-    static void fsyncs(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    static void measureFsyncs(
+            BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         try (ServerCluster cluster = new ServerCluster(options, server)) {
             for (LoadProfile profile : options.profiles()) {
@@ -102,14 +103,15 @@ final class LoadScenarios {
                                     cluster,
                                     connections);
                     measurement.addThroughputAndSyncs(
-                            report, server.name(), "put", profile.title());
+                            report, server.name(), "put", profile.displayName());
                 }
             }
         }
     }
 
     /** Measures watch fan-out for each watcher count, on new connections. */
-    static void watch(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    static void measureWatch(
+            BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         try (ServerCluster cluster = new ServerCluster(options, server)) {
             for (int watchers : options.watchers()) {
@@ -130,7 +132,7 @@ final class LoadScenarios {
     }
 
     /** Measures v2 API puts and gets, with one connection per client. */
-    static void v2(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    static void measureV2(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         try (ServerCluster cluster = new ServerCluster(options, server)) {
             for (LoadProfile profile : options.profiles()) {
@@ -139,13 +141,14 @@ final class LoadScenarios {
                     V2LoadGenerator load =
                             new V2LoadGenerator(kind, profile, cluster.targetPorts(options));
                     Measurement.take(load, options.warmUp(), options.duration(), cluster)
-                            .addTo(report, server.name(), kind.title(), profile.title());
+                            .addTo(report, server.name(), kind.title(), profile.displayName());
                 }
             }
         }
     }
 
-    static void keepAlive(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    static void measureKeepAlive(
+            BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         LoadProfile profile = options.profile();
         try (ServerCluster cluster = new ServerCluster(options, server);
@@ -153,7 +156,7 @@ final class LoadScenarios {
             KeepAliveGenerator load =
                     new KeepAliveGenerator(options.leases(), profile.clients(), connections);
             Measurement.take(load, options.warmUp(), options.duration(), cluster)
-                    .addTo(report, server.name(), "keepalive", profile.title());
+                    .addTo(report, server.name(), "keepalive", profile.displayName());
         }
     }
 }

@@ -57,10 +57,10 @@ final class MaintenanceScenario implements BenchmarkRunner.Scenario {
             throws IOException {
         LoadProfile profile =
                 options.profile().withKeys(Math.max(1, options.profile().keys() / revisionsPerKey));
-        String title =
+        String loadLabel =
                 LoadProfile.pluralize(options.profile().keys(), "revision")
                         + ", "
-                        + profile.title();
+                        + profile.displayName();
         try (ServerCluster cluster = new ServerCluster(options, server);
                 GrpcConnections connections = cluster.connect(options, profile.connections())) {
             Rpcs.populate(connections, profile, options.profile().keys());
@@ -68,12 +68,12 @@ final class MaintenanceScenario implements BenchmarkRunner.Scenario {
             Measurement baseline =
                     Measurement.take(loadBefore, options.warmUp(), options.duration(), cluster);
             report.addLatencies(
-                    server.name(), "put before the " + name, title, baseline.latencies());
+                    server.name(), "put before the " + name, loadLabel, baseline.latencies());
             addGap(
                     report,
                     server.name(),
                     "put before the " + name,
-                    title,
+                    loadLabel,
                     loadBefore.longestGapNanos());
 
             UnaryLoadGenerator loadDuring = startPuts(profile, connections);
@@ -86,15 +86,15 @@ final class MaintenanceScenario implements BenchmarkRunner.Scenario {
             long gap = loadDuring.longestGapNanos();
             double perSecond = latencies.count() * 1e9 / (System.nanoTime() - start);
             loadDuring.drain();
-            report.addLatencies(server.name(), "put during the " + name, title, latencies);
-            addGap(report, server.name(), "put during the " + name, title, gap);
+            report.addLatencies(server.name(), "put during the " + name, loadLabel, latencies);
+            addGap(report, server.name(), "put during the " + name, loadLabel, gap);
             report.add(
                     server.name(),
                     "put during the " + name,
-                    title,
+                    loadLabel,
                     Report.Metric.RELATIVE_THROUGHPUT,
                     perSecond / baseline.perSecond());
-            report.add(server.name(), name, title, Report.Metric.MILLIS, millis);
+            report.add(server.name(), name, loadLabel, Report.Metric.MILLIS, millis);
         }
     }
 
@@ -121,7 +121,7 @@ final class MaintenanceScenario implements BenchmarkRunner.Scenario {
     }
 
     private static void addGap(
-            Report report, String server, String operation, String title, long nanos) {
-        report.add(server, operation, title, Report.Metric.GAP, nanos / 1e6);
+            Report report, String server, String operation, String loadLabel, long nanos) {
+        report.add(server, operation, loadLabel, Report.Metric.GAP, nanos / 1e6);
     }
 }

@@ -42,13 +42,13 @@ record Measurement(
             throws IOException {
         runFor(load, warmUp);
         DiskCounters disk = cluster.diskCounters();
-        long cpu = cluster.cpuNanos();
+        long cpuNanos = cluster.cpuNanos();
         long start = System.nanoTime();
         load.startMeasuring();
         runFor(load, duration);
         Histogram latencies = load.stopMeasuring();
         long nanos = System.nanoTime() - start;
-        cpu = cluster.cpuNanos() - cpu;
+        cpuNanos = cluster.cpuNanos() - cpuNanos;
         disk = cluster.diskCounters().since(disk);
         load.drain();
         return new Measurement(
@@ -57,7 +57,7 @@ record Measurement(
                 load.rejectedCount(),
                 load.closedLoopClients(),
                 nanos,
-                cpu,
+                cpuNanos,
                 cluster.residentBytes(),
                 disk);
     }
@@ -83,33 +83,36 @@ record Measurement(
         return latencies.count() * 1e9 / nanos;
     }
 
-    void addTo(Report report, String server, String title, String setup) {
+    void addTo(Report report, String server, String operation, String loadLabel) {
         double requests = Math.max(1, latencies.count());
-        report.add(server, title, setup, Report.Metric.PER_SECOND, perSecond());
-        report.addLatencies(server, title, setup, latencies);
+        report.add(server, operation, loadLabel, Report.Metric.PER_SECOND, perSecond());
+        report.addLatencies(server, operation, loadLabel, latencies);
         if (closedLoopClients > 0 && latencies.count() > 0) {
             long interval = (long) (nanos * (double) closedLoopClients / latencies.count());
             double p99 = latencies.corrected(interval).quantile(0.99) / 1e3;
-            report.add(server, title, setup, Report.Metric.P99_CORRECTED, p99);
+            report.add(server, operation, loadLabel, Report.Metric.P99_CORRECTED, p99);
         }
-        report.add(server, title, setup, Report.Metric.CPU, cpuNanos / 1e3 / requests);
+        report.add(server, operation, loadLabel, Report.Metric.CPU, cpuNanos / 1e3 / requests);
         if (rejected > 0) {
-            report.add(server, title, setup, Report.Metric.REJECTED, rejected * 1e9 / nanos);
+            report.add(
+                    server, operation, loadLabel, Report.Metric.REJECTED, rejected * 1e9 / nanos);
         }
-        report.add(server, title, setup, Report.Metric.RSS, rssBytes / 1048576.0);
-        addDisk(report, server, title, setup);
-        details.forEach((name, histogram) -> report.addLatencies(server, name, setup, histogram));
+        report.add(server, operation, loadLabel, Report.Metric.RSS, rssBytes / 1048576.0);
+        addDiskCounters(report, server, operation, loadLabel);
+        details.forEach(
+                (name, histogram) -> report.addLatencies(server, name, loadLabel, histogram));
     }
 
     /** Adds only the throughput and the fsync counts to the report. */
-    void addThroughputAndSyncs(Report report, String server, String title, String setup) {
-        report.add(server, title, setup, Report.Metric.PER_SECOND, perSecond());
-        addDisk(report, server, title, setup);
+    void addThroughputAndSyncs(Report report, String server, String operation, String loadLabel) {
+        report.add(server, operation, loadLabel, Report.Metric.PER_SECOND, perSecond());
+        addDiskCounters(report, server, operation, loadLabel);
     }
 
-    private void addDisk(Report report, String server, String title, String setup) {
+    private void addDiskCounters(Report report, String server, String operation, String loadLabel) {
         double syncsPerRequest = disk.logSyncs() / Math.max(1, latencies.count());
-        report.add(server, title, setup, Report.Metric.LOG_SYNCS, syncsPerRequest);
-        report.add(server, title, setup, Report.Metric.COMMITS, disk.commits() * 1e9 / nanos);
+        report.add(server, operation, loadLabel, Report.Metric.LOG_SYNCS, syncsPerRequest);
+        report.add(
+                server, operation, loadLabel, Report.Metric.COMMITS, disk.commits() * 1e9 / nanos);
     }
 }

@@ -63,16 +63,16 @@ final class NoisyNeighbourScenario {
             String name = server.name();
             for (var entry :
                     Map.of("without", withoutNeighbour, "with", withNeighbour).entrySet()) {
-                String title = "put " + entry.getKey() + " a neighbour";
+                String operation = "put " + entry.getKey() + " a neighbour";
                 double rate = entry.getValue().count() / seconds;
-                report.add(name, title, profile.title(), Report.Metric.PER_SECOND, rate);
-                report.addLatencies(name, title, profile.title(), entry.getValue());
+                report.add(name, operation, profile.displayName(), Report.Metric.PER_SECOND, rate);
+                report.addLatencies(name, operation, profile.displayName(), entry.getValue());
             }
             double relativeThroughput = withNeighbour.count() / (double) withoutNeighbour.count();
             report.add(
                     name,
                     "put with a neighbour",
-                    profile.title(),
+                    profile.displayName(),
                     Report.Metric.RELATIVE_THROUGHPUT,
                     relativeThroughput);
         }
@@ -93,7 +93,7 @@ final class NoisyNeighbourScenario {
 
     private static UnaryLoadGenerator startNeighbour(
             LoadProfile profile, GrpcConnections connections) {
-        LoadProfile noisy =
+        LoadProfile neighbourProfile =
                 new LoadProfile(
                         profile.connections(),
                         NEIGHBOUR_CLIENTS,
@@ -102,7 +102,8 @@ final class NoisyNeighbourScenario {
                         profile.keys(),
                         OVERLOAD_FACTOR * RATE_LIMIT,
                         profile.members());
-        Workload workload = PrecomputedWorkload.put(noisy, ByteString.copyFromUtf8(PREFIX));
-        return new UnaryLoadGenerator(workload, "neighbour", noisy, connections, 0);
+        Workload workload =
+                PrecomputedWorkload.put(neighbourProfile, ByteString.copyFromUtf8(PREFIX));
+        return new UnaryLoadGenerator(workload, "neighbour", neighbourProfile, connections, 0);
     }
 }

@@ -21,12 +21,12 @@ final class SnapshotScenario {
     static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         LoadProfile profile = options.profile();
-        String title = LoadProfile.pluralize(profile.keys(), "key");
+        String loadLabel = LoadProfile.pluralize(profile.keys(), "key");
         try (ServerCluster cluster = new ServerCluster(options, server);
                 GrpcConnections connections = cluster.connect(options, profile.connections())) {
             Rpcs.populate(connections, profile, profile.keys());
             download(connections);
-            long cpu = cluster.cpuNanos();
+            long cpuNanos = cluster.cpuNanos();
             long start = System.nanoTime();
             long deadline = start + options.duration().toNanos();
             long bytes = 0;
@@ -36,24 +36,29 @@ final class SnapshotScenario {
                 snapshots++;
             } while (System.nanoTime() - deadline < 0);
             double seconds = (System.nanoTime() - start) / 1e9;
-            cpu = cluster.cpuNanos() - cpu;
+            cpuNanos = cluster.cpuNanos() - cpuNanos;
             report.add(
                     server.name(),
                     "snapshot",
-                    title,
+                    loadLabel,
                     Report.Metric.MEBIBYTES_PER_SECOND,
                     bytes / 1048576.0 / seconds);
             report.add(
                     server.name(),
                     "snapshot",
-                    title,
+                    loadLabel,
                     Report.Metric.MILLIS,
                     seconds * 1e3 / snapshots);
-            report.add(server.name(), "snapshot", title, Report.Metric.CPU, cpu / 1e3 / snapshots);
             report.add(
                     server.name(),
                     "snapshot",
-                    title,
+                    loadLabel,
+                    Report.Metric.CPU,
+                    cpuNanos / 1e3 / snapshots);
+            report.add(
+                    server.name(),
+                    "snapshot",
+                    loadLabel,
                     Report.Metric.RSS,
                     cluster.residentBytes() / 1048576.0);
         }
@@ -69,7 +74,7 @@ final class SnapshotScenario {
                 connections
                         .channelFor(0)
                         .newCall(
-                                GrpcConnections.serverStream(
+                                GrpcConnections.serverStreamingMethod(
                                         MaintenanceGrpc.getSnapshotMethod().getFullMethodName()),
                                 GrpcConnections.ON_READER_THREAD),
                 SnapshotRequest.getDefaultInstance().toByteArray(),

@@ -24,7 +24,7 @@ import java.nio.file.Path;
  */
 final class StartupScenario {
     private static final long POLL_MICROS = 500;
-    private static final int FILL_CONNECTIONS = 4;
+    private static final int POPULATE_CONNECTIONS = 4;
 
     private final BenchmarkOptions options;
     private final BenchmarkOptions.Server server;
@@ -47,11 +47,11 @@ final class StartupScenario {
             throws IOException {
         if (!report.hasResultsFor(server.name())) {
             // A discarded run warms up this tool and the page cache.
-            Report discarded = new Report(options.serverNames());
+            Report discardedReport = new Report(options.serverNames());
             withTempDirectory(
                     options,
                     directory ->
-                            new StartupScenario(options, server, discarded, directory)
+                            new StartupScenario(options, server, discardedReport, directory)
                                     .measureStarts(false));
         }
         withTempDirectory(
@@ -88,7 +88,7 @@ final class StartupScenario {
      * @param idleSamples positive to also record idle memory
      * @param keys the number of keys to put before stopping the server
      */
-    private void measureStart(String title, String setup, int idleSamples, int keys)
+    private void measureStart(String operation, String loadLabel, int idleSamples, int keys)
             throws IOException {
         try (ServerProcess process =
                 new ServerProcess(server, options.serverFlags(), member, directory)) {
@@ -99,23 +99,25 @@ final class StartupScenario {
             }
             double millis = (System.nanoTime() - process.startedNanos()) / 1e6;
             double cpuMillis = process.cpuNanos() / 1e6;
-            report.add(server.name(), title, setup, Report.Metric.FIRST_RESPONSE, millis);
-            report.add(server.name(), title, setup, Report.Metric.CPU_MILLIS, cpuMillis);
-            if (idleSamples > 0) measureIdleMemory("idle after the " + title, setup, process);
+            report.add(server.name(), operation, loadLabel, Report.Metric.FIRST_RESPONSE, millis);
+            report.add(server.name(), operation, loadLabel, Report.Metric.CPU_MILLIS, cpuMillis);
+            if (idleSamples > 0) {
+                measureIdleMemory("idle after the " + operation, loadLabel, process);
+            }
             if (keys == 0) return;
             try (GrpcConnections connections =
-                    new GrpcConnections(process.clientPort(), FILL_CONNECTIONS)) {
+                    new GrpcConnections(process.clientPort(), POPULATE_CONNECTIONS)) {
                 Rpcs.populate(connections, options.profile(), keys);
             }
             measureIdleMemory("idle after the puts", LoadProfile.pluralize(keys, "key"), process);
         }
     }
 
-    private void measureIdleMemory(String title, String setup, ServerProcess process)
+    private void measureIdleMemory(String operation, String loadLabel, ServerProcess process)
             throws IOException {
-        Sleep.millis(options.idle().toMillis());
+        Sleep.millis(options.idleDuration().toMillis());
         double mebibytes = process.residentBytes() / 1048576.0;
-        report.add(server.name(), title, setup, Report.Metric.RSS, mebibytes);
+        report.add(server.name(), operation, loadLabel, Report.Metric.RSS, mebibytes);
     }
 
     private static void awaitListener(ServerProcess process) throws IOException {

@@ -36,9 +36,9 @@ final class SteadyLoadScenarios {
                     SteadyLoadGenerator load =
                             new SteadyLoadGenerator(profile, cluster.targetPorts(options), start)) {
                 Sleep.until(start + options.warmUp().toNanos());
-                long cpu = cluster.cpuNanos();
+                long cpuNanos = cluster.cpuNanos();
                 Sleep.millis(options.duration().toMillis());
-                cpu = cluster.cpuNanos() - cpu;
+                cpuNanos = cluster.cpuNanos() - cpuNanos;
                 load.stop();
                 if (load.retries() > 0) {
                     throw new IOException(
@@ -48,24 +48,24 @@ final class SteadyLoadScenarios {
                 }
                 int firstSecond = (int) options.warmUp().toSeconds();
                 String name = server.name();
-                String title = title(options, profile);
+                String loadLabel = loadLabel(options, profile);
                 Histogram puts = load.puts.from(firstSecond);
-                report.addQuantiles(name, "put", title, puts);
-                report.addQuantiles(name, "range", title, load.reads.from(firstSecond));
-                report.addQuantiles(name, "event", title, load.events.from(firstSecond));
+                report.addQuantiles(name, "put", loadLabel, puts);
+                report.addQuantiles(name, "range", loadLabel, load.reads.from(firstSecond));
+                report.addQuantiles(name, "event", loadLabel, load.events.from(firstSecond));
                 report.add(
                         name,
                         "members",
-                        title,
+                        loadLabel,
                         Report.Metric.CPU,
-                        cpu / 2e3 / Math.max(1, puts.count()));
+                        cpuNanos / 2e3 / Math.max(1, puts.count()));
                 report.add(
                         name,
                         "members",
-                        title,
+                        loadLabel,
                         Report.Metric.RSS,
                         mebibytesPerMember(cluster, options));
-                report.addTimeSeries(name, title, load.puts.samples());
+                report.addTimeSeries(name, loadLabel, load.puts.samples());
             }
         }
     }
@@ -80,22 +80,33 @@ final class SteadyLoadScenarios {
                         new SteadyLoadGenerator(
                                 options.profile(), cluster.targetPorts(options), start)) {
             Sleep.until(start + options.warmUp().toNanos());
-            int firstStop = load.puts.secondOf(System.nanoTime());
+            int firstStopSecond = load.puts.secondOf(System.nanoTime());
             for (int member = 0; member < options.members(); member++) {
                 if (member > 0) Sleep.millis(BETWEEN_RESTARTS_MILLIS);
                 cluster.process(member).close();
                 cluster.restart(member);
                 load.connect(member);
             }
-            int allRestarted = load.puts.secondOf(System.nanoTime()) + 1;
+            int allRestartedSecond = load.puts.secondOf(System.nanoTime()) + 1;
             Sleep.millis(options.duration().toMillis());
             load.stop();
-            String title = title(options, options.profile());
+            String loadLabel = loadLabel(options, options.profile());
             addSlowRequests(
-                    report, server, "requests since the first stop", title, load, firstStop);
+                    report,
+                    server,
+                    "requests since the first stop",
+                    loadLabel,
+                    load,
+                    firstStopSecond);
             addSlowRequests(
-                    report, server, "requests after the last start", title, load, allRestarted);
-            report.addTimeSeries(server.name(), "rolling restart, " + title, load.puts.samples());
+                    report,
+                    server,
+                    "requests after the last start",
+                    loadLabel,
+                    load,
+                    allRestartedSecond);
+            report.addTimeSeries(
+                    server.name(), "rolling restart, " + loadLabel, load.puts.samples());
         }
     }
 
@@ -103,7 +114,7 @@ final class SteadyLoadScenarios {
             Report report,
             BenchmarkOptions.Server server,
             String operation,
-            String title,
+            String loadLabel,
             SteadyLoadGenerator load,
             int second) {
         Histogram latencies = load.puts.from(second);
@@ -111,10 +122,10 @@ final class SteadyLoadScenarios {
         report.add(
                 server.name(),
                 operation,
-                title,
+                loadLabel,
                 Report.Metric.SLOW_REQUESTS,
                 latencies.countAbove(SLOW_NANOS));
-        report.add(server.name(), operation, title, Report.Metric.MAX, latencies.max() / 1e3);
+        report.add(server.name(), operation, loadLabel, Report.Metric.MAX, latencies.max() / 1e3);
     }
 
     /**
@@ -128,8 +139,8 @@ final class SteadyLoadScenarios {
         int revisions = options.profile().keys();
         LoadProfile profile =
                 options.profile().withKeys(Math.max(1, revisions / REVISIONS_PER_KEY));
-        String title =
-                LoadProfile.pluralize(revisions, "revision") + ", " + title(options, profile);
+        String loadLabel =
+                LoadProfile.pluralize(revisions, "revision") + ", " + loadLabel(options, profile);
         long thirdOfDuration = options.duration().toNanos() / 3;
         try (ServerCluster cluster = new ServerCluster(options, server);
                 GrpcConnections leader =
@@ -141,13 +152,13 @@ final class SteadyLoadScenarios {
                     new SteadyLoadGenerator(
                             profile, cluster.targetPorts(options), System.nanoTime())) {
                 Span snapshot =
-                        during(
+                        runTaskAt(
                                 "the snapshot",
                                 load,
                                 measureStartNanos + thirdOfDuration,
                                 () -> SnapshotScenario.download(leader));
                 Span compaction =
-                        during(
+                        runTaskAt(
                                 "the compaction",
                                 load,
                                 measureStartNanos + 2 * thirdOfDuration,
@@ -163,9 +174,9 @@ final class SteadyLoadScenarios {
                     Histogram latencies = load.puts.between(span.first, span.end);
                     latencies.add(load.reads.between(span.first, span.end));
                     report.addQuantiles(
-                            server.name(), "requests during " + span.name, title, latencies);
+                            server.name(), "requests during " + span.name, loadLabel, latencies);
                 }
-                report.addTimeSeries(server.name(), title, load.puts.samples());
+                report.addTimeSeries(server.name(), loadLabel, load.puts.samples());
             }
         }
     }
@@ -173,7 +184,7 @@ final class SteadyLoadScenarios {
     /** A range of seconds in a timeline; {@code end} is exclusive. */
     private record Span(String name, int first, int end) {}
 
-    private static Span during(
+    private static Span runTaskAt(
             String name, SteadyLoadGenerator load, long dueNanos, Runnable task) {
         Sleep.until(dueNanos);
         int first = load.puts.secondOf(System.nanoTime());
@@ -186,20 +197,20 @@ final class SteadyLoadScenarios {
             throws IOException {
         try (ServerCluster cluster = new ServerCluster(options, server)) {
             Sleep.millis(options.warmUp().toMillis());
-            long cpu = cluster.cpuNanos();
+            long cpuNanos = cluster.cpuNanos();
             Sleep.millis(options.duration().toMillis());
-            double millis = (cluster.cpuNanos() - cpu) / 1e6 / options.members();
-            String title = "each of " + LoadProfile.pluralize(options.members(), "member");
+            double millis = (cluster.cpuNanos() - cpuNanos) / 1e6 / options.members();
+            String loadLabel = "each of " + LoadProfile.pluralize(options.members(), "member");
             report.add(
                     server.name(),
                     "idle",
-                    title,
+                    loadLabel,
                     Report.Metric.CPU_UTILIZATION,
                     millis / options.duration().toSeconds());
             report.add(
                     server.name(),
                     "idle",
-                    title,
+                    loadLabel,
                     Report.Metric.RSS,
                     mebibytesPerMember(cluster, options));
         }
@@ -210,7 +221,7 @@ final class SteadyLoadScenarios {
         return cluster.residentBytes() / 1048576.0 / options.members();
     }
 
-    private static String title(BenchmarkOptions options, LoadProfile profile) {
+    private static String loadLabel(BenchmarkOptions options, LoadProfile profile) {
         return LoadProfile.pluralize(profile.members(), "member")
                 + ", "
                 + LoadProfile.pluralize(profile.rate(), "put")

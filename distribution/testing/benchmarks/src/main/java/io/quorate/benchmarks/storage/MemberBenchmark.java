@@ -35,7 +35,7 @@ import java.util.function.LongFunction;
 public final class MemberBenchmark {
     private static final int CONNECTIONS = 8;
     private static final int RANGE_KEYS = 1_000;
-    private static final int KEYS_PER_DELETE = 90; // out of every 100 consecutive keys
+    private static final int KEYS_PER_DELETE = 90; // Out of every 100 consecutive keys.
     private static final int MAX_READS = 200_000;
 
     /** One burst every 250 ms gives 2,000 puts per second. */
@@ -64,21 +64,22 @@ public final class MemberBenchmark {
         try (ServerProcess server = start(directory);
                 GrpcConnections connections =
                         new GrpcConnections(server.clientPort(), CONNECTIONS)) {
-            measureRequests(connections, "put", options.keys(), options.clients(), this::put);
+            measureRequests(
+                    connections, "put", options.keys(), options.clients(), this::putRequest);
             recordMemoryAndDisk(server, directory, "after put");
             measureRequests(
                     connections,
                     "get",
                     Math.min(MAX_READS, options.keys()),
                     options.clients(),
-                    this::get);
+                    this::getRequest);
             measureRanges(connections);
             if (options.deletes()) deleteAndReclaim(server, directory, connections);
         }
         long start = System.nanoTime();
         try (ServerProcess server = start(directory);
                 GrpcConnections connections = new GrpcConnections(server.clientPort(), 1)) {
-            Rpcs.call(connections.channelFor(0), Rpcs.RANGE, get(0));
+            Rpcs.call(connections.channelFor(0), Rpcs.RANGE, getRequest(0));
             results.addMillis("restart to first response ms", start);
             results.addMebibytes("RSS after restart MiB", server.residentBytes());
         }
@@ -117,11 +118,13 @@ public final class MemberBenchmark {
     private void recordMemoryAndDisk(ServerProcess server, Path directory, String phase)
             throws IOException {
         results.addMebibytes("RSS " + phase + " MiB", server.residentBytes());
-        Path member = directory.resolve("data/member");
-        Path bbolt = member.resolve("snap");
-        Path state = Files.exists(bbolt) ? bbolt : member.resolve("state");
+        Path memberDirectory = directory.resolve("data/member");
+        Path bboltDirectory = memberDirectory.resolve("snap");
+        Path stateDirectory =
+                Files.exists(bboltDirectory) ? bboltDirectory : memberDirectory.resolve("state");
         results.addMebibytes(
-                "state on disk " + phase + " MiB", BenchmarkStorageEnv.directorySize(state));
+                "state on disk " + phase + " MiB",
+                BenchmarkStorageEnv.directorySize(stateDirectory));
     }
 
     private void measureRanges(GrpcConnections connections) {
@@ -133,7 +136,10 @@ public final class MemberBenchmark {
                         Rpcs.RANGE,
                         count,
                         16,
-                        i -> range(new SplittableRandom(i).nextInt(options.keys() - RANGE_KEYS)));
+                        i ->
+                                rangeRequest(
+                                        new SplittableRandom(i)
+                                                .nextInt(options.keys() - RANGE_KEYS)));
         Histogram latencies = loop.run();
         results.addRate("range keys/s", (long) count * RANGE_KEYS, start);
         results.addMicros("range of " + RANGE_KEYS, latencies);
@@ -164,25 +170,25 @@ public final class MemberBenchmark {
      * rate that every server can sustain. A final compaction leaves all servers with the same data.
      */
     private void measureCompaction(GrpcConnections connections) {
-        results.addMicros("put before compaction", puts(connections, 20_000));
+        results.addMicros("put before compaction", runPuts(connections, 20_000));
         long start = System.nanoTime();
         CompletableFuture<byte[]> compacted = compact(connections);
-        Histogram during = new Histogram();
+        Histogram latenciesDuringCompaction = new Histogram();
         long nextBurstNanos = start;
         do {
             Sleep.until(nextBurstNanos);
-            during.add(puts(connections, PUTS_PER_BURST));
+            latenciesDuringCompaction.add(runPuts(connections, PUTS_PER_BURST));
             nextBurstNanos += BURST_INTERVAL_NANOS;
         } while (!compacted.isDone());
         compacted.join();
         results.addMillis("compaction ms", start);
-        results.addMicros("put during compaction", during);
+        results.addMicros("put during compaction", latenciesDuringCompaction);
         compact(connections).join();
     }
 
-    private Histogram puts(GrpcConnections connections, int count) {
+    private Histogram runPuts(GrpcConnections connections, int count) {
         int clients = Math.min(16, options.clients());
-        return new RequestLoop(connections, Rpcs.PUT, count, clients, this::put).run();
+        return new RequestLoop(connections, Rpcs.PUT, count, clients, this::putRequest).run();
     }
 
     private static CompletableFuture<byte[]> compact(GrpcConnections connections) {
@@ -209,7 +215,7 @@ public final class MemberBenchmark {
         results.addMicros(name, latencies);
     }
 
-    private byte[] put(long i) {
+    private byte[] putRequest(long i) {
         byte[] value = new byte[options.valueBytes()];
         SplittableRandom random = new SplittableRandom(i);
         random.nextBytes(value);
@@ -220,15 +226,15 @@ public final class MemberBenchmark {
                 .toByteArray();
     }
 
-    private byte[] get(long i) {
-        return get(new SplittableRandom(i).nextInt(options.keys()));
+    private byte[] getRequest(long i) {
+        return getRequest(new SplittableRandom(i).nextInt(options.keys()));
     }
 
-    private static byte[] get(int key) {
+    private static byte[] getRequest(int key) {
         return RangeRequest.newBuilder().setKey(key(key)).build().toByteArray();
     }
 
-    private static byte[] range(int from) {
+    private static byte[] rangeRequest(int from) {
         return RangeRequest.newBuilder()
                 .setKey(key(from))
                 .setRangeEnd(key(from + RANGE_KEYS))

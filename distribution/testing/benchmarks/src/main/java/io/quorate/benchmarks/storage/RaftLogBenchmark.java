@@ -91,23 +91,26 @@ public final class RaftLogBenchmark {
         if (baseline.isPresent()) {
             runBaseline(baseline.get(), directory, 1); // creates the baseline's file
         }
-        for (int batch : BATCH_SIZES) {
+        for (int batchSize : BATCH_SIZES) {
             List<Double> ratios = new ArrayList<>();
-            long best = Long.MAX_VALUE;
-            long bestBaseline = Long.MAX_VALUE;
+            long bestNanos = Long.MAX_VALUE;
+            long bestBaselineNanos = Long.MAX_VALUE;
             for (int round = 0; round < options.rounds(); round++) {
-                long logNanos = appendSequentially(log, batch, APPENDS_PER_ROUND);
-                best = Math.min(best, logNanos);
+                long logNanos = appendSequentially(log, batchSize, APPENDS_PER_ROUND);
+                bestNanos = Math.min(bestNanos, logNanos);
                 if (baseline.isEmpty()) continue;
-                long baselineNanos = runBaseline(baseline.get(), directory, batch).quantile(0.5);
-                bestBaseline = Math.min(bestBaseline, baselineNanos);
+                long baselineNanos =
+                        runBaseline(baseline.get(), directory, batchSize).quantile(0.5);
+                bestBaselineNanos = Math.min(bestBaselineNanos, baselineNanos);
                 ratios.add((double) baselineNanos / logNanos);
             }
-            results.add("batch " + batch + " p50 us", best / 1e3);
+            results.add("batch " + batchSize + " p50 us", bestNanos / 1e3);
             if (ratios.isEmpty()) continue;
-            results.add("batch " + batch + " C baseline p50 us", bestBaseline / 1e3);
-            results.add("batch " + batch + " baseline/Quorate best", (double) bestBaseline / best);
-            results.add("batch " + batch + " baseline/Quorate median", median(ratios));
+            results.add("batch " + batchSize + " C baseline p50 us", bestBaselineNanos / 1e3);
+            results.add(
+                    "batch " + batchSize + " baseline/Quorate best",
+                    (double) bestBaselineNanos / bestNanos);
+            results.add("batch " + batchSize + " baseline/Quorate median", median(ratios));
         }
         for (int[] load : GROUP_COMMIT_CASES) {
             measureGroupCommit(storage, log, load[0], load[1], baseline, directory);
@@ -119,13 +122,13 @@ public final class RaftLogBenchmark {
      * Appends one batch at a time, waiting for each fsync, and returns the median latency in
      * nanoseconds.
      */
-    private long appendSequentially(RaftLog log, int batch, int count) {
+    private long appendSequentially(RaftLog log, int batchSize, int count) {
         Histogram latencies = new Histogram();
         for (int i = 0; i < count; i++) {
-            List<LogEntry> entries = entries(log.lastIndex() + 1, batch);
-            long sent = System.nanoTime();
+            List<LogEntry> entries = entries(log.lastIndex() + 1, batchSize);
+            long sentNanos = System.nanoTime();
             log.append(entries, null).join();
-            latencies.record(System.nanoTime() - sent);
+            latencies.record(System.nanoTime() - sentNanos);
             compactIfLarge(log);
         }
         return latencies.quantile(0.5);
@@ -139,7 +142,7 @@ public final class RaftLogBenchmark {
             BenchmarkStorageEnv storage,
             RaftLog log,
             int proposers,
-            int batch,
+            int batchSize,
             Optional<Path> baseline,
             Path directory)
             throws IOException, InterruptedException {
@@ -147,12 +150,12 @@ public final class RaftLogBenchmark {
         List<Double> entriesPerSync = new ArrayList<>();
         List<Double> ioFractions = new ArrayList<>();
         List<Double> ratios = new ArrayList<>();
-        int appends = GROUP_COMMIT_APPENDS * Math.min(proposers, 40) / batch + 200;
-        int count = appends * batch;
+        int appends = GROUP_COMMIT_APPENDS * Math.min(proposers, 40) / batchSize + 200;
+        int count = appends * batchSize;
         for (int round = 0; round < options.rounds(); round++) {
             // Allocated in advance: on two cores, collecting the caller's garbage would slow down
             // the log.
-            List<List<LogEntry>> batches = batches(log.lastIndex() + 1, appends, batch);
+            List<List<LogEntry>> batches = batches(log.lastIndex() + 1, appends, batchSize);
             long syncsBefore = storage.logSyncs();
             long nanosBefore = storage.logNanos();
             long start = System.nanoTime();
@@ -167,28 +170,28 @@ public final class RaftLogBenchmark {
                     runBaseline(baseline.get(), directory, (int) Math.round(count / syncs)).mean();
             ratios.add(baselineNanos / (nanos / syncs));
         }
-        String name = proposers + " x " + batch;
+        String name = proposers + " x " + batchSize;
         results.add(name + " entries/s", median(rates));
         results.add(name + " entries/fsync", median(entriesPerSync));
         results.add(name + " share of time in write and fsync", median(ioFractions));
         if (!ratios.isEmpty()) results.add(name + " baseline/Quorate", median(ratios));
     }
 
-    private List<List<LogEntry>> batches(long from, int appends, int batch) {
+    private List<List<LogEntry>> batches(long from, int appends, int batchSize) {
         List<List<LogEntry>> batches = new ArrayList<>(appends);
         for (int i = 0; i < appends; i++) {
-            batches.add(List.copyOf(entries(from + (long) i * batch, batch)));
+            batches.add(List.copyOf(entries(from + (long) i * batchSize, batchSize)));
         }
         return batches;
     }
 
     private void propose(RaftLog log, int proposers, List<List<LogEntry>> batches) {
         Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>(proposers);
-        int sent = 0;
+        int sentCount = 0;
         for (List<LogEntry> entries : batches) {
             if (inFlight.size() == proposers) inFlight.remove().join();
             inFlight.add(log.append(entries, null));
-            if (sent++ % 64 == 0) compactIfLarge(log);
+            if (sentCount++ % 64 == 0) compactIfLarge(log);
         }
         inFlight.forEach(CompletableFuture::join);
     }
@@ -198,10 +201,10 @@ public final class RaftLogBenchmark {
     }
 
     private static void compactIfLarge(RaftLog log) {
-        long durable = log.durableIndex();
-        if (durable - log.baseIndex() < 2 * RETAINED_ENTRIES) return;
-        log.append(List.of(), new HardState(1, 0, durable)).join();
-        log.compact(durable - RETAINED_ENTRIES);
+        long durableIndex = log.durableIndex();
+        if (durableIndex - log.baseIndex() < 2 * RETAINED_ENTRIES) return;
+        log.append(List.of(), new HardState(1, 0, durableIndex)).join();
+        log.compact(durableIndex - RETAINED_ENTRIES);
     }
 
     private List<LogEntry> entries(long from, int count) {
@@ -230,9 +233,9 @@ public final class RaftLogBenchmark {
         return Optional.empty();
     }
 
-    private Histogram runBaseline(Path executable, Path directory, int batch)
+    private Histogram runBaseline(Path executable, Path directory, int batchSize)
             throws IOException, InterruptedException {
-        int bytes = batch * (options.valueBytes() + RECORD_OVERHEAD_BYTES);
+        int bytes = batchSize * (options.valueBytes() + RECORD_OVERHEAD_BYTES);
         Process process =
                 new ProcessBuilder(
                                 executable.toString(),

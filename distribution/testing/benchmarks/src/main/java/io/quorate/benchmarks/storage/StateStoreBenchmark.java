@@ -30,14 +30,14 @@ public final class StateStoreBenchmark {
     private static final Keyspace KEYSPACE = new Keyspace(0, "key");
     private static final int COMMITS_PER_SYNC = 10;
     private static final int RANGE_RECORDS = 1_000;
-    private static final long READ_NANOS = 10_000_000_000L;
+    private static final long READ_DURATION_NANOS = 10_000_000_000L;
     private static final int RETAIN_ONE_IN = 10; // one in this many records survives the compaction
 
     private final StorageOptions options;
     private final StorageResults results = new StorageResults();
     private final SplittableRandom random = new SplittableRandom(7);
     private final byte[] value;
-    private long applied;
+    private long appliedIndex;
     private int commits;
 
     private StateStoreBenchmark(StorageOptions options) {
@@ -100,15 +100,15 @@ public final class StateStoreBenchmark {
     private void populate(StateStore store) {
         long start = System.nanoTime();
         Histogram latencies = new Histogram();
-        for (int key = 0; key < options.keys(); key += options.batch()) {
+        for (int key = 0; key < options.keys(); key += options.batchSize()) {
             WriteBatch batch = new WriteBatch();
-            int end = Math.min(options.keys(), key + options.batch());
+            int end = Math.min(options.keys(), key + options.batchSize());
             for (int i = key; i < end; i++) batch.put(KEYSPACE, key(i), value(i));
-            long sent = System.nanoTime();
+            long sentNanos = System.nanoTime();
             commit(store, batch);
-            latencies.record(System.nanoTime() - sent);
+            latencies.record(System.nanoTime() - sentNanos);
         }
-        store.commit(new WriteBatch(), new LogPosition(applied, 1), Durability.SYNC).join();
+        store.commit(new WriteBatch(), new LogPosition(appliedIndex, 1), Durability.SYNC).join();
         results.addRate("put rows/s", options.keys(), start);
         results.addMicros("put commit", latencies);
     }
@@ -118,7 +118,7 @@ public final class StateStoreBenchmark {
         var done =
                 store.commit(
                         batch,
-                        new LogPosition(++applied, 1),
+                        new LogPosition(++appliedIndex, 1),
                         sync ? Durability.SYNC : Durability.LAZY);
         if (sync) done.join();
     }
@@ -127,11 +127,11 @@ public final class StateStoreBenchmark {
         Histogram latencies = new Histogram();
         long start = System.nanoTime();
         try (ReadView view = store.view()) {
-            while (System.nanoTime() - start < READ_NANOS) {
+            while (System.nanoTime() - start < READ_DURATION_NANOS) {
                 int i = random.nextInt(options.keys());
-                long sent = System.nanoTime();
+                long sentNanos = System.nanoTime();
                 verifyValue(i, view.get(KEYSPACE, key(i)));
-                latencies.record(System.nanoTime() - sent);
+                latencies.record(System.nanoTime() - sentNanos);
             }
         }
         results.addRate(name + "/s", latencies.count(), start);
@@ -148,7 +148,7 @@ public final class StateStoreBenchmark {
         long start = System.nanoTime();
         long records = 0;
         try (ReadView view = store.view()) {
-            while (System.nanoTime() - start < READ_NANOS / 2) {
+            while (System.nanoTime() - start < READ_DURATION_NANOS / 2) {
                 int from = random.nextInt(Math.max(1, options.keys() - RANGE_RECORDS));
                 try (Cursor cursor =
                         view.cursor(KEYSPACE, key(from), key(from + RANGE_RECORDS), false)) {
@@ -188,7 +188,7 @@ public final class StateStoreBenchmark {
         int nextNewKey = options.keys();
         for (int key = 0; key < options.keys(); ) {
             WriteBatch batch = new WriteBatch();
-            for (int n = 0; n < options.batch() && key < options.keys(); key++) {
+            for (int n = 0; n < options.batchSize() && key < options.keys(); key++) {
                 if (key % RETAIN_ONE_IN == 0) continue;
                 batch.delete(KEYSPACE, key(key));
                 deleted++;
@@ -197,11 +197,11 @@ public final class StateStoreBenchmark {
             for (int n = 0; n < 10; n++, nextNewKey++) {
                 batch.put(KEYSPACE, key(nextNewKey), value(nextNewKey));
             }
-            long sent = System.nanoTime();
+            long sentNanos = System.nanoTime();
             commit(store, batch);
-            latencies.record(System.nanoTime() - sent);
+            latencies.record(System.nanoTime() - sentNanos);
         }
-        store.commit(new WriteBatch(), new LogPosition(applied, 1), Durability.SYNC).join();
+        store.commit(new WriteBatch(), new LogPosition(appliedIndex, 1), Durability.SYNC).join();
         results.addRate("compaction rows/s", deleted, start);
         results.addMicros("commit during compaction", latencies);
         reader.stop = true;
@@ -232,11 +232,11 @@ public final class StateStoreBenchmark {
         public void run() {
             while (!stop) {
                 int i = random.nextInt(options.keys() / RETAIN_ONE_IN) * RETAIN_ONE_IN;
-                long sent = System.nanoTime();
+                long sentNanos = System.nanoTime();
                 try (ReadView view = store.view()) {
                     verifyValue(i, view.get(KEYSPACE, key(i)));
                 }
-                latencies.record(System.nanoTime() - sent);
+                latencies.record(System.nanoTime() - sentNanos);
             }
         }
     }

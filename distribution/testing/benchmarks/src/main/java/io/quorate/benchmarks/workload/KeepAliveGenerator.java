@@ -25,7 +25,8 @@ public final class KeepAliveGenerator implements LoadGenerator {
     private volatile boolean measuring;
 
     public KeepAliveGenerator(int leases, int clients, GrpcConnections connections) {
-        var grant = GrpcConnections.unary(LeaseGrpc.getLeaseGrantMethod().getFullMethodName());
+        var grant =
+                GrpcConnections.unaryMethod(LeaseGrpc.getLeaseGrantMethod().getFullMethodName());
         byte[][] requests = new byte[leases][];
         for (int i = 0; i < requests.length; i++) {
             requests[i] = LeaseKeepAliveRequest.newBuilder().setID(i + 1L).build().toByteArray();
@@ -91,7 +92,7 @@ public final class KeepAliveGenerator implements LoadGenerator {
             this.stream =
                     new StreamingCall(
                             connections.channelFor(index),
-                            GrpcConnections.bidiStream(
+                            GrpcConnections.bidiStreamingMethod(
                                     LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName()),
                             response -> onResponse(),
                             failed);

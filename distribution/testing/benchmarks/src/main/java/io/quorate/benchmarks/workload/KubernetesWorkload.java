@@ -64,13 +64,14 @@ final class KubernetesWorkload implements Workload {
                         Rpcs.PUT,
                         profile.keys(),
                         Math.min(profile.keys(), 64),
-                        i -> put((int) i).toByteArray())
+                        i -> putRequest((int) i).toByteArray())
                 .run();
         ByteString prefix = ByteString.copyFromUtf8(PREFIX);
         StreamingCall watch =
                 new StreamingCall(
                         channels.channelFor(0),
-                        GrpcConnections.bidiStream(WatchGrpc.getWatchMethod().getFullMethodName()),
+                        GrpcConnections.bidiStreamingMethod(
+                                WatchGrpc.getWatchMethod().getFullMethodName()),
                         this::onWatchResponse,
                         failed);
         watch.send(
@@ -123,7 +124,7 @@ final class KubernetesWorkload implements Workload {
         return namespace(object % NAMESPACES).concat(profile.key(object));
     }
 
-    private PutRequest put(int object) {
+    private PutRequest putRequest(int object) {
         return PutRequest.newBuilder().setKey(key(object)).setValue(profile.value(object)).build();
     }
 
@@ -147,12 +148,14 @@ final class KubernetesWorkload implements Workload {
         public byte[] next() {
             int roll = random.nextInt(100);
             method = roll < UPDATE_PERCENT ? Rpcs.TXN : Rpcs.RANGE;
-            if (roll < UPDATE_PERCENT) return update();
-            if (roll < UPDATE_PERCENT + READ_PERCENT) return read(random.nextInt(profile.keys()));
-            return list(random.nextInt(NAMESPACES));
+            if (roll < UPDATE_PERCENT) return updateRequest();
+            if (roll < UPDATE_PERCENT + READ_PERCENT) {
+                return readRequest(random.nextInt(profile.keys()));
+            }
+            return listRequest(random.nextInt(NAMESPACES));
         }
 
-        private byte[] update() {
+        private byte[] updateRequest() {
             int objectsPerClient = Math.max(1, profile.keys() / profile.clients());
             lastUpdatedObject =
                     (client + random.nextInt(objectsPerClient) * profile.clients())
@@ -166,7 +169,7 @@ final class KubernetesWorkload implements Workload {
                                     .setTarget(Compare.CompareTarget.MOD)
                                     .setResult(Compare.CompareResult.EQUAL)
                                     .setModRevision(revisions.get(lastUpdatedObject)))
-                    .addSuccess(RequestOp.newBuilder().setRequestPut(put(lastUpdatedObject)))
+                    .addSuccess(RequestOp.newBuilder().setRequestPut(putRequest(lastUpdatedObject)))
                     .addFailure(
                             RequestOp.newBuilder()
                                     .setRequestRange(RangeRequest.newBuilder().setKey(key)))
@@ -174,11 +177,11 @@ final class KubernetesWorkload implements Workload {
                     .toByteArray();
         }
 
-        private byte[] read(int object) {
+        private byte[] readRequest(int object) {
             return RangeRequest.newBuilder().setKey(key(object)).build().toByteArray();
         }
 
-        private byte[] list(int index) {
+        private byte[] listRequest(int index) {
             ByteString namespace = namespace(index);
             return RangeRequest.newBuilder()
                     .setKey(namespace)

@@ -51,7 +51,7 @@ public final class SteadyLoadGenerator implements AutoCloseable {
 
     private final LoadProfile profile;
     private final List<Integer> ports;
-    private final AtomicReferenceArray<GrpcConnections> members;
+    private final AtomicReferenceArray<GrpcConnections> connectionsByMember;
     private final Semaphore inFlightPermits = new Semaphore(MAX_IN_FLIGHT);
     private final AtomicLong retries = new AtomicLong();
     private final Thread sender;
@@ -70,7 +70,7 @@ public final class SteadyLoadGenerator implements AutoCloseable {
         puts = new LatencyTimeline(startNanos);
         reads = new LatencyTimeline(startNanos);
         events = new LatencyTimeline(startNanos);
-        members = new AtomicReferenceArray<>(ports.size());
+        connectionsByMember = new AtomicReferenceArray<>(ports.size());
         for (int member = 0; member < ports.size(); member++) connect(member);
         sender = Thread.ofPlatform().daemon().name("open-loop").start(this::runOpenLoop);
     }
@@ -81,7 +81,8 @@ public final class SteadyLoadGenerator implements AutoCloseable {
         StreamingCall stream =
                 new StreamingCall(
                         connection.channelFor(0),
-                        GrpcConnections.bidiStream(WatchGrpc.getWatchMethod().getFullMethodName()),
+                        GrpcConnections.bidiStreamingMethod(
+                                WatchGrpc.getWatchMethod().getFullMethodName()),
                         this::onWatchResponse,
                         new CompletableFuture<>());
         for (long watch = member; watch < WATCHES; watch += ports.size()) {
@@ -91,7 +92,7 @@ public final class SteadyLoadGenerator implements AutoCloseable {
                             .setRangeEnd(profile.key((watch + 1) * profile.keys() / WATCHES));
             stream.send(WatchRequest.newBuilder().setCreateRequest(range).build().toByteArray());
         }
-        GrpcConnections previous = members.getAndSet(member, connection);
+        GrpcConnections previous = connectionsByMember.getAndSet(member, connection);
         if (previous != null) previous.close();
     }
 
@@ -103,7 +104,7 @@ public final class SteadyLoadGenerator implements AutoCloseable {
             ByteString key = profile.key(random.nextInt(profile.keys()));
             PendingRequest next =
                     sequence % 2 == 0
-                            ? new PendingRequest(Rpcs.PUT, put(key, due), due, puts)
+                            ? new PendingRequest(Rpcs.PUT, putRequest(key, due), due, puts)
                             : new PendingRequest(
                                     Rpcs.RANGE,
                                     RangeRequest.newBuilder().setKey(key).build().toByteArray(),
@@ -122,7 +123,7 @@ public final class SteadyLoadGenerator implements AutoCloseable {
             LatencyTimeline timeline) {}
 
     /** Returns a put whose value starts with its scheduled time. */
-    private byte[] put(ByteString key, long dueNanos) {
+    private byte[] putRequest(ByteString key, long dueNanos) {
         byte[] value = new byte[Math.max(Long.BYTES, profile.valueBytes())];
         new SplittableRandom(dueNanos).nextBytes(value);
         ByteBuffer.wrap(value).putLong(dueNanos);
@@ -134,7 +135,10 @@ public final class SteadyLoadGenerator implements AutoCloseable {
     }
 
     private void send(PendingRequest pending, int member) {
-        Rpcs.callAsync(members.get(member).channelFor(0), pending.method, pending.request)
+        Rpcs.callAsync(
+                        connectionsByMember.get(member).channelFor(0),
+                        pending.method,
+                        pending.request)
                 .whenComplete((response, failure) -> {
                     if (failure == null) {
                         pending.timeline.record(pending.dueNanos, System.nanoTime());
@@ -181,6 +185,8 @@ public final class SteadyLoadGenerator implements AutoCloseable {
     public void close() {
         stopping = true;
         closed = true;
-        for (int member = 0; member < members.length(); member++) members.get(member).close();
+        for (int member = 0; member < connectionsByMember.length(); member++) {
+            connectionsByMember.get(member).close();
+        }
     }
 }

@@ -39,8 +39,8 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>In an open loop, requests are scheduled at a fixed rate regardless of the server. A request
  * waits if no client is idle, and its latency is measured from its scheduled time. Requests still
- * waiting at the end are recorded with the time they have waited. The "from sending" series shows
- * what a closed loop would have reported.
+ * waiting at the end are recorded with the time they have waited. The "service time" series is
+ * measured from the actual send time, as a closed loop would report it.
  */
 public final class UnaryLoadGenerator implements LoadGenerator {
     private static final int DRAIN_TIMEOUT_SECONDS = 60;
@@ -262,7 +262,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
         public void onError(Throwable cause) {
             if (TOO_MANY_REQUESTS.equals(Status.fromThrowable(cause).getDescription())) {
                 if (phase == Phase.MEASURE) rejected.incrementAndGet();
-                RETRY_EXECUTOR.execute(this::proceed);
+                RETRY_EXECUTOR.execute(this::sendNextOrStop);
                 return;
             }
             failed.completeExceptionally(cause);
@@ -272,10 +272,10 @@ public final class UnaryLoadGenerator implements LoadGenerator {
         @Override
         public void onCompleted() {
             if (phase == Phase.MEASURE) recordLatency(System.nanoTime());
-            proceed();
+            sendNextOrStop();
         }
 
-        private void proceed() {
+        private void sendNextOrStop() {
             if (phase == Phase.STOP) decrementInFlight();
             else if (rate == 0) send(System.nanoTime());
             else sendBacklogOrIdle();

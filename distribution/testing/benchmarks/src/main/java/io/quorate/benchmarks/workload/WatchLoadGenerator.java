@@ -36,10 +36,10 @@ public final class WatchLoadGenerator implements LoadGenerator {
     private static final int CREATE_TIMEOUT_SECONDS = 60;
 
     private static final MethodDescriptor<byte[], byte[]> WATCH =
-            GrpcConnections.bidiStream(WatchGrpc.getWatchMethod().getFullMethodName());
+            GrpcConnections.bidiStreamingMethod(WatchGrpc.getWatchMethod().getFullMethodName());
 
     private final MethodDescriptor<byte[], byte[]> put =
-            GrpcConnections.unary(KVGrpc.getPutMethod().getFullMethodName());
+            GrpcConnections.unaryMethod(KVGrpc.getPutMethod().getFullMethodName());
     private final CompletableFuture<Void> failed = new CompletableFuture<>();
     private final List<Histogram> latencies = new ArrayList<>();
     private final AtomicLong canceledStreams = new AtomicLong();
@@ -89,7 +89,7 @@ public final class WatchLoadGenerator implements LoadGenerator {
     /** A key and its watchers. A round consists of one put and one event per watcher. */
     private final class WatchedKey {
         private final List<WatchStream> streams = new ArrayList<>();
-        private final Channel writer;
+        private final Channel putChannel;
         private final byte[] request;
         private volatile CompletableFuture<Void> putResult =
                 CompletableFuture.completedFuture(null);
@@ -103,7 +103,7 @@ public final class WatchLoadGenerator implements LoadGenerator {
 
         WatchedKey(int index, int watchers, int valueBytes, GrpcConnections connections) {
             ByteString key = ByteString.copyFromUtf8("watched" + index);
-            this.writer = connections.channelFor(index);
+            this.putChannel = connections.channelFor(index);
             this.request =
                     PutRequest.newBuilder()
                             .setKey(key)
@@ -137,7 +137,7 @@ public final class WatchLoadGenerator implements LoadGenerator {
             putResult = result;
             sentNanos = System.nanoTime();
             ClientCalls.asyncUnaryCall(
-                    writer.newCall(put, GrpcConnections.ON_READER_THREAD),
+                    putChannel.newCall(put, GrpcConnections.ON_READER_THREAD),
                     request,
                     new PutObserver(result));
         }
@@ -265,13 +265,13 @@ public final class WatchLoadGenerator implements LoadGenerator {
     public Histogram stopMeasuring() {
         measuring = false;
         stopped = true;
-        Histogram watchedKeys = new Histogram();
+        Histogram merged = new Histogram();
         for (Histogram histogram : latencies) {
             synchronized (histogram) {
-                watchedKeys.add(histogram);
+                merged.add(histogram);
             }
         }
-        return watchedKeys;
+        return merged;
     }
 
     @Override

@@ -44,7 +44,7 @@ final class BenchmarkOptionsTest {
                         "100 clients",
                         "1 client, values of 1,024 B",
                         "100 clients, values of 1,024 B"),
-                options.profiles().stream().map(LoadProfile::title).toList());
+                options.profiles().stream().map(LoadProfile::displayName).toList());
         assertEquals(1, options.profile().connections());
     }
 

@@ -65,8 +65,8 @@ final class ReportTest {
     @Test
     void progressPrintsOneLinePerStepWithoutTerminal() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        PrintStream printed = new PrintStream(out, true, StandardCharsets.UTF_8);
-        try (ProgressDisplay progress = new ProgressDisplay(printed, false, 40, 3_600)) {
+        PrintStream printStream = new PrintStream(out, true, StandardCharsets.UTF_8);
+        try (ProgressDisplay progress = new ProgressDisplay(printStream, false, 40, 3_600)) {
             progress.startStep(10, "first");
             progress.startStep(10, "second");
             progress.skip(10);

@@ -62,14 +62,14 @@ final class ClockIT {
     @Tag("T31")
     void onlyListedClassesReadTheWallClock() throws IOException {
         Set<String> readers = new TreeSet<>();
-        int jars = 0;
+        int jarCount = 0;
         try (Stream<Path> files = Files.list(Binaries.home().resolve("lib"))) {
             for (Path jar : files.filter(ClockIT::isServerJar).toList()) {
-                jars++;
-                collect(jar, readers);
+                jarCount++;
+                collectWallClockReaders(jar, readers);
             }
         }
-        assertEquals(new TreeSet<>(ALLOWED), readers, jars + " jars");
+        assertEquals(new TreeSet<>(ALLOWED), readers, jarCount + " jars");
     }
 
     private static boolean isServerJar(Path jar) {
@@ -79,30 +79,32 @@ final class ClockIT {
                 && TOOLS.stream().noneMatch(tool -> name.startsWith("quorate-" + tool + "-"));
     }
 
-    private static void collect(Path jar, Set<String> readers) throws IOException {
+    private static void collectWallClockReaders(Path jar, Set<String> readers) throws IOException {
         try (JarFile file = new JarFile(jar.toFile())) {
             for (JarEntry entry : file.stream().toList()) {
                 String name = entry.getName();
                 if (!name.endsWith(".class") || !name.startsWith("io/quorate/")) continue;
                 try (InputStream in = file.getInputStream(entry)) {
                     ClassModel model = ClassFile.of().parse(in.readAllBytes());
-                    if (readsClock(model)) readers.add(name.replaceAll("(\\$.*)?\\.class$", ""));
+                    if (readsWallClock(model)) {
+                        readers.add(name.replaceAll("(\\$.*)?\\.class$", ""));
+                    }
                 }
             }
         }
     }
 
-    private static boolean readsClock(ClassModel model) {
+    private static boolean readsWallClock(ClassModel model) {
         for (MethodModel method : model.methods()) {
             if (method.code().isEmpty()) continue;
             for (CodeElement element : method.code().get()) {
-                if (element instanceof InvokeInstruction call && isClock(call)) return true;
+                if (element instanceof InvokeInstruction call && isWallClockCall(call)) return true;
             }
         }
         return false;
     }
 
-    private static boolean isClock(InvokeInstruction call) {
+    private static boolean isWallClockCall(InvokeInstruction call) {
         String owner = call.owner().asInternalName();
         String name = call.name().stringValue();
         return owner.equals("java/lang/System") && name.equals("currentTimeMillis")

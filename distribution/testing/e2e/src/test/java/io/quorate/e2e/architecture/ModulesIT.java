@@ -130,16 +130,17 @@ class ModulesIT {
 
     @Test
     void everyJarHasALicense() throws IOException {
-        String list = Files.readString(Binaries.home().resolve("licenses/README.md"));
+        String licenseList = Files.readString(Binaries.home().resolve("licenses/README.md"));
         try (Stream<Path> jars = Files.list(Binaries.home().resolve("lib"))) {
             for (String jar :
                     jars.map(path -> path.getFileName().toString())
                             .filter(name -> name.endsWith(".jar"))
                             .collect(Collectors.toSet())) {
-                assertTrue(list.contains("- " + jar + ": "), jar);
+                assertTrue(licenseList.contains("- " + jar + ": "), jar);
             }
         }
-        assertFalse(list.contains("see the jar"), "a jar declares no license:\n" + list);
+        assertFalse(
+                licenseList.contains("see the jar"), "a jar declares no license:\n" + licenseList);
         assertTrue(Files.exists(Binaries.home().resolve("LICENSE")));
     }
 
@@ -187,7 +188,10 @@ class ModulesIT {
         }
     }
 
-    /** Recording takes about ten CPU seconds, so one start must not invalidate another's cache. */
+    /**
+     * Recording an AOT cache takes about ten CPU seconds, so locating the same JDK in another way
+     * must not invalidate the cache.
+     */
     @Test
     void aotCacheIsReusedHoweverJavaIsLocated() throws Exception {
         List<String> etcdctl = List.of(Binaries.home().resolve("bin/etcdctl").toString());
@@ -210,13 +214,13 @@ class ModulesIT {
         String etcd = Binaries.home().resolve("bin/etcd").toString();
         Exec.Result plugins = Exec.run(List.of(etcd, "plugins"), Map.of(), "");
         assertEquals(0, plugins.exitCode(), plugins::stderr);
-        String shown = plugins.stdout().replaceAll("(?m)    /.*/lib/", "    …/lib/");
+        String expectedOutput = plugins.stdout().replaceAll("(?m)    /.*/lib/", "    …/lib/");
         Path readme =
                 Path.of(
                         System.getProperty("quorate.base", ""),
                         "docs/getting-started/quickstart.md");
         String text = Files.readString(readme);
-        assertTrue(text.contains("/bin/etcd plugins\n" + shown + "```"), shown);
+        assertTrue(text.contains("/bin/etcd plugins\n" + expectedOutput + "```"), expectedOutput);
     }
 
     private static void run(Path directory, String... command) throws Exception {

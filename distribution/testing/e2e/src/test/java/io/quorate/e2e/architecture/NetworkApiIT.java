@@ -31,27 +31,29 @@ final class NetworkApiIT {
                         "plugins/PluginSource",
                         // Loopback addresses.
                         "etcd/aot/WarmupWorkload");
-        Set<String> users = users("java/net/UR[IL]\\.(<init>|create|of|getHost|getAuthority)");
-        users.removeAll(allowed);
-        assertEquals(Set.of(), users, "use MemberUrl, GoUrl or HttpUrl");
+        Set<String> classNames =
+                classesReferencing("java/net/UR[IL]\\.(<init>|create|of|getHost|getAuthority)");
+        classNames.removeAll(allowed);
+        assertEquals(Set.of(), classNames, "use MemberUrl, GoUrl or HttpUrl");
     }
 
     @Test
     void serverNamesAreNotValidatedByTheJdk() throws IOException {
-        assertEquals(Set.of(), users("javax/net/ssl/SNIHostName\\..*"), "use ServerNames");
+        assertEquals(
+                Set.of(), classesReferencing("javax/net/ssl/SNIHostName\\..*"), "use ServerNames");
     }
 
     @Test
     void hostsAreResolvedInOnePlace() throws IOException {
         assertEquals(
                 Set.of("api/dns/DnsResolver", "api/common/HostLookup"),
-                users("java/net/InetAddress\\.get(All)?ByName"),
+                classesReferencing("java/net/InetAddress\\.get(All)?ByName"),
                 "use HostLookup");
     }
 
     /** Returns the classes of the distribution that refer to a matching {@code owner.member}. */
-    private static Set<String> users(String member) throws IOException {
-        Set<String> users = new TreeSet<>();
+    private static Set<String> classesReferencing(String memberPattern) throws IOException {
+        Set<String> classNames = new TreeSet<>();
         try (DirectoryStream<Path> jars =
                 Files.newDirectoryStream(Binaries.home().resolve("lib"), "quorate-*.jar")) {
             for (Path jar : jars) {
@@ -60,21 +62,21 @@ final class NetworkApiIT {
                         String name = entry.getName();
                         if (!name.matches("io/quorate/.*\\.class")) continue;
                         try (InputStream in = file.getInputStream(entry)) {
-                            if (!refersTo(in.readAllBytes(), member)) continue;
+                            if (!refersTo(in.readAllBytes(), memberPattern)) continue;
                         }
-                        users.add(name.replaceAll("^io/quorate/|(\\$.*)?\\.class$", ""));
+                        classNames.add(name.replaceAll("^io/quorate/|(\\$.*)?\\.class$", ""));
                     }
                 }
             }
         }
-        return users;
+        return classNames;
     }
 
-    private static boolean refersTo(byte[] classFile, String member) {
+    private static boolean refersTo(byte[] classFile, String memberPattern) {
         for (PoolEntry entry : ClassFile.of().parse(classFile).constantPool()) {
             if (entry instanceof MemberRefEntry ref
                     && (ref.owner().asInternalName() + "." + ref.name().stringValue())
-                            .matches(member)) {
+                            .matches(memberPattern)) {
                 return true;
             }
         }

@@ -40,7 +40,7 @@ class SpiIT {
     private static final Path BASELINE = Path.of("src/test/resources/spi.txt");
 
     /** The public exported types, by name. */
-    private final TreeMap<String, Class<?>> types = load();
+    private final TreeMap<String, Class<?>> types = loadSpiTypes();
 
     @Test
     void spiSignaturesMatchBaseline() throws IOException {
@@ -67,20 +67,20 @@ class SpiIT {
             for (AnnotatedElement element : marked) {
                 for (Annotation annotation : element.getAnnotations()) {
                     if (!isExperimental(annotation)) continue;
-                    String due =
+                    String deadlineVersion =
                             (String)
                                     annotation
                                             .annotationType()
                                             .getMethod("decideIn")
                                             .invoke(annotation);
-                    String now = version(type.getPackageName());
+                    String currentVersion = spiVersion(type.getPackageName());
                     assertTrue(
-                            compare(due, now) > 0,
+                            compareVersions(deadlineVersion, currentVersion) > 0,
                             element
                                     + " was due to be stabilized or removed in "
-                                    + due
+                                    + deadlineVersion
                                     + "; the SPI version is "
-                                    + now);
+                                    + currentVersion);
                 }
             }
         }
@@ -92,7 +92,7 @@ class SpiIT {
         return Stream.concat(removed.map("removed: "::concat), added.map("new: "::concat)).toList();
     }
 
-    private static int compare(String left, String right) {
+    private static int compareVersions(String left, String right) {
         return Arrays.compare(
                 Arrays.stream(left.split("\\.")).mapToInt(Integer::parseInt).toArray(),
                 Arrays.stream(right.split("\\.")).mapToInt(Integer::parseInt).toArray());
@@ -102,10 +102,10 @@ class SpiIT {
      * Returns the SPI version of the package's provider. The common plugin package uses the storage
      * version.
      */
-    private String version(String spi) throws ReflectiveOperationException {
+    private String spiVersion(String packageName) throws ReflectiveOperationException {
         Class<?> provider =
                 types.values().stream()
-                        .filter(type -> type.getPackageName().equals(spi))
+                        .filter(type -> type.getPackageName().equals(packageName))
                         .filter(type -> type.getSimpleName().endsWith("Provider"))
                         .findFirst()
                         .orElse(types.get(STORAGE));
@@ -116,7 +116,7 @@ class SpiIT {
 
     // ---- reading the jars
 
-    private static TreeMap<String, Class<?>> load() {
+    private static TreeMap<String, Class<?>> loadSpiTypes() {
         ModuleFinder lib = ModuleFinder.of(Binaries.home().resolve("lib"));
         Set<String> modules =
                 lib.findAll().stream()

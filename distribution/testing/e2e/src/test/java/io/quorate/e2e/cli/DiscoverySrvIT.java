@@ -44,22 +44,25 @@ final class DiscoverySrvIT {
                                 "_etcd-client-blue._tcp.example.com",
                                 List.of(new Service(0, 0, member.clientPort(), "localhost"))))) {
             // The error message of snapshot save lists the discovered endpoints.
-            Exec.Result all =
+            Exec.Result snapshotSave =
                     etcdctl(dns, "--discovery-srv=example.com", "snapshot", "save", "nowhere");
-            assertEquals(5, all.exitCode(), all::stderr);
+            assertEquals(5, snapshotSave.exitCode(), snapshotSave::stderr);
             assertTrue(
-                    all.stderr()
+                    snapshotSave
+                            .stderr()
                             .contains(
                                     "not multiple [https://localhost.:%d http://localhost.:%d http://localhost.:%d]"
                                             .formatted(
                                                     unusedPort, member.clientPort(), unusedPort)),
-                    all::stderr);
+                    snapshotSave::stderr);
 
-            String[] blue = {"--discovery-srv=example.com", "--discovery-srv-name=blue"};
-            Exec.Result put = etcdctl(dns, blue, "put", "key", "value");
+            String[] serviceNameFlags = {
+                "--discovery-srv=example.com", "--discovery-srv-name=blue"
+            };
+            Exec.Result put = etcdctl(dns, serviceNameFlags, "put", "key", "value");
             assertEquals("OK\n", put.stdout(), put::stderr);
 
-            Exec.Result secure =
+            Exec.Result secureOnly =
                     etcdctl(
                             dns,
                             new String[] {
@@ -70,14 +73,15 @@ final class DiscoverySrvIT {
                             },
                             "get",
                             "key");
-            assertEquals(1, secure.exitCode(), secure::stderr);
+            assertEquals(1, secureOnly.exitCode(), secureOnly::stderr);
             assertTrue(
-                    secure.stderr()
+                    secureOnly
+                            .stderr()
                             .contains(
                                     "ignoring discovered insecure endpoint \"http://localhost.:"
                                             + member.clientPort()
                                             + "\""),
-                    secure::stderr);
+                    secureOnly::stderr);
 
             Exec.Result noRecords = etcdctl(dns, "--discovery-srv=nowhere.org", "get", "key");
             assertEquals(1, noRecords.exitCode(), noRecords::stderr);

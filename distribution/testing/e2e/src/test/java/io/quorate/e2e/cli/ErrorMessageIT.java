@@ -77,10 +77,13 @@ final class ErrorMessageIT {
     }
 
     /** Returns the exit code and the last line of standard error, skipping the retry log lines. */
-    private static String put(Path tool, String endpoint, Status error) {
+    private static String put(Path etcdctlBinary, String endpoint, Status error) {
         String index = Integer.toString(ERRORS.indexOf(error));
         Exec.Result result =
-                Exec.run(List.of(tool.toString(), endpoint, "put", index, "x"), Map.of(), "");
+                Exec.run(
+                        List.of(etcdctlBinary.toString(), endpoint, "put", index, "x"),
+                        Map.of(),
+                        "");
         List<String> lines = result.stderr().lines().toList();
         return result.exitCode() + " " + (lines.isEmpty() ? "" : lines.getLast());
     }

@@ -94,10 +94,10 @@ final class EtcdctlLongRunningIT {
         for (Path tool : tools()) {
             Member member = members.start("ours", Binaries.quorate());
             try (RunningTool first = start(tool, member, "elect", "race", "one")) {
-                String won = first.lines(2);
+                String firstLeaderOutput = first.readLines(2);
                 try (RunningTool observer = start(tool, member, "elect", "-l", "race");
                         RunningTool second = start(tool, member, "elect", "race", "two")) {
-                    String seen = observer.lines(2);
+                    String observerOutput = observer.readLines(2);
                     // Wait until the second candidate is queued before the first resigns.
                     Cluster.await(
                             () ->
@@ -109,8 +109,13 @@ final class EtcdctlLongRunningIT {
                                             == 2,
                             member::diagnostics);
                     first.interrupt();
-                    String next = second.lines(2);
-                    outputs.add(maskLeaseIds(won + seen + next + observer.lines(2)));
+                    String secondLeaderOutput = second.readLines(2);
+                    outputs.add(
+                            maskLeaseIds(
+                                    firstLeaderOutput
+                                            + observerOutput
+                                            + secondLeaderOutput
+                                            + observer.readLines(2)));
                 }
             }
             outputs.add(outputs.removeLast() + format(etcdctl(tool, member, "elect")));
@@ -151,8 +156,10 @@ final class EtcdctlLongRunningIT {
                 awaitContents(tool, target, "m/2\nold\nm/3\nnew\nm/4\ntogether\nm/5\ntogether\n");
                 mirror.interrupt();
             }
-            String[] root = {"make-mirror", "--prefix=a/", "--no-dest-prefix", target.endpoint()};
-            try (RunningTool mirror = start(tool, source, root)) {
+            String[] noDestPrefixArgs = {
+                "make-mirror", "--prefix=a/", "--no-dest-prefix", target.endpoint()
+            };
+            try (RunningTool mirror = start(tool, source, noDestPrefixArgs)) {
                 awaitContents(
                         tool,
                         target,
@@ -245,17 +252,17 @@ final class EtcdctlLongRunningIT {
                             .withMember("b", longElectionTimeout)
                             .withMember("c", longElectionTimeout)
                             .start();
-            Member leader = cluster.leader();
+            Member leader = cluster.awaitLeader();
             Member follower = cluster.otherThan(leader);
-            List<String> printed = new ArrayList<>();
+            List<String> results = new ArrayList<>();
             String id = cluster.id(follower);
-            printed.add(format(etcdctl(tool, follower, "move-leader", id)));
-            printed.add(format(etcdctl(tool, leader, "move-leader", "zz")));
-            printed.add(format(etcdctl(tool, leader, "move-leader", id)));
-            assertEquals(follower, cluster.leader());
-            printed.add(format(etcdctl(tool, leader, "member", "promote", id)));
+            results.add(format(etcdctl(tool, follower, "move-leader", id)));
+            results.add(format(etcdctl(tool, leader, "move-leader", "zz")));
+            results.add(format(etcdctl(tool, leader, "move-leader", id)));
+            assertEquals(follower, cluster.awaitLeader());
+            results.add(format(etcdctl(tool, leader, "member", "promote", id)));
             String url = "--peer-urls=" + follower.peerUrl();
-            printed.add(format(etcdctl(tool, leader, "member", "update", id, url)));
+            results.add(format(etcdctl(tool, leader, "member", "update", id, url)));
             Exec.Result added =
                     etcdctl(
                             tool,
@@ -277,18 +284,18 @@ final class EtcdctlLongRunningIT {
                                 "--learner",
                                 "--peer-urls=http://127.0.0.1:1");
             }
-            printed.add(format(added));
+            results.add(format(added));
             Matcher learner = Pattern.compile("Member +([0-9a-f]+) added").matcher(added.stdout());
             assertTrue(learner.find(), added::stdout);
-            printed.add(format(etcdctl(tool, leader, "member", "promote", learner.group(1))));
-            printed.add(format(etcdctl(tool, leader, "member", "remove", learner.group(1))));
-            outputs.add(normalize(String.join("", printed)));
+            results.add(format(etcdctl(tool, leader, "member", "promote", learner.group(1))));
+            results.add(format(etcdctl(tool, leader, "member", "remove", learner.group(1))));
+            outputs.add(normalize(String.join("", results)));
         }
         assertSameOutput(outputs);
     }
 
     private static String normalize(String text) {
-        return EtcdctlRunner.withoutInternals(text)
+        return EtcdctlRunner.stripGoClientDetails(text)
                 .replaceAll("127\\.0\\.0\\.1:\\d+", "ADDRESS")
                 .replaceAll(" *\\b[0-9a-f]{13,16}\\b", " ID")
                 .replaceAll("\"(ts|target|caller)\":\"[^\"]*\"", "\"$1\":\"…\"")
@@ -320,7 +327,7 @@ final class EtcdctlLongRunningIT {
         }
 
         /** Reads the next lines of standard output. */
-        String lines(int count) throws IOException {
+        String readLines(int count) throws IOException {
             StringBuilder lines = new StringBuilder();
             for (int i = 0; i < count; i++) lines.append(out.readLine()).append('\n');
             return lines.toString();

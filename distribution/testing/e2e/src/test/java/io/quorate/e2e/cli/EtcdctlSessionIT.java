@@ -231,8 +231,8 @@ final class EtcdctlSessionIT {
             try {
                 alignRevisions(pairings);
                 for (Pairing pairing : pairings) prepare(server(pairing).client(), session.needs());
-                for (SessionScript.Command call : session.commands()) {
-                    assertSameOutput(pairings, session, format, call);
+                for (SessionScript.Command command : session.commands()) {
+                    assertSameOutput(pairings, session, format, command);
                 }
                 passed = true;
             } finally {
@@ -255,15 +255,15 @@ final class EtcdctlSessionIT {
          * them.
          */
         private void alignRevisions(List<Pairing> pairings) throws Exception {
-            long newest = 0;
+            long maxRevision = 0;
             for (Pairing pairing : pairings) {
-                newest = Math.max(newest, revision(server(pairing).client()));
+                maxRevision = Math.max(maxRevision, revision(server(pairing).client()));
             }
             PutRequest put =
                     PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("catch-up")).build();
             for (Pairing pairing : pairings) {
                 EtcdClient client = server(pairing).client();
-                while (revision(client) < newest) client.kv.put(put).get();
+                while (revision(client) < maxRevision) client.kv.put(put).get();
             }
             // Emptying a store creates a revision only if it has a key, so give each store one.
             for (Pairing pairing : pairings) server(pairing).client().kv.put(put).get();
@@ -273,13 +273,13 @@ final class EtcdctlSessionIT {
                 List<Pairing> pairings,
                 SessionScript session,
                 String format,
-                SessionScript.Command call)
+                SessionScript.Command command)
                 throws Exception {
             // Fetch the revision only if needed, because the request is rejected while auth is
             // enabled.
-            boolean usesRevision = call.text().contains("{rev");
+            boolean usesRevision = command.text().contains("{rev");
             List<String> args =
-                    call.args(usesRevision ? revision(server(pairings.getFirst()).client()) : 0);
+                    command.args(usesRevision ? revision(server(pairings.getFirst()).client()) : 0);
             List<CompletableFuture<Exec.Result>> results =
                     pairings.stream()
                             .map(pairing ->
@@ -289,7 +289,7 @@ final class EtcdctlSessionIT {
                                                             server(pairing).member(),
                                                             format,
                                                             substituteDirectory(args, pairing),
-                                                            call.stdin())))
+                                                            command.stdin())))
                             .toList();
             boolean quorateClient = pairings.getLast().etcdctl().version().equals(QUORATE);
             String expected = format(results.getFirst().get(), quorateClient);
@@ -298,7 +298,7 @@ final class EtcdctlSessionIT {
                         "%s.session:%d: etcdctl %s at %s, -w %s %s"
                                 .formatted(
                                         session.name(),
-                                        call.line(),
+                                        command.line(),
                                         pairings.get(i).etcdctl().version(),
                                         pairings.get(i).server(),
                                         format,
@@ -315,7 +315,9 @@ final class EtcdctlSessionIT {
 
     private static String format(Exec.Result result, boolean quorateClient) {
         String errors =
-                quorateClient ? EtcdctlRunner.withoutInternals(result.stderr()) : result.stderr();
+                quorateClient
+                        ? EtcdctlRunner.stripGoClientDetails(result.stderr())
+                        : result.stderr();
         String all =
                 "exit %d%n%s%n--- stderr%n%s".formatted(result.exitCode(), result.stdout(), errors);
         // Only Quorate's etcdctl has this command.

@@ -53,19 +53,19 @@ final class EtcdctlV2SessionIT {
     @ValueSource(strings = {"v2-keys", "v2-members", "v2-auth"})
     void outputMatchesEtcdctl34(String name) {
         Path reference = Binaries.etcdctl34();
-        String first = startServer("real");
-        String second = startServer("own");
+        String referenceEndpoint = startServer("real");
+        String testedEndpoint = startServer("own");
         String id =
-                run(reference, first, List.of("member", "list"), "")
+                run(reference, referenceEndpoint, List.of("member", "list"), "")
                         .stdout()
                         .replaceAll(":.*\\R", "");
-        for (SessionScript.Command call : SessionScript.read(name).commands()) {
-            String line = call.text().replace("{id}", id).replace("{peer}", PEER_URL);
+        for (SessionScript.Command command : SessionScript.read(name).commands()) {
+            String line = command.text().replace("{id}", id).replace("{peer}", PEER_URL);
             List<String> args = SessionScript.split(line);
             assertEquals(
-                    run(reference, first, args, call.stdin()),
-                    run(Binaries.quorateEtcdctl(), second, args, call.stdin()),
-                    name + ":" + call.line() + ": " + line);
+                    run(reference, referenceEndpoint, args, command.stdin()),
+                    run(Binaries.quorateEtcdctl(), testedEndpoint, args, command.stdin()),
+                    name + ":" + command.line() + ": " + line);
         }
     }
 
@@ -75,15 +75,15 @@ final class EtcdctlV2SessionIT {
      */
     @ParameterizedTest
     @CsvSource({"1s, 1m, exceeded header timeout", "1m, 3s, context deadline exceeded"})
-    void timeoutErrorsMatchEtcdctl34(String timeout, String total, String expected)
+    void timeoutErrorsMatchEtcdctl34(String timeout, String totalTimeout, String expected)
             throws IOException {
-        try (var silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
-            String endpoint = "127.0.0.1:" + silent.getLocalPort();
+        try (var unresponsiveServer = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+            String endpoint = "127.0.0.1:" + unresponsiveServer.getLocalPort();
             List<String> args =
                     List.of(
                             "--no-sync",
                             "--timeout=" + timeout,
-                            "--total-timeout=" + total,
+                            "--total-timeout=" + totalTimeout,
                             "get",
                             "/a");
             Exec.Result reference = run(Binaries.etcdctl34(), endpoint, args, "");
@@ -106,7 +106,7 @@ final class EtcdctlV2SessionIT {
         return new Exec.Result(
                 result.exitCode(),
                 normalize(endpoint, result.stdout()),
-                normalize(endpoint, EtcdctlRunner.withoutInternals(result.stderr())));
+                normalize(endpoint, EtcdctlRunner.stripGoClientDetails(result.stderr())));
     }
 
     private static Map<String, String> environment(String endpoint) {

@@ -197,7 +197,7 @@ final class EtcdctlWatchIT {
          */
         synchronized String await(String marker) throws InterruptedException {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-            while (!complete(marker)) {
+            while (!hasCompleteLineWith(marker)) {
                 long remaining = deadline - System.nanoTime();
                 if (ended || remaining <= 0) {
                     throw new AssertionError("no " + marker + " in\n" + text);
@@ -207,7 +207,7 @@ final class EtcdctlWatchIT {
             return text.substring(0, text.indexOf(marker) + marker.length());
         }
 
-        private boolean complete(String marker) {
+        private boolean hasCompleteLineWith(String marker) {
             int index = text.indexOf(marker);
             return index >= 0 && text.indexOf("\n", index) >= 0;
         }

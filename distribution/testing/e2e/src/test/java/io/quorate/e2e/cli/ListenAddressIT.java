@@ -91,16 +91,16 @@ final class ListenAddressIT {
                             "--key-file=" + certificates.key("server"),
                             "--client-cert-auth",
                             "--trusted-ca-file=" + certificates.ca());
-            String trust = "--cacert=" + certificates.ca();
+            String caFlag = "--cacert=" + certificates.ca();
             assertBothToolsAgree(
                     List.of(
                             "--endpoints=" + url,
-                            trust,
+                            caFlag,
                             "--cert=" + certificates.certificate("client"),
                             "--key=" + certificates.key("client")));
             for (Path tool : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
                 // Both tools retry until their timeout.
-                List<String> withoutCertificate = List.of("--endpoints=" + url, trust);
+                List<String> withoutCertificate = List.of("--endpoints=" + url, caFlag);
                 Exec.Result rejected =
                         run(tool, withoutCertificate, "get", "key", "--command-timeout=2s");
                 assertEquals(1, rejected.exitCode(), rejected::stderr);
@@ -134,14 +134,14 @@ final class ListenAddressIT {
                     "--key-file=" + certificates.key("localhost"),
                     "--client-cert-auth",
                     "--trusted-ca-file=" + certificates.ca());
-            List<String> alice =
+            List<String> aliceFlags =
                     List.of(
                             "--endpoints=" + url,
                             "--cacert=" + certificates.ca(),
                             "--cert=" + certificates.certificate("alice"),
                             "--key=" + certificates.key("alice"));
-            List<String> root = new ArrayList<>(alice);
-            root.add("--user=root:pw");
+            List<String> rootFlags = new ArrayList<>(aliceFlags);
+            rootFlags.add("--user=root:pw");
             StringBuilder output = new StringBuilder();
             for (String commandLine :
                     List.of(
@@ -151,11 +151,12 @@ final class ListenAddressIT {
                             "role grant-permission writer write hers",
                             "user grant-role alice writer",
                             "auth enable")) {
-                Exec.Result setup = run(Binaries.quorateEtcdctl(), alice, commandLine.split(" "));
+                Exec.Result setup =
+                        run(Binaries.quorateEtcdctl(), aliceFlags, commandLine.split(" "));
                 assertEquals(0, setup.exitCode(), setup::stderr);
             }
             for (Path tool : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
-                for (List<String> identity : List.of(alice, root)) {
+                for (List<String> identity : List.of(aliceFlags, rootFlags)) {
                     for (String commandLine : List.of("put hers v", "put others v", "get hers")) {
                         Exec.Result result = run(tool, identity, commandLine.split(" "));
                         output.append(result.exitCode()).append(result.stdout());
@@ -175,7 +176,7 @@ final class ListenAddressIT {
     void killedMemberLeavesOnlyItsSocketFile() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issue("localhost");
-        Path temporary = Files.createDirectory(sockets.resolve("tmp"));
+        Path tempDirectory = Files.createDirectory(sockets.resolve("tmp"));
         Path file = sockets.resolve("localhost");
         String url = "unixs://" + file;
         Member member =
@@ -186,14 +187,14 @@ final class ListenAddressIT {
                         "--advertise-client-urls=" + url,
                         "--cert-file=" + certificates.certificate("localhost"),
                         "--key-file=" + certificates.key("localhost"));
-        member.withEnv("QUORATE_JAVA_OPTS", "-Djava.io.tmpdir=" + temporary);
+        member.withEnv("QUORATE_JAVA_OPTS", "-Djava.io.tmpdir=" + tempDirectory);
         List<String> connectionFlags =
                 List.of("--endpoints=" + url, "--cacert=" + certificates.ca());
         for (int attempt = 0; attempt < 2; attempt++) {
             member.start();
             assertEquals(
                     0, run(Binaries.quorateEtcdctl(), connectionFlags, "put", "k", "v").exitCode());
-            try (Stream<Path> leftovers = Files.list(temporary)) {
+            try (Stream<Path> leftovers = Files.list(tempDirectory)) {
                 assertEquals(List.of(), leftovers.toList());
             }
             member.kill();
@@ -257,12 +258,13 @@ final class ListenAddressIT {
                             server.getKey(),
                             server.getValue(),
                             "--listen-client-http-urls=http://127.0.0.1:" + http);
-            List<String> grpcPort = List.of("--endpoints=" + member.endpoint());
-            List<String> httpPort = List.of("--endpoints=127.0.0.1:" + http);
-            assertEquals(0, run(Binaries.etcdctl37(), grpcPort, "put", "k", "v").exitCode());
+            List<String> grpcEndpointFlags = List.of("--endpoints=" + member.endpoint());
+            List<String> httpEndpointFlags = List.of("--endpoints=127.0.0.1:" + http);
+            assertEquals(
+                    0, run(Binaries.etcdctl37(), grpcEndpointFlags, "put", "k", "v").exitCode());
             // etcdctl retries until the timeout.
             String[] put = {"put", "k", "v", "--command-timeout=5s", "--dial-timeout=5s"};
-            assertNotEquals(0, run(Binaries.etcdctl37(), httpPort, put).exitCode());
+            assertNotEquals(0, run(Binaries.etcdctl37(), httpEndpointFlags, put).exitCode());
             for (String path : List.of("/version", "/health", "/metrics", "/debug/vars")) {
                 assertTrue(httpGet(http, path).startsWith("HTTP/1.1 200 OK\r\n"), path);
                 // The gRPC port sends no HTTP/1.1 response; etcd sends an HTTP/2 GOAWAY.
@@ -320,16 +322,16 @@ final class ListenAddressIT {
                             "--listen-peer-urls=" + first.peerUrl());
             Member second =
                     members.start(
-                            name + "-2", server.getValue(), with(urls, "--socket-reuse-port"));
+                            name + "-2", server.getValue(), concat(urls, "--socket-reuse-port"));
             assertTrue(first.isAlive() && second.isAlive());
-            Member third = members.create(name + "-3", server.getValue(), with(urls));
+            Member third = members.create(name + "-3", server.getValue(), concat(urls));
             third.launch();
             assertEquals(1, third.awaitExit(), third::diagnostics);
             assertTrue(third.log().contains("bind: address already in use"), third::diagnostics);
         }
     }
 
-    private static String[] with(List<String> flags, String... extra) {
+    private static String[] concat(List<String> flags, String... extra) {
         List<String> combined = new ArrayList<>(flags);
         combined.addAll(List.of(extra));
         return combined.toArray(String[]::new);

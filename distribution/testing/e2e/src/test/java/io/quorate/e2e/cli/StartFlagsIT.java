@@ -32,8 +32,8 @@ import java.util.stream.Stream;
 /** Compares flags that take effect at start-up with etcd. */
 @Timeout(300)
 final class StartFlagsIT {
-    private static final String DEFRAGMENTED = "finished defragmenting directory";
-    private static final String SKIPPED = "Skipping defragmentation";
+    private static final String DEFRAGMENTED_MESSAGE = "finished defragmenting directory";
+    private static final String SKIPPED_MESSAGE = "Skipping defragmentation";
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -54,11 +54,11 @@ final class StartFlagsIT {
             member.stop();
             member.addFlags("--bootstrap-defrag-threshold-megabytes=1000").start();
             member.stop();
-            assertTrue(member.log().contains(SKIPPED), member::diagnostics);
-            assertTrue(!member.log().contains(DEFRAGMENTED), member::diagnostics);
+            assertTrue(member.log().contains(SKIPPED_MESSAGE), member::diagnostics);
+            assertTrue(!member.log().contains(DEFRAGMENTED_MESSAGE), member::diagnostics);
             long before = stateSize(member);
             member.addFlags("--bootstrap-defrag-threshold-megabytes=5").start();
-            assertTrue(member.log().contains(DEFRAGMENTED), member::diagnostics);
+            assertTrue(member.log().contains(DEFRAGMENTED_MESSAGE), member::diagnostics);
             // The old files are deleted in the background, so stop before measuring.
             member.stop();
             assertTrue(stateSize(member) < before, () -> before + member.diagnostics());
@@ -120,8 +120,8 @@ final class StartFlagsIT {
         for (var server : servers().entrySet()) {
             Member member = members.start(server.getKey(), server.getValue(), "--memory-mlock");
             // Read in this order, because both values grow.
-            long resident = kilobytes(member.pid(), "VmRSS");
-            long locked = kilobytes(member.pid(), "VmLck");
+            long resident = procStatusKilobytes(member.pid(), "VmRSS");
+            long locked = procStatusKilobytes(member.pid(), "VmLck");
             assertTrue(locked > 0, member::diagnostics);
             if (server.getKey().equals("real")) continue;
             assertTrue(locked >= resident, () -> locked + " locked of " + resident);
@@ -129,16 +129,16 @@ final class StartFlagsIT {
     }
 
     private static boolean mayLockMemory() throws IOException {
-        String effective =
+        String effectiveCapabilities =
                 Files.readAllLines(Path.of("/proc/self/status")).stream()
                         .filter(line -> line.startsWith("CapEff:"))
                         .findFirst()
                         .orElse("CapEff:\t0")
                         .substring(8);
-        return (Long.parseUnsignedLong(effective, 16) >>> 14 & 1) != 0;
+        return (Long.parseUnsignedLong(effectiveCapabilities, 16) >>> 14 & 1) != 0;
     }
 
-    private static long kilobytes(long pid, String name) throws IOException {
+    private static long procStatusKilobytes(long pid, String name) throws IOException {
         return Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream()
                 .filter(line -> line.startsWith(name + ":"))
                 .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))

@@ -136,8 +136,9 @@ public final class StartupErrorIT {
     @Tag("EX-01")
     @Tag("EX-10")
     void addressInUseFailsStartup() throws IOException {
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            String address = "127.0.0.1:" + taken.getLocalPort();
+        try (ServerSocket occupiedSocket =
+                new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String address = "127.0.0.1:" + occupiedSocket.getLocalPort();
             String expectedMessage = "listen tcp " + address + ": bind: address already in use";
             assertBothFail(
                     1,
@@ -249,19 +250,19 @@ public final class StartupErrorIT {
         put(member, "b");
         member.kill();
         Map<String, Long> before = checksums(member.dataDir());
-        String data = "--data-dir=" + member.dataDir();
+        String dataDirFlag = "--data-dir=" + member.dataDir();
         assertStartFails(
                 Binaries.quorate(),
                 2,
                 "not defined: -nonsense",
                 Map.of(),
-                List.of(data, "--nonsense"));
+                List.of(dataDirFlag, "--nonsense"));
         assertStartFails(
                 Binaries.quorate(),
                 1,
                 "is not supported by this release yet",
                 Map.of(),
-                List.of(data, "--feature-gates=PriorityRequest=true"));
+                List.of(dataDirFlag, "--feature-gates=PriorityRequest=true"));
         assertEquals(before, checksums(member.dataDir()));
         member.start();
         assertEquals(List.of("a", "b"), keys(member));
@@ -272,27 +273,29 @@ public final class StartupErrorIT {
     void pluginErrorIsOneLineThatNamesTheJar() throws IOException {
         Path plugins = members.newDirectory("plugins");
         Path jar = buildPluginWithMissingNativeLibrary(plugins.resolve("acme"));
-        String dir = "--plugins-dir=" + plugins;
-        String line = lastLine(dir, "--storage-state=acme");
+        String pluginsDirFlag = "--plugins-dir=" + plugins;
+        String line = lastLogLineOfFailedStart(pluginsDirFlag, "--storage-state=acme");
         assertTrue(line.startsWith("{\"level\":\"fatal\""), line);
         assertTrue(line.contains("\"msg\":\"failed to start\""), line);
         assertTrue(line.contains(jar + ") cannot open the state store in "), line);
         assertTrue(line.contains("UnsatisfiedLinkError: no acme-native in"), line);
         assertFalse(line.contains("stacktrace"), line);
-        line = lastLine(dir, "--storage-state=acm");
+        line = lastLogLineOfFailedStart(pluginsDirFlag, "--storage-state=acm");
         assertTrue(line.contains("did you mean \\\"acme\\\"? Found: "), line);
-        line = lastLine(dir, "--storage-setting=file.state.cache-byte=1MiB");
+        line =
+                lastLogLineOfFailedStart(
+                        pluginsDirFlag, "--storage-setting=file.state.cache-byte=1MiB");
         assertTrue(line.contains("(did you mean \\\"cache-bytes\\\"?); valid settings: "), line);
         Files.createDirectories(plugins.resolve("twin"));
         Files.copy(jar, plugins.resolve("twin/twin.jar"));
-        line = lastLine(dir);
+        line = lastLogLineOfFailedStart(pluginsDirFlag);
         assertTrue(line.contains("two storage plugins are named \\\"acme\\\": " + jar), line);
     }
 
     /**
      * Asserts that the server exits with code 1 and no stack trace, and returns its last log line.
      */
-    private String lastLine(String... flags) throws IOException {
+    private String lastLogLineOfFailedStart(String... flags) throws IOException {
         List<String> command = new ArrayList<>(List.of(Binaries.quorate().toString()));
         command.addAll(validFlags(members.newDirectory("refused")));
         command.addAll(List.of(flags));
@@ -314,7 +317,7 @@ public final class StartupErrorIT {
                             provides io.quorate.spi.storage.StorageProvider with com.acme.Provider;
                         }
                         """);
-        Path type =
+        Path providerSource =
                 Files.writeString(
                         sources.resolve("Provider.java"),
                         """
@@ -334,7 +337,13 @@ public final class StartupErrorIT {
         Path classes = sources.resolve("classes");
         String lib = Binaries.home().resolve("lib").toString();
         runJdkTool(
-                "javac", "-p", lib, "-d", classes.toString(), module.toString(), type.toString());
+                "javac",
+                "-p",
+                lib,
+                "-d",
+                classes.toString(),
+                module.toString(),
+                providerSource.toString());
         Path jar = Files.createDirectories(directory).resolve("acme.jar");
         runJdkTool("jar", "--create", "--file", jar.toString(), "-C", classes.toString(), ".");
         return jar;
@@ -353,8 +362,8 @@ public final class StartupErrorIT {
     }
 
     /**
-     * The given flags override the valid ones before them. A server that starts successfully hits
-     * the timeout.
+     * Asserts that the server exits with this code and message. The given flags override a valid
+     * default configuration. If the server starts successfully, the test times out.
      */
     private void assertStartFails(
             Path program,

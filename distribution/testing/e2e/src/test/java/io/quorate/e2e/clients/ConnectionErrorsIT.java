@@ -35,14 +35,14 @@ import java.util.Map;
 final class ConnectionErrorsIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    @RegisterExtension static final Members SHARED = Members.perClass();
+    @RegisterExtension static final Members CLASS_MEMBERS = Members.perClass();
     @RegisterExtension final Members members = Members.perTest();
 
     private static Certificates certificates;
 
     @BeforeAll
-    static void issue() throws Exception {
-        certificates = new Certificates(SHARED.newDirectory("keys"));
+    static void issueCertificates() throws Exception {
+        certificates = new Certificates(CLASS_MEMBERS.newDirectory("keys"));
         certificates.issue("good");
         certificates.issueExpired("expired");
     }
@@ -51,29 +51,30 @@ final class ConnectionErrorsIT {
     @ValueSource(booleans = {true, false})
     void eachFailureIsReportedWithItsReason(boolean useQuorate) throws Exception {
         Path directory = members.newDirectory("served");
-        serve("good", directory);
+        installServerCertificate("good", directory);
         Member member = members.create("a", useQuorate ? Binaries.quorate() : Binaries.etcd37());
         String port = ":" + member.clientPort();
-        String https = "https://127.0.0.1" + port;
-        String plain = "127.0.0.1:" + Member.freePort();
+        String httpsUrl = "https://127.0.0.1" + port;
+        String plaintextAddress = "127.0.0.1:" + Member.freePort();
         member.addFlags(
                         "--listen-client-urls",
-                        https + ",https://127.0.0.2" + port + ",http://" + plain)
+                        httpsUrl + ",https://127.0.0.2" + port + ",http://" + plaintextAddress)
                 .addFlags("--cert-file", directory.resolve("cert").toString())
                 .addFlags("--key-file", directory.resolve("key").toString())
                 .addFlags("--client-cert-auth", "--trusted-ca-file", certificates.ca())
                 .start();
-        ClientTlsConfig validTls = mutual("good", "good");
-        try (Client client = client(https, validTls)) {
+        ClientTlsConfig validTls = mutualTls("good", "good");
+        try (Client client = client(httpsUrl, validTls)) {
             client.kv().put("k", "v");
         }
 
         assertFails(
                 Reason.UNREACHABLE, "refused", "https://127.0.0.1:" + Member.freePort(), validTls);
-        assertFails(Reason.INVALID_TLS_FILES, "does not match", https, mutual("good", "expired"));
+        assertFails(
+                Reason.INVALID_TLS_FILES, "does not match", httpsUrl, mutualTls("good", "expired"));
         ClientTlsConfig wrongCa =
                 ClientTlsConfig.trusting(Path.of(certificates.certificate("expired")));
-        assertFails(Reason.UNKNOWN_AUTHORITY, "signed by unknown authority", https, wrongCa);
+        assertFails(Reason.UNKNOWN_AUTHORITY, "signed by unknown authority", httpsUrl, wrongCa);
         assertFails(
                 Reason.HOST_NAME_MISMATCH, "not 127.0.0.2", "https://127.0.0.2" + port, validTls);
         // The server's alert races with the client's next write.
@@ -81,21 +82,24 @@ final class ConnectionErrorsIT {
             assertFails(
                     Reason.CLIENT_CERTIFICATE_MISSING,
                     "",
-                    https,
+                    httpsUrl,
                     ClientTlsConfig.trusting(Path.of(certificates.ca())));
             assertFails(
-                    Reason.CLIENT_CERTIFICATE_REJECTED, "", https, mutual("expired", "expired"));
+                    Reason.CLIENT_CERTIFICATE_REJECTED,
+                    "",
+                    httpsUrl,
+                    mutualTls("expired", "expired"));
         }
-        assertFails(Reason.SERVER_WITHOUT_TLS, "", "https://" + plain, validTls);
+        assertFails(Reason.SERVER_WITHOUT_TLS, "", "https://" + plaintextAddress, validTls);
         assertFails(Reason.CLIENT_WITHOUT_TLS, "", "http://127.0.0.1" + port, validTls);
-        if (useQuorate) etcdctlPrintsTheCauseBeforeItsUsualLastLine(https);
-        serve("expired", directory);
+        if (useQuorate) assertEtcdctlPrintsCause(httpsUrl);
+        installServerCertificate("expired", directory);
         // Without SNI, etcd keeps presenting the certificate that it started with.
         assertFails(
                 Reason.CERTIFICATE_EXPIRED, "has expired", "https://localhost" + port, validTls);
     }
 
-    private static void etcdctlPrintsTheCauseBeforeItsUsualLastLine(String endpoint) {
+    private static void assertEtcdctlPrintsCause(String endpoint) {
         String etcdctl = Binaries.quorateEtcdctl().toString();
         List<String> command =
                 List.of(
@@ -119,13 +123,13 @@ final class ConnectionErrorsIT {
         assertEquals("Error: context deadline exceeded", lines.getLast());
     }
 
-    private static void serve(String name, Path directory) throws Exception {
+    private static void installServerCertificate(String name, Path directory) throws Exception {
         var replace = StandardCopyOption.REPLACE_EXISTING;
         Files.copy(Path.of(certificates.certificate(name)), directory.resolve("cert"), replace);
         Files.copy(Path.of(certificates.key(name)), directory.resolve("key"), replace);
     }
 
-    private static ClientTlsConfig mutual(String certificate, String key) {
+    private static ClientTlsConfig mutualTls(String certificate, String key) {
         return ClientTlsConfig.mutual(
                 Path.of(certificates.ca()),
                 Path.of(certificates.certificate(certificate)),

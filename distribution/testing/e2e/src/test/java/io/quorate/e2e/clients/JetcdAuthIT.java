@@ -44,7 +44,7 @@ final class JetcdAuthIT {
     @Tag("AU-16")
     @Tag("AU-18")
     void authResponsesMatchEtcd() throws Exception {
-        JetcdScenario.check(
+        JetcdScenario.assertTranscript(
                 members,
                 """
                 enable without root failed: etcdserver: root user does not exist
@@ -56,24 +56,24 @@ final class JetcdAuthIT {
                 grant root: done
                 grant reader: done
                 grant unknown failed: etcdserver: role name not found
-                permit to read: done
-                permit to write: done
+                grant read permission: done
+                grant write permission: done
                 reader: [READ a..c, WRITE c..d]
                 ann: [reader]
                 unknown failed: etcdserver: user name not found
                 users: [ann, root]
                 roles: [reader, root]
                 enable: done
-                nobody puts failed: INVALID_ARGUMENT: etcdserver: user name is empty
-                stranger reads failed: UNAUTHENTICATED
+                put without credentials failed: INVALID_ARGUMENT: etcdserver: user name is empty
+                get with wrong password failed: UNAUTHENTICATED
                 root puts: done
                 ann reads a: 0
                 ann puts a failed: PERMISSION_DENIED: etcdserver: permission denied
                 ann puts c: done
                 ann reads c failed: PERMISSION_DENIED: etcdserver: permission denied
                 ann adds a user failed: etcdserver: permission denied
-                forbid to read b failed: etcdserver: permission is not granted to the role
-                forbid to read: done
+                revoke missing permission failed: etcdserver: permission is not granted to the role
+                revoke read permission: done
                 ann reads a failed: PERMISSION_DENIED: etcdserver: permission denied
                 ann puts c: done
                 revoke reader: done
@@ -84,81 +84,90 @@ final class JetcdAuthIT {
                 users: [root]
                 roles: [root]
                 disable: done
-                anybody puts: done
+                put with auth disabled: done
                 """,
                 JetcdAuthIT::runAuthScenario);
     }
 
     private static void runAuthScenario(JetcdScenario scenario) {
         Auth auth = scenario.client().getAuthClient();
-        scenario.print("enable without root", auth.authEnable(), _ -> "done");
-        prepare(scenario, auth);
-        scenario.print("enable", auth.authEnable(), _ -> "done");
-        scenario.print("nobody puts", scenario.client().getKVClient().put(A, A), _ -> "done");
+        scenario.recordResponse("enable without root", auth.authEnable(), _ -> "done");
+        createUsersAndRoles(scenario, auth);
+        scenario.recordResponse("enable", auth.authEnable(), _ -> "done");
+        scenario.recordResponse(
+                "put without credentials", scenario.client().getKVClient().put(A, A), _ -> "done");
         try (Client root = client(scenario, ROOT, PASSWORD);
                 Client ann = client(scenario, ANN, PASSWORD);
                 Client wrongPassword = client(scenario, ANN, bytes("wrong"))) {
-            scenario.print("stranger reads", wrongPassword.getKVClient().get(A), _ -> "done");
-            scenario.print("root puts", root.getKVClient().put(C, C), _ -> "done");
+            scenario.recordResponse(
+                    "get with wrong password", wrongPassword.getKVClient().get(A), _ -> "done");
+            scenario.recordResponse("root puts", root.getKVClient().put(C, C), _ -> "done");
             accessKeys(scenario, ann.getKVClient());
-            scenario.print("ann adds a user", ann.getAuthClient().userAdd(A, A), _ -> "done");
+            scenario.recordResponse(
+                    "ann adds a user", ann.getAuthClient().userAdd(A, A), _ -> "done");
             revokePermissions(scenario, root.getAuthClient(), ann.getKVClient());
-            scenario.print("disable", root.getAuthClient().authDisable(), _ -> "done");
+            scenario.recordResponse("disable", root.getAuthClient().authDisable(), _ -> "done");
         }
-        scenario.print("anybody puts", scenario.client().getKVClient().put(A, A), _ -> "done");
+        scenario.recordResponse(
+                "put with auth disabled", scenario.client().getKVClient().put(A, A), _ -> "done");
     }
 
-    private static void prepare(JetcdScenario scenario, Auth auth) {
+    private static void createUsersAndRoles(JetcdScenario scenario, Auth auth) {
         for (ByteSequence user : new ByteSequence[] {ROOT, ANN}) {
-            scenario.print("add user " + user, auth.userAdd(user, PASSWORD), _ -> "done");
+            scenario.recordResponse("add user " + user, auth.userAdd(user, PASSWORD), _ -> "done");
         }
-        scenario.print("add user ann again", auth.userAdd(ANN, PASSWORD), _ -> "done");
+        scenario.recordResponse("add user ann again", auth.userAdd(ANN, PASSWORD), _ -> "done");
         for (ByteSequence role : new ByteSequence[] {ROOT, READER}) {
-            scenario.print("add role " + role, auth.roleAdd(role), _ -> "done");
+            scenario.recordResponse("add role " + role, auth.roleAdd(role), _ -> "done");
         }
-        scenario.print("grant root", auth.userGrantRole(ROOT, ROOT), _ -> "done");
-        scenario.print("grant reader", auth.userGrantRole(ANN, READER), _ -> "done");
-        scenario.print("grant unknown", auth.userGrantRole(ANN, A), _ -> "done");
-        scenario.print(
-                "permit to read", auth.roleGrantPermission(READER, A, C, Type.READ), _ -> "done");
-        scenario.print(
-                "permit to write",
+        scenario.recordResponse("grant root", auth.userGrantRole(ROOT, ROOT), _ -> "done");
+        scenario.recordResponse("grant reader", auth.userGrantRole(ANN, READER), _ -> "done");
+        scenario.recordResponse("grant unknown", auth.userGrantRole(ANN, A), _ -> "done");
+        scenario.recordResponse(
+                "grant read permission",
+                auth.roleGrantPermission(READER, A, C, Type.READ),
+                _ -> "done");
+        scenario.recordResponse(
+                "grant write permission",
                 auth.roleGrantPermission(READER, C, bytes("d"), Type.WRITE),
                 _ -> "done");
-        scenario.print("reader", auth.roleGet(READER), JetcdAuthIT::show);
-        scenario.print("ann", auth.userGet(ANN), AuthUserGetResponse::getRoles);
-        scenario.print("unknown", auth.userGet(A), AuthUserGetResponse::getRoles);
-        scenario.print("users", auth.userList(), AuthUserListResponse::getUsers);
-        scenario.print("roles", auth.roleList(), AuthRoleListResponse::getRoles);
+        scenario.recordResponse("reader", auth.roleGet(READER), JetcdAuthIT::format);
+        scenario.recordResponse("ann", auth.userGet(ANN), AuthUserGetResponse::getRoles);
+        scenario.recordResponse("unknown", auth.userGet(A), AuthUserGetResponse::getRoles);
+        scenario.recordResponse("users", auth.userList(), AuthUserListResponse::getUsers);
+        scenario.recordResponse("roles", auth.roleList(), AuthRoleListResponse::getRoles);
     }
 
     private static void accessKeys(JetcdScenario scenario, KV ann) {
-        scenario.print("ann reads a", ann.get(A), response -> response.getCount());
-        scenario.print("ann puts a", ann.put(A, A), _ -> "done");
-        scenario.print("ann puts c", ann.put(C, A), _ -> "done");
-        scenario.print("ann reads c", ann.get(C), response -> response.getCount());
+        scenario.recordResponse("ann reads a", ann.get(A), response -> response.getCount());
+        scenario.recordResponse("ann puts a", ann.put(A, A), _ -> "done");
+        scenario.recordResponse("ann puts c", ann.put(C, A), _ -> "done");
+        scenario.recordResponse("ann reads c", ann.get(C), response -> response.getCount());
     }
 
     private static void revokePermissions(JetcdScenario scenario, Auth root, KV ann) {
-        scenario.print(
-                "forbid to read b", root.roleRevokePermission(READER, bytes("b"), C), _ -> "done");
-        scenario.print("forbid to read", root.roleRevokePermission(READER, A, C), _ -> "done");
-        scenario.print("ann reads a", ann.get(A), response -> response.getCount());
-        scenario.print("ann puts c", ann.put(C, A), _ -> "done");
-        scenario.print("revoke reader", root.userRevokeRole(ANN, READER), _ -> "done");
-        scenario.print("ann puts c", ann.put(C, A), _ -> "done");
-        scenario.print("new password", root.userChangePassword(ANN, A), _ -> "done");
-        scenario.print("delete role", root.roleDelete(READER), _ -> "done");
-        scenario.print("delete user", root.userDelete(ANN), _ -> "done");
-        scenario.print("users", root.userList(), AuthUserListResponse::getUsers);
-        scenario.print("roles", root.roleList(), AuthRoleListResponse::getRoles);
+        scenario.recordResponse(
+                "revoke missing permission",
+                root.roleRevokePermission(READER, bytes("b"), C),
+                _ -> "done");
+        scenario.recordResponse(
+                "revoke read permission", root.roleRevokePermission(READER, A, C), _ -> "done");
+        scenario.recordResponse("ann reads a", ann.get(A), response -> response.getCount());
+        scenario.recordResponse("ann puts c", ann.put(C, A), _ -> "done");
+        scenario.recordResponse("revoke reader", root.userRevokeRole(ANN, READER), _ -> "done");
+        scenario.recordResponse("ann puts c", ann.put(C, A), _ -> "done");
+        scenario.recordResponse("new password", root.userChangePassword(ANN, A), _ -> "done");
+        scenario.recordResponse("delete role", root.roleDelete(READER), _ -> "done");
+        scenario.recordResponse("delete user", root.userDelete(ANN), _ -> "done");
+        scenario.recordResponse("users", root.userList(), AuthUserListResponse::getUsers);
+        scenario.recordResponse("roles", root.roleList(), AuthRoleListResponse::getRoles);
     }
 
     private static Client client(JetcdScenario scenario, ByteSequence user, ByteSequence password) {
         return Client.builder().endpoints(scenario.uri()).user(user).password(password).build();
     }
 
-    private static String show(AuthRoleGetResponse role) {
+    private static String format(AuthRoleGetResponse role) {
         return role.getPermissions().stream()
                 .map(permission ->
                         permission.getPermType()

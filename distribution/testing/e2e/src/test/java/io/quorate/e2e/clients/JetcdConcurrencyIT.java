@@ -39,61 +39,67 @@ public final class JetcdConcurrencyIT {
     @Tag("LK-05")
     @Tag("T14")
     void lockIsGrantedInRequestOrder() throws Exception {
-        JetcdScenario.check(
+        JetcdScenario.assertTranscript(
                 members,
                 """
                 first locks: n/OWN
                 first again: n/OWN
                 held: false false false
                 first unlocks: done
-                second has it: n/OWN
+                second acquires: n/OWN
                 held: false
-                third has it: n/OWN
+                third acquires: n/OWN
                 unlock unknown: done
                 third unlocks: done
-                fourth, its lease gone failed: UNKNOWN: mutex: session is expired
+                fourth with revoked lease failed: UNKNOWN: mutex: session is expired
                 lock with no such lease failed: UNKNOWN: etcdserver: requested lease not found
                 lock without lease: other/LEASE
                 """,
-                JetcdConcurrencyIT::locks);
+                JetcdConcurrencyIT::runLockScenario);
     }
 
-    public static void locks(JetcdScenario scenario) {
+    public static void runLockScenario(JetcdScenario scenario) {
         Lock locks = scenario.client().getLockClient();
-        long first = scenario.lease();
-        long second = scenario.lease();
-        long third = scenario.lease();
-        long fourth = scenario.lease();
-        print(scenario, "first locks", locks.lock(NAME, first), first);
-        print(scenario, "first again", locks.lock(NAME, first), first);
-        CompletableFuture<LockResponse> waiting = locks.lock(NAME, second);
-        await(scenario.event(key(second), EventType.PUT));
-        CompletableFuture<LockResponse> next = locks.lock(NAME, third);
-        await(scenario.event(key(third), EventType.PUT));
-        CompletableFuture<LockResponse> expiring = locks.lock(NAME, fourth);
-        await(scenario.event(key(fourth), EventType.PUT));
-        scenario.line("held: " + waiting.isDone() + " " + next.isDone() + " " + expiring.isDone());
-        scenario.print("first unlocks", locks.unlock(key(first)), _ -> "done");
-        print(scenario, "second has it", waiting, second);
+        long first = scenario.grantLease();
+        long second = scenario.grantLease();
+        long third = scenario.grantLease();
+        long fourth = scenario.grantLease();
+        recordLock(scenario, "first locks", locks.lock(NAME, first), first);
+        recordLock(scenario, "first again", locks.lock(NAME, first), first);
+        CompletableFuture<LockResponse> secondLock = locks.lock(NAME, second);
+        await(scenario.firstEvent(key(second), EventType.PUT));
+        CompletableFuture<LockResponse> thirdLock = locks.lock(NAME, third);
+        await(scenario.firstEvent(key(third), EventType.PUT));
+        CompletableFuture<LockResponse> fourthLock = locks.lock(NAME, fourth);
+        await(scenario.firstEvent(key(fourth), EventType.PUT));
+        scenario.recordLine(
+                "held: "
+                        + secondLock.isDone()
+                        + " "
+                        + thirdLock.isDone()
+                        + " "
+                        + fourthLock.isDone());
+        scenario.recordResponse("first unlocks", locks.unlock(key(first)), _ -> "done");
+        recordLock(scenario, "second acquires", secondLock, second);
         await(scenario.client().getLeaseClient().revoke(fourth));
-        scenario.line("held: " + next.isDone());
+        scenario.recordLine("held: " + thirdLock.isDone());
         await(scenario.client().getLeaseClient().revoke(second));
-        print(scenario, "third has it", next, third);
-        scenario.print("unlock unknown", locks.unlock(key(first)), _ -> "done");
-        scenario.print("third unlocks", locks.unlock(key(third)), _ -> "done");
+        recordLock(scenario, "third acquires", thirdLock, third);
+        scenario.recordResponse("unlock unknown", locks.unlock(key(first)), _ -> "done");
+        scenario.recordResponse("third unlocks", locks.unlock(key(third)), _ -> "done");
         // A waiter whose lease is revoked fails when it reaches the front of the queue, and never
         // gets the lock.
-        print(scenario, "fourth, its lease gone", expiring, fourth);
-        print(scenario, "lock with no such lease", locks.lock(NAME, first + 1), first + 1);
-        scenario.print(
+        recordLock(scenario, "fourth with revoked lease", fourthLock, fourth);
+        recordLock(scenario, "lock with no such lease", locks.lock(NAME, first + 1), first + 1);
+        scenario.recordResponse(
                 "lock without lease",
                 locks.lock(bytes("other"), 0),
                 response -> response.getKey().toString().replaceAll("/[0-9a-f]{8,16}$", "/LEASE"));
     }
 
-    private static void print(
+    private static void recordLock(
             JetcdScenario scenario, String label, Future<LockResponse> call, long lease) {
-        scenario.print(
+        scenario.recordResponse(
                 label,
                 call,
                 response -> response.getKey().toString().replace(suffix(lease), "/OWN"));
@@ -107,7 +113,7 @@ public final class JetcdConcurrencyIT {
     @Tag("EL-05")
     @Tag("EL-06")
     void candidatesBecomeLeaderInCampaignOrder() throws Exception {
-        JetcdScenario.check(
+        JetcdScenario.assertTranscript(
                 members,
                 """
                 no leader yet failed: NoLeaderException
@@ -129,47 +135,55 @@ public final class JetcdConcurrencyIT {
                 no leader left failed: NoLeaderException
                 observed nothing else: true
                 """,
-                JetcdConcurrencyIT::elections);
+                JetcdConcurrencyIT::runElectionScenario);
     }
 
-    public static void elections(JetcdScenario scenario) {
+    public static void runElectionScenario(JetcdScenario scenario) {
         Election elections = scenario.client().getElectionClient();
         Observer observer = new Observer();
-        long first = scenario.lease();
-        long second = scenario.lease();
-        long third = scenario.lease();
-        printLeader(scenario, "no leader yet", elections);
+        long first = scenario.grantLease();
+        long second = scenario.grantLease();
+        long third = scenario.grantLease();
+        recordLeader(scenario, "no leader yet", elections);
         elections.observe(NAME, observer);
         LeaderKey leader = await(elections.campaign(NAME, first, bytes("v1"))).getLeader();
-        scenario.line("first leads: " + show(leader, first));
-        printLeader(scenario, "leader", elections);
-        scenario.line("observed: " + observer.next());
-        CompletableFuture<CampaignResponse> next = elections.campaign(NAME, second, bytes("v2"));
-        await(scenario.event(key(second), EventType.PUT));
-        CompletableFuture<CampaignResponse> last = elections.campaign(NAME, third, bytes("v3"));
-        await(scenario.event(key(third), EventType.PUT));
-        scenario.line("elected: " + next.isDone() + " " + last.isDone());
-        scenario.print("first proclaims", elections.proclaim(leader, bytes("v1a")), _ -> "done");
-        scenario.line("observed: " + observer.next());
-        scenario.print("first resigns", elections.resign(leader), _ -> "done");
-        scenario.print("second leads", next, response -> show(response.getLeader(), second));
-        scenario.line("observed: " + observer.next());
-        scenario.print("first proclaims", elections.proclaim(leader, bytes("v1b")), _ -> "done");
-        scenario.print("first resigns again", elections.resign(leader), _ -> "done");
-        printLeader(scenario, "leader", elections);
+        scenario.recordLine("first leads: " + format(leader, first));
+        recordLeader(scenario, "leader", elections);
+        scenario.recordLine("observed: " + observer.next());
+        CompletableFuture<CampaignResponse> secondCampaign =
+                elections.campaign(NAME, second, bytes("v2"));
+        await(scenario.firstEvent(key(second), EventType.PUT));
+        CompletableFuture<CampaignResponse> thirdCampaign =
+                elections.campaign(NAME, third, bytes("v3"));
+        await(scenario.firstEvent(key(third), EventType.PUT));
+        scenario.recordLine("elected: " + secondCampaign.isDone() + " " + thirdCampaign.isDone());
+        scenario.recordResponse(
+                "first proclaims", elections.proclaim(leader, bytes("v1a")), _ -> "done");
+        scenario.recordLine("observed: " + observer.next());
+        scenario.recordResponse("first resigns", elections.resign(leader), _ -> "done");
+        scenario.recordResponse(
+                "second leads", secondCampaign, response -> format(response.getLeader(), second));
+        scenario.recordLine("observed: " + observer.next());
+        scenario.recordResponse(
+                "first proclaims", elections.proclaim(leader, bytes("v1b")), _ -> "done");
+        scenario.recordResponse("first resigns again", elections.resign(leader), _ -> "done");
+        recordLeader(scenario, "leader", elections);
         await(scenario.client().getLeaseClient().revoke(second));
-        scenario.print("third leads", last, response -> show(response.getLeader(), third));
-        scenario.line("observed: " + observer.next());
-        scenario.print("third resigns", elections.resign(await(last).getLeader()), _ -> "done");
-        printLeader(scenario, "no leader left", elections);
-        scenario.line("observed nothing else: " + observer.seen.isEmpty());
+        scenario.recordResponse(
+                "third leads", thirdCampaign, response -> format(response.getLeader(), third));
+        scenario.recordLine("observed: " + observer.next());
+        scenario.recordResponse(
+                "third resigns", elections.resign(await(thirdCampaign).getLeader()), _ -> "done");
+        recordLeader(scenario, "no leader left", elections);
+        scenario.recordLine("observed nothing else: " + observer.notifications.isEmpty());
     }
 
-    private static void printLeader(JetcdScenario scenario, String label, Election elections) {
-        scenario.print(label, elections.leader(NAME), response -> show(response.getKv()));
+    private static void recordLeader(JetcdScenario scenario, String label, Election elections) {
+        scenario.recordResponse(
+                label, elections.leader(NAME), response -> format(response.getKv()));
     }
 
-    private static String show(LeaderKey leader, long lease) {
+    private static String format(LeaderKey leader, long lease) {
         return "%s %s, revision %d, own lease %s"
                 .formatted(
                         leader.getName(),
@@ -178,7 +192,7 @@ public final class JetcdConcurrencyIT {
                         leader.getLease() == lease);
     }
 
-    private static String show(KeyValue kv) {
+    private static String format(KeyValue kv) {
         return "%s created %d mod %d"
                 .formatted(kv.getValue(), kv.getCreateRevision(), kv.getModRevision());
     }
@@ -194,26 +208,26 @@ public final class JetcdConcurrencyIT {
 
     /** Records an election observer's notifications in order. */
     private static final class Observer implements Election.Listener {
-        private final BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+        private final BlockingQueue<String> notifications = new LinkedBlockingQueue<>();
 
         @Override
         public void onNext(LeaderResponse response) {
-            seen.add(show(response.getKv()));
+            notifications.add(format(response.getKv()));
         }
 
         @Override
         public void onError(Throwable failure) {
-            seen.add("failed: " + failure);
+            notifications.add("failed: " + failure);
         }
 
         @Override
         public void onCompleted() {
-            seen.add("completed");
+            notifications.add("completed");
         }
 
         String next() {
             try {
-                return String.valueOf(seen.poll(60, TimeUnit.SECONDS));
+                return String.valueOf(notifications.poll(60, TimeUnit.SECONDS));
             } catch (InterruptedException e) {
                 throw new AssertionError(e);
             }

@@ -30,7 +30,7 @@ public final class JetcdLeaseIT {
     private static final ByteSequence A = bytes("a");
     private static final ByteSequence B = bytes("b");
     private static final LeaseOption WITH_KEYS = LeaseOption.builder().withAttachedKeys().build();
-    private static final long UNKNOWN = 0xdead;
+    private static final long UNKNOWN_LEASE = 0xdead;
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -43,16 +43,16 @@ public final class JetcdLeaseIT {
     @Tag("LE-07")
     @Tag("LE-10")
     void grantAndRevokeMatchEtcd() throws Exception {
-        JetcdScenario.check(
+        JetcdScenario.assertTranscript(
                 members,
                 """
                 grant 60: 60
                 grant 0: 2
                 grant too long failed: OUT_OF_RANGE: etcdserver: too large lease TTL
-                its keys: some of 60, keys [a, b]
-                its keys, unasked: some of 60, keys []
+                TTL with keys: some of 60, keys [a, b]
+                TTL without keys: some of 60, keys []
                 keep alive: 60
-                one put anew: some of 60, keys [a]
+                after detaching b: some of 60, keys [a]
                 revoke: 5
                 a: 0
                 b: 1
@@ -61,35 +61,41 @@ public final class JetcdLeaseIT {
                 revoke again failed: NOT_FOUND: etcdserver: requested lease not found
                 revoke unknown failed: NOT_FOUND: etcdserver: requested lease not found
                 """,
-                JetcdLeaseIT::grantsAndRevokes);
+                JetcdLeaseIT::runGrantAndRevokeScenario);
     }
 
-    public static void grantsAndRevokes(JetcdScenario scenario) {
+    public static void runGrantAndRevokeScenario(JetcdScenario scenario) {
         Lease leases = scenario.client().getLeaseClient();
         KV kv = scenario.client().getKVClient();
-        scenario.print("grant 60", leases.grant(60), LeaseGrantResponse::getTTL);
-        scenario.print("grant 0", leases.grant(0), LeaseGrantResponse::getTTL);
-        scenario.print("grant too long", leases.grant(9_000_000_001L), LeaseGrantResponse::getTTL);
-        long lease = scenario.lease();
-        PutOption attached = PutOption.builder().withLeaseId(lease).build();
-        await(kv.put(B, bytes("1"), attached));
-        await(kv.put(A, bytes("1"), attached));
-        scenario.print("its keys", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::show);
-        scenario.print(
-                "its keys, unasked",
+        scenario.recordResponse("grant 60", leases.grant(60), LeaseGrantResponse::getTTL);
+        scenario.recordResponse("grant 0", leases.grant(0), LeaseGrantResponse::getTTL);
+        scenario.recordResponse(
+                "grant too long", leases.grant(9_000_000_001L), LeaseGrantResponse::getTTL);
+        long lease = scenario.grantLease();
+        PutOption withLease = PutOption.builder().withLeaseId(lease).build();
+        await(kv.put(B, bytes("1"), withLease));
+        await(kv.put(A, bytes("1"), withLease));
+        scenario.recordResponse(
+                "TTL with keys", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
+        scenario.recordResponse(
+                "TTL without keys",
                 leases.timeToLive(lease, LeaseOption.DEFAULT),
-                JetcdLeaseIT::show);
-        scenario.print("keep alive", leases.keepAliveOnce(lease), LeaseKeepAliveResponse::getTTL);
+                JetcdLeaseIT::format);
+        scenario.recordResponse(
+                "keep alive", leases.keepAliveOnce(lease), LeaseKeepAliveResponse::getTTL);
         await(kv.put(B, bytes("2")));
-        scenario.print("one put anew", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::show);
-        scenario.print(
+        scenario.recordResponse(
+                "after detaching b", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
+        scenario.recordResponse(
                 "revoke", leases.revoke(lease), response -> response.getHeader().getRevision());
-        scenario.print("a", kv.get(A), response -> response.getCount());
-        scenario.print("b", kv.get(B), response -> response.getCount());
-        scenario.print("time to live", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::show);
-        scenario.print("keep alive", leases.keepAliveOnce(lease), LeaseKeepAliveResponse::getTTL);
-        scenario.print("revoke again", leases.revoke(lease), _ -> "done");
-        scenario.print("revoke unknown", leases.revoke(UNKNOWN), _ -> "done");
+        scenario.recordResponse("a", kv.get(A), response -> response.getCount());
+        scenario.recordResponse("b", kv.get(B), response -> response.getCount());
+        scenario.recordResponse(
+                "time to live", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
+        scenario.recordResponse(
+                "keep alive", leases.keepAliveOnce(lease), LeaseKeepAliveResponse::getTTL);
+        scenario.recordResponse("revoke again", leases.revoke(lease), _ -> "done");
+        scenario.recordResponse("revoke unknown", leases.revoke(UNKNOWN_LEASE), _ -> "done");
     }
 
     @Test
@@ -97,10 +103,10 @@ public final class JetcdLeaseIT {
     @Tag("LE-10")
     @Tag("WA-01")
     void leaseExpiresOnlyAfterKeepAliveStops() throws Exception {
-        JetcdScenario.check(
+        JetcdScenario.assertTranscript(
                 members,
                 """
-                five answers: true
+                five renewals: true
                 deleted: false, failed: false
                 kept: 1
                 left: DELETE 3
@@ -118,7 +124,7 @@ public final class JetcdLeaseIT {
         KV kv = scenario.client().getKVClient();
         long lease = await(leases.grant(10)).getID();
         await(kv.put(A, bytes("1"), PutOption.builder().withLeaseId(lease).build()));
-        CompletableFuture<WatchEvent> deleted = scenario.event(A, EventType.DELETE);
+        CompletableFuture<WatchEvent> deleted = scenario.firstEvent(A, EventType.DELETE);
         CountDownLatch renewals = new CountDownLatch(5);
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
         CloseableClient keepAlive =
@@ -128,12 +134,14 @@ public final class JetcdLeaseIT {
                                 .onNext(_ -> renewals.countDown())
                                 .onError(failure::complete)
                                 .build());
-        scenario.line("five answers: " + renewals.await(60, TimeUnit.SECONDS));
-        scenario.line("deleted: " + deleted.isDone() + ", failed: " + failure.isDone());
-        scenario.print("kept", kv.get(A), response -> response.getCount());
+        scenario.recordLine("five renewals: " + renewals.await(60, TimeUnit.SECONDS));
+        scenario.recordLine("deleted: " + deleted.isDone() + ", failed: " + failure.isDone());
+        scenario.recordResponse("kept", kv.get(A), response -> response.getCount());
         keepAlive.close();
-        scenario.print("left", deleted, event -> event.getEventType() + " " + revision(event));
-        scenario.print("time to live", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::show);
+        scenario.recordResponse(
+                "left", deleted, event -> event.getEventType() + " " + revision(event));
+        scenario.recordResponse(
+                "time to live", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
     }
 
     private static long revision(WatchEvent event) {
@@ -141,7 +149,7 @@ public final class JetcdLeaseIT {
     }
 
     /** Formats a response without the exact remaining TTL, and with its unordered keys sorted. */
-    private static String show(LeaseTimeToLiveResponse response) {
+    private static String format(LeaseTimeToLiveResponse response) {
         return "%s of %d, keys %s"
                 .formatted(
                         response.getTTL() < 0 ? "gone" : "some",

@@ -31,7 +31,7 @@ import java.util.concurrent.TimeUnit;
 final class JetcdMaintenanceIT {
     private static final ByteSequence A = bytes("a");
     private static final int HASH_BYTES = 32;
-    private static final long UNKNOWN = 0xdead;
+    private static final long UNKNOWN_MEMBER_ID = 0xdead;
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -46,7 +46,7 @@ final class JetcdMaintenanceIT {
     @Tag("MA-16")
     @Tag("MA-18")
     void maintenanceResponsesMatchEtcd() throws Exception {
-        JetcdScenario.check(
+        JetcdScenario.assertTranscript(
                 members,
                 """
                 status: 3.7, leads true, applied all true, term true, in use true, learner false, errors []
@@ -61,7 +61,7 @@ final class JetcdMaintenanceIT {
                 snapshot: true
                 snapshot is of whole pages true, of the right hash true
                 move leader to itself: done
-                move leader to nobody failed: etcdserver: bad leader transferee
+                move leader to unknown member failed: etcdserver: bad leader transferee
                 """,
                 JetcdMaintenanceIT::runMaintenance);
     }
@@ -70,29 +70,37 @@ final class JetcdMaintenanceIT {
         Maintenance maintenance = scenario.client().getMaintenanceClient();
         KV kv = scenario.client().getKVClient();
         for (String value : List.of("1", "2", "3")) await(kv.put(A, bytes(value)));
-        scenario.print(
-                "status", maintenance.statusMember(scenario.uri()), JetcdMaintenanceIT::show);
+        scenario.recordResponse(
+                "status", maintenance.statusMember(scenario.uri()), JetcdMaintenanceIT::format);
         for (long revision : new long[] {0, 3, 4, 5}) {
-            scenario.print(
+            scenario.recordResponse(
                     "hash at " + revision,
                     maintenance.hashKV(scenario.uri(), revision),
-                    JetcdMaintenanceIT::show);
+                    JetcdMaintenanceIT::format);
         }
         await(kv.compact(3));
-        scenario.print("hash", maintenance.hashKV(scenario.uri(), 0), JetcdMaintenanceIT::show);
-        scenario.print(
-                "hash at 2", maintenance.hashKV(scenario.uri(), 2), JetcdMaintenanceIT::show);
-        scenario.print("defragment", maintenance.defragmentMember(scenario.uri()), _ -> "done");
-        scenario.print("a", kv.get(A), response -> response.getKvs().getFirst().getValue());
+        scenario.recordResponse(
+                "hash", maintenance.hashKV(scenario.uri(), 0), JetcdMaintenanceIT::format);
+        scenario.recordResponse(
+                "hash at 2", maintenance.hashKV(scenario.uri(), 2), JetcdMaintenanceIT::format);
+        scenario.recordResponse(
+                "defragment", maintenance.defragmentMember(scenario.uri()), _ -> "done");
+        scenario.recordResponse(
+                "a", kv.get(A), response -> response.getKvs().getFirst().getValue());
         ByteArrayOutputStream file = new ByteArrayOutputStream();
-        scenario.print("snapshot", maintenance.snapshot(file), size -> size == file.size());
-        scenario.line("snapshot is " + describeSnapshot(file.toByteArray()));
-        long self = await(maintenance.statusMember(scenario.uri())).getHeader().getMemberId();
-        scenario.print("move leader to itself", maintenance.moveLeader(self), _ -> "done");
-        scenario.print("move leader to nobody", maintenance.moveLeader(UNKNOWN), _ -> "done");
+        scenario.recordResponse(
+                "snapshot", maintenance.snapshot(file), size -> size == file.size());
+        scenario.recordLine("snapshot is " + describeSnapshot(file.toByteArray()));
+        long memberId = await(maintenance.statusMember(scenario.uri())).getHeader().getMemberId();
+        scenario.recordResponse(
+                "move leader to itself", maintenance.moveLeader(memberId), _ -> "done");
+        scenario.recordResponse(
+                "move leader to unknown member",
+                maintenance.moveLeader(UNKNOWN_MEMBER_ID),
+                _ -> "done");
     }
 
-    private static String show(StatusResponse status) {
+    private static String format(StatusResponse status) {
         return "%s, leads %s, applied all %s, term %s, in use %s, learner %s, errors %s"
                 .formatted(
                         status.getVersion().replaceAll("\\.[0-9]+$", ""),
@@ -105,7 +113,7 @@ final class JetcdMaintenanceIT {
                         status.getErrorList());
     }
 
-    private static String show(HashKVResponse hash) {
+    private static String format(HashKVResponse hash) {
         return "%08x compacted %d at %d"
                 .formatted(hash.getHash(), hash.getCompacted(), hash.getHeader().getRevision());
     }
@@ -128,7 +136,7 @@ final class JetcdMaintenanceIT {
     @Tag("MA-08")
     @Tag("MA-10")
     void noSpaceAlarmRejectsWritesUntilDisarmed() throws Exception {
-        JetcdScenario.check(
+        JetcdScenario.assertTranscript(
                 members,
                 """
                 alarms: []
@@ -137,49 +145,51 @@ final class JetcdMaintenanceIT {
                 own alarm: true
                 errors: [memberID:SELF alarm:NOSPACE]
                 put failed: RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded
-                put, freed but armed failed: RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded
+                put before disarm failed: RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded
                 disarm: [NOSPACE]
                 disarm again: []
                 alarms: []
                 put: done
                 """,
-                JetcdMaintenanceIT::fillsAndDisarms,
+                JetcdMaintenanceIT::runNoSpaceScenario,
                 "--quota-backend-bytes=4194304");
     }
 
-    private static void fillsAndDisarms(JetcdScenario scenario) throws Exception {
+    private static void runNoSpaceScenario(JetcdScenario scenario) throws Exception {
         Maintenance maintenance = scenario.client().getMaintenanceClient();
         KV kv = scenario.client().getKVClient();
-        scenario.print("alarms", maintenance.listAlarms(), JetcdMaintenanceIT::show);
-        scenario.line("filled: " + fill(kv));
+        scenario.recordResponse("alarms", maintenance.listAlarms(), JetcdMaintenanceIT::format);
+        scenario.recordLine("filled: " + fill(kv));
         // If the last put exceeded the quota only at apply time, the alarm is raised after its
         // response.
         io.quorate.e2e.framework.Cluster.await(
                 () -> !await(maintenance.listAlarms()).getAlarms().isEmpty(), () -> ": no alarm");
         AlarmMember alarm = await(maintenance.listAlarms()).getAlarms().getFirst();
         StatusResponse status = await(maintenance.statusMember(scenario.uri()));
-        long self = status.getHeader().getMemberId();
-        scenario.print("alarms", maintenance.listAlarms(), JetcdMaintenanceIT::show);
-        scenario.line("own alarm: " + (alarm.getMemberId() == self));
+        long memberId = status.getHeader().getMemberId();
+        scenario.recordResponse("alarms", maintenance.listAlarms(), JetcdMaintenanceIT::format);
+        scenario.recordLine("own alarm: " + (alarm.getMemberId() == memberId));
         // Go's protobuf library deliberately prints one or two spaces at random.
-        scenario.line(
+        scenario.recordLine(
                 "errors: "
                         + status.getErrorList()
                                 .toString()
-                                .replace(Long.toUnsignedString(self), "SELF")
+                                .replace(Long.toUnsignedString(memberId), "SELF")
                                 .replace("  ", " "));
         long revision =
                 await(kv.delete(A, DeleteOption.builder().isPrefix(true).build()))
                         .getHeader()
                         .getRevision();
-        scenario.print("put", kv.put(A, A), _ -> "done");
+        scenario.recordResponse("put", kv.put(A, A), _ -> "done");
         await(kv.compact(revision));
         await(maintenance.defragmentMember(scenario.uri()));
-        scenario.print("put, freed but armed", kv.put(A, A), _ -> "done");
-        scenario.print("disarm", maintenance.alarmDisarm(alarm), JetcdMaintenanceIT::show);
-        scenario.print("disarm again", maintenance.alarmDisarm(alarm), JetcdMaintenanceIT::show);
-        scenario.print("alarms", maintenance.listAlarms(), JetcdMaintenanceIT::show);
-        scenario.print("put", kv.put(A, A), _ -> "done");
+        scenario.recordResponse("put before disarm", kv.put(A, A), _ -> "done");
+        scenario.recordResponse(
+                "disarm", maintenance.alarmDisarm(alarm), JetcdMaintenanceIT::format);
+        scenario.recordResponse(
+                "disarm again", maintenance.alarmDisarm(alarm), JetcdMaintenanceIT::format);
+        scenario.recordResponse("alarms", maintenance.listAlarms(), JetcdMaintenanceIT::format);
+        scenario.recordResponse("put", kv.put(A, A), _ -> "done");
     }
 
     /** Puts until a put is rejected, and returns the error message. */
@@ -195,7 +205,7 @@ final class JetcdMaintenanceIT {
         return "never";
     }
 
-    private static List<String> show(AlarmResponse response) {
+    private static List<String> format(AlarmResponse response) {
         return response.getAlarms().stream().map(alarm -> alarm.getAlarmType().name()).toList();
     }
 
@@ -210,7 +220,7 @@ final class JetcdMaintenanceIT {
     @Tag("CL-11")
     @Tag("CL-14")
     void learnerMembershipChangesMatchEtcd() throws Exception {
-        JetcdScenario.check(
+        JetcdScenario.assertTranscript(
                 members,
                 """
                 members: [m1 peers 1 clients 1 learner false]
@@ -220,58 +230,60 @@ final class JetcdMaintenanceIT {
                 add a taken URL failed: etcdserver: Peer URLs already exists
                 add a second failed: etcdserver: too many learner members in cluster
                 promote failed: etcdserver: can only promote a learner member which is in sync with leader
-                promote nobody failed: etcdserver: member not found
+                promote unknown member failed: etcdserver: member not found
                 update: done
                 members: [m1 peers 1 clients 1 learner false, unstarted [http://127.0.0.1:2] clients [] learner true]
                 remove: done
                 remove again failed: etcdserver: member not found
                 members: [m1 peers 1 clients 1 learner false]
                 """,
-                JetcdMaintenanceIT::changesMembers);
+                JetcdMaintenanceIT::runMembershipScenario);
     }
 
-    private static void changesMembers(JetcdScenario scenario) throws Exception {
+    private static void runMembershipScenario(JetcdScenario scenario) throws Exception {
         Cluster cluster = scenario.client().getClusterClient();
-        URI learner = URI.create("http://127.0.0.1:1");
-        URI moved = URI.create("http://127.0.0.1:2");
-        printList(scenario, cluster);
-        scenario.print(
+        URI learnerUrl = URI.create("http://127.0.0.1:1");
+        URI updatedUrl = URI.create("http://127.0.0.1:2");
+        recordMemberList(scenario, cluster);
+        scenario.recordResponse(
                 "add a bad URL",
                 cluster.addMember(List.of(URI.create("http://127.0.0.1:1/path")), true),
-                response -> show(response.getMember()));
-        Member added = await(cluster.addMember(List.of(learner), true)).getMember();
-        scenario.line("added: " + show(added));
-        printList(scenario, cluster);
-        scenario.print(
+                response -> format(response.getMember()));
+        Member added = await(cluster.addMember(List.of(learnerUrl), true)).getMember();
+        scenario.recordLine("added: " + format(added));
+        recordMemberList(scenario, cluster);
+        scenario.recordResponse(
                 "add a taken URL",
                 cluster.addMember(List.of(URI.create(scenario.peerUri())), true),
-                response -> show(response.getMember()));
-        scenario.print(
+                response -> format(response.getMember()));
+        scenario.recordResponse(
                 "add a second",
-                cluster.addMember(List.of(moved), true),
-                response -> show(response.getMember()));
-        scenario.print("promote", cluster.promoteMember(added.getId()), _ -> "done");
-        scenario.print("promote nobody", cluster.promoteMember(UNKNOWN), _ -> "done");
-        scenario.print("update", cluster.updateMember(added.getId(), List.of(moved)), _ -> "done");
-        printList(scenario, cluster);
-        scenario.print("remove", cluster.removeMember(added.getId()), _ -> "done");
-        scenario.print("remove again", cluster.removeMember(added.getId()), _ -> "done");
-        printList(scenario, cluster);
+                cluster.addMember(List.of(updatedUrl), true),
+                response -> format(response.getMember()));
+        scenario.recordResponse("promote", cluster.promoteMember(added.getId()), _ -> "done");
+        scenario.recordResponse(
+                "promote unknown member", cluster.promoteMember(UNKNOWN_MEMBER_ID), _ -> "done");
+        scenario.recordResponse(
+                "update", cluster.updateMember(added.getId(), List.of(updatedUrl)), _ -> "done");
+        recordMemberList(scenario, cluster);
+        scenario.recordResponse("remove", cluster.removeMember(added.getId()), _ -> "done");
+        scenario.recordResponse("remove again", cluster.removeMember(added.getId()), _ -> "done");
+        recordMemberList(scenario, cluster);
     }
 
-    private static void printList(JetcdScenario scenario, Cluster cluster) {
-        scenario.print(
+    private static void recordMemberList(JetcdScenario scenario, Cluster cluster) {
+        scenario.recordResponse(
                 "members",
                 cluster.listMember(),
                 response ->
                         response.getMembers().stream()
-                                .map(JetcdMaintenanceIT::show)
+                                .map(JetcdMaintenanceIT::format)
                                 .sorted()
                                 .toList());
     }
 
     /** Formats a member. The URLs of a started member vary per run, so they are only counted. */
-    private static String show(Member member) {
+    private static String format(Member member) {
         return member.getName().isEmpty()
                 ? "unstarted %s clients %s learner %s"
                         .formatted(member.getPeerURIs(), member.getClientURIs(), member.isLearner())

@@ -51,7 +51,7 @@ public final class JetcdScenario {
      * Runs the steps against a new Quorate member and a new etcd member, both started with the
      * flags, and asserts both transcripts.
      */
-    static void check(Members members, String expected, Steps steps, String... flags)
+    static void assertTranscript(Members members, String expected, Steps steps, String... flags)
             throws Exception {
         assertEquals(expected, run(members, "ours", Binaries.quorate(), steps, flags), "ours");
         assertEquals(expected, run(members, "real", Binaries.etcd37(), steps, flags), "etcd");
@@ -71,7 +71,7 @@ public final class JetcdScenario {
     /**
      * Runs the steps against a running server and returns the transcript.
      *
-     * @param firstRevision the revision from which {@link #event} watches
+     * @param firstRevision the revision from which {@link #firstEvent} watches
      */
     public static String run(Member member, Client client, long firstRevision, Steps steps)
             throws Exception {
@@ -98,12 +98,12 @@ public final class JetcdScenario {
         return member.peerUrl();
     }
 
-    void line(String line) {
+    void recordLine(String line) {
         lines.add(line);
     }
 
     /** Waits for a response, and records it or the error message. */
-    <T> void print(String label, Future<T> call, Function<T, Object> format) {
+    <T> void recordResponse(String label, Future<T> call, Function<T, Object> format) {
         try {
             lines.add(label + ": " + format.apply(call.get(TIMEOUT_SECONDS, TimeUnit.SECONDS)));
         } catch (ExecutionException e) {
@@ -126,7 +126,7 @@ public final class JetcdScenario {
     }
 
     /** Returns a future for the first past or future event of this type on a key. */
-    CompletableFuture<WatchEvent> event(ByteSequence key, WatchEvent.EventType kind) {
+    CompletableFuture<WatchEvent> firstEvent(ByteSequence key, WatchEvent.EventType kind) {
         CompletableFuture<WatchEvent> first = new CompletableFuture<>();
         Watch.Watcher watcher =
                 client.getWatchClient()
@@ -145,7 +145,7 @@ public final class JetcdScenario {
     }
 
     /** Grants a lease of 60 seconds and returns its ID. */
-    long lease() {
+    long grantLease() {
         return await(client.getLeaseClient().grant(TIMEOUT_SECONDS)).getID();
     }
 

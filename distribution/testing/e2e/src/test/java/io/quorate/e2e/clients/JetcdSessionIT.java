@@ -70,44 +70,44 @@ public final class JetcdSessionIT {
 
     /** Runs the session on a store at revision 1 and returns a line for each response. */
     public static List<String> session(Client client) {
-        Printer printer = new Printer(client.getKVClient());
-        puts(printer);
-        gets(printer);
-        txns(printer);
-        deletes(printer);
-        compactions(printer);
-        return printer.lines;
+        ResponseRecorder recorder = new ResponseRecorder(client.getKVClient());
+        puts(recorder);
+        gets(recorder);
+        txns(recorder);
+        deletes(recorder);
+        compactions(recorder);
+        return recorder.lines;
     }
 
-    private static void puts(Printer printer) {
-        printer.print("put", kv -> kv.put(A, bytes("1")));
-        printer.print("put prev", kv -> kv.put(A, bytes("2"), put().withPrevKV().build()));
-        printer.print("put empty", kv -> kv.put(B, ByteSequence.EMPTY));
-        printer.print("put bytes", kv -> kv.put(ZERO, ByteSequence.from(new byte[] {-1, 0, 1})));
-        printer.print(
+    private static void puts(ResponseRecorder recorder) {
+        recorder.record("put", kv -> kv.put(A, bytes("1")));
+        recorder.record("put prev", kv -> kv.put(A, bytes("2"), put().withPrevKV().build()));
+        recorder.record("put empty", kv -> kv.put(B, ByteSequence.EMPTY));
+        recorder.record("put bytes", kv -> kv.put(ZERO, ByteSequence.from(new byte[] {-1, 0, 1})));
+        recorder.record(
                 "put unknown lease",
                 kv -> kv.put(C, bytes("1"), put().withLeaseId(UNKNOWN_LEASE).build()));
-        printer.print("put no key", kv -> kv.put(ByteSequence.EMPTY, A));
+        recorder.record("put no key", kv -> kv.put(ByteSequence.EMPTY, A));
         for (String key : List.of("p/1", "p/2", "p/3", "q")) {
-            printer.print("put " + key, kv -> kv.put(bytes(key), bytes("v" + key.length())));
+            recorder.record("put " + key, kv -> kv.put(bytes(key), bytes("v" + key.length())));
         }
-        printer.print("put again", kv -> kv.put(bytes("p/2"), bytes("other")));
+        recorder.record("put again", kv -> kv.put(bytes("p/2"), bytes("other")));
         // Exceeds the request size limit, but not the gRPC message limit.
-        printer.print("put large", kv -> kv.put(A, ByteSequence.from(new byte[1_700_000])));
+        recorder.record("put large", kv -> kv.put(A, ByteSequence.from(new byte[1_700_000])));
     }
 
-    private static void gets(Printer printer) {
-        printer.print("get", kv -> kv.get(A));
-        printer.print("get missing", kv -> kv.get(bytes("missing")));
-        printer.print("get no key", kv -> kv.get(ByteSequence.EMPTY));
-        printer.print("get range", kv -> kv.get(A, get().withRange(bytes("p/2")).build()));
-        printer.print("get all", kv -> kv.get(ZERO, get().withRange(ZERO).build()));
-        printer.print("get backwards", kv -> kv.get(B, get().withRange(A).build()));
-        printer.print("get prefix", kv -> kv.get(bytes("p/"), get().isPrefix(true).build()));
-        printer.print(
+    private static void gets(ResponseRecorder recorder) {
+        recorder.record("get", kv -> kv.get(A));
+        recorder.record("get missing", kv -> kv.get(bytes("missing")));
+        recorder.record("get no key", kv -> kv.get(ByteSequence.EMPTY));
+        recorder.record("get range", kv -> kv.get(A, get().withRange(bytes("p/2")).build()));
+        recorder.record("get all", kv -> kv.get(ZERO, get().withRange(ZERO).build()));
+        recorder.record("get backwards", kv -> kv.get(B, get().withRange(A).build()));
+        recorder.record("get prefix", kv -> kv.get(bytes("p/"), get().isPrefix(true).build()));
+        recorder.record(
                 "get limit", kv -> kv.get(bytes("p/"), get().isPrefix(true).withLimit(2).build()));
         for (long revision : new long[] {-1, 1, 2, 3, 8, 9, 10, 1000}) {
-            printer.print(
+            recorder.record(
                     "get at " + revision,
                     kv -> kv.get(A, get().withRevision(revision).withRange(ZERO).build()));
         }
@@ -115,7 +115,7 @@ public final class JetcdSessionIT {
             // Versions and values have ties, whose order is unspecified.
             boolean unique = target != SortTarget.VERSION && target != SortTarget.VALUE;
             for (SortOrder order : SortOrder.values()) {
-                printer.print(
+                recorder.record(
                         "get sorted " + target + " " + order,
                         kv ->
                                 kv.get(
@@ -127,12 +127,12 @@ public final class JetcdSessionIT {
                                                 .build()));
             }
         }
-        printer.print(
+        recorder.record(
                 "get keys", kv -> kv.get(A, get().withRange(ZERO).withKeysOnly(true).build()));
-        printer.print(
+        recorder.record(
                 "get count", kv -> kv.get(A, get().withRange(ZERO).withCountOnly(true).build()));
-        printer.print("get serializable", kv -> kv.get(A, get().withSerializable(true).build()));
-        printer.print(
+        recorder.record("get serializable", kv -> kv.get(A, get().withSerializable(true).build()));
+        recorder.record(
                 "get by revisions",
                 kv ->
                         kv.get(
@@ -145,8 +145,8 @@ public final class JetcdSessionIT {
                                         .build()));
     }
 
-    private static void txns(Printer printer) {
-        printer.print("txn empty", kv -> kv.txn().commit());
+    private static void txns(ResponseRecorder recorder) {
+        recorder.record("txn empty", kv -> kv.txn().commit());
         for (Cmp.Op op : Cmp.Op.values()) {
             for (CmpTarget<?> target :
                     List.of(
@@ -155,8 +155,8 @@ public final class JetcdSessionIT {
                             CmpTarget.createRevision(2),
                             CmpTarget.modRevision(3))) {
                 String name = "txn " + op + " " + target.getTarget();
-                printer.print(name, kv -> kv.txn().If(new Cmp(A, op, target)).commit());
-                printer.print(
+                recorder.record(name, kv -> kv.txn().If(new Cmp(A, op, target)).commit());
+                recorder.record(
                         name + " of a missing key",
                         kv -> kv.txn().If(new Cmp(bytes("missing"), op, target)).commit());
             }
@@ -164,57 +164,62 @@ public final class JetcdSessionIT {
         Op getA = Op.get(A, GetOption.DEFAULT);
         Op putC = Op.put(C, bytes("c"), put().withPrevKV().build());
         Op deleteP = Op.delete(bytes("p/1"), DeleteOption.builder().withPrevKV(true).build());
-        Cmp holds = new Cmp(A, Cmp.Op.EQUAL, CmpTarget.value(bytes("2")));
-        Cmp fails = new Cmp(A, Cmp.Op.LESS, CmpTarget.version(1));
-        printer.print("txn then", kv -> kv.txn().If(holds).Then(getA, putC).Else(deleteP).commit());
-        printer.print("txn else", kv -> kv.txn().If(fails).Then(getA).Else(deleteP, getA).commit());
-        printer.print("txn both", kv -> kv.txn().If(holds, fails).Then(putC).Else(getA).commit());
-        printer.print("txn put twice", kv -> kv.txn().Then(putC, putC).commit());
-        printer.print(
+        Cmp trueCompare = new Cmp(A, Cmp.Op.EQUAL, CmpTarget.value(bytes("2")));
+        Cmp falseCompare = new Cmp(A, Cmp.Op.LESS, CmpTarget.version(1));
+        recorder.record(
+                "txn then", kv -> kv.txn().If(trueCompare).Then(getA, putC).Else(deleteP).commit());
+        recorder.record(
+                "txn else",
+                kv -> kv.txn().If(falseCompare).Then(getA).Else(deleteP, getA).commit());
+        recorder.record(
+                "txn both",
+                kv -> kv.txn().If(trueCompare, falseCompare).Then(putC).Else(getA).commit());
+        recorder.record("txn put twice", kv -> kv.txn().Then(putC, putC).commit());
+        recorder.record(
                 "txn put and delete",
                 kv -> kv.txn().Then(putC, Op.delete(C, DeleteOption.DEFAULT)).commit());
-        printer.print(
+        recorder.record(
                 "txn in a txn",
                 kv ->
                         kv.txn()
                                 .Then(
                                         putC,
                                         Op.txn(
-                                                new Cmp[] {holds},
+                                                new Cmp[] {trueCompare},
                                                 new Op[] {Op.get(C, GetOption.DEFAULT)},
                                                 new Op[] {getA}))
                                 .commit());
-        printer.print(
+        recorder.record(
                 "txn in the future",
                 kv -> kv.txn().Then(putC, Op.get(A, get().withRevision(1000).build())).commit());
-        Op[] many = new Op[129];
-        java.util.Arrays.fill(many, getA);
-        printer.print("txn of too many", kv -> kv.txn().Then(many).commit());
-        printer.print("after all", kv -> kv.get(A, get().withRange(ZERO).build()));
+        Op[] tooManyOps = new Op[129];
+        java.util.Arrays.fill(tooManyOps, getA);
+        recorder.record("txn of too many", kv -> kv.txn().Then(tooManyOps).commit());
+        recorder.record("after all", kv -> kv.get(A, get().withRange(ZERO).build()));
     }
 
-    private static void deletes(Printer printer) {
-        printer.print("delete missing", kv -> kv.delete(bytes("missing")));
-        printer.print("delete no key", kv -> kv.delete(ByteSequence.EMPTY));
-        printer.print("delete", kv -> kv.delete(B));
-        printer.print("delete prev", kv -> kv.delete(C, delete().withPrevKV(true).build()));
-        printer.print(
+    private static void deletes(ResponseRecorder recorder) {
+        recorder.record("delete missing", kv -> kv.delete(bytes("missing")));
+        recorder.record("delete no key", kv -> kv.delete(ByteSequence.EMPTY));
+        recorder.record("delete", kv -> kv.delete(B));
+        recorder.record("delete prev", kv -> kv.delete(C, delete().withPrevKV(true).build()));
+        recorder.record(
                 "delete prefix",
                 kv -> kv.delete(bytes("p/"), delete().isPrefix(true).withPrevKV(true).build()));
-        printer.print("delete all", kv -> kv.delete(A, delete().withRange(ZERO).build()));
-        printer.print("put after", kv -> kv.put(A, bytes("new")));
-        printer.print("get after", kv -> kv.get(A, get().withRange(ZERO).build()));
+        recorder.record("delete all", kv -> kv.delete(A, delete().withRange(ZERO).build()));
+        recorder.record("put after", kv -> kv.put(A, bytes("new")));
+        recorder.record("get after", kv -> kv.get(A, get().withRange(ZERO).build()));
     }
 
-    private static void compactions(Printer printer) {
+    private static void compactions(ResponseRecorder recorder) {
         for (long revision : new long[] {5, 5, 4, 1000, 6}) {
-            printer.print("compact " + revision, kv -> kv.compact(revision));
+            recorder.record("compact " + revision, kv -> kv.compact(revision));
         }
         CompactOption physical = CompactOption.builder().withCompactPhysical(true).build();
-        printer.print("compact physical", kv -> kv.compact(7, physical));
-        printer.print("get at 6", kv -> kv.get(A, get().withRevision(6).build()));
-        printer.print("get at 7", kv -> kv.get(A, get().withRevision(7).build()));
-        printer.print(
+        recorder.record("compact physical", kv -> kv.compact(7, physical));
+        recorder.record("get at 6", kv -> kv.get(A, get().withRevision(6).build()));
+        recorder.record("get at 7", kv -> kv.get(A, get().withRevision(7).build()));
+        recorder.record(
                 "txn at 6", kv -> kv.txn().Then(Op.get(A, get().withRevision(6).build())).commit());
     }
 
@@ -235,20 +240,20 @@ public final class JetcdSessionIT {
     }
 
     /** Sends requests one at a time and records one line for each. */
-    private static final class Printer {
+    private static final class ResponseRecorder {
         private static final int TIMEOUT_SECONDS = 60;
 
         private final KV kv;
         private final List<String> lines = new ArrayList<>();
 
-        Printer(KV kv) {
+        ResponseRecorder(KV kv) {
             this.kv = kv;
         }
 
-        void print(String label, Function<KV, CompletableFuture<? extends Response>> call) {
+        void record(String label, Function<KV, CompletableFuture<? extends Response>> call) {
             String response;
             try {
-                response = show(call.apply(kv).get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+                response = format(call.apply(kv).get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
             } catch (ExecutionException e) {
                 response = "failed: " + e.getCause().getMessage();
             } catch (Exception e) {
@@ -257,50 +262,50 @@ public final class JetcdSessionIT {
             lines.add(label + ": " + response);
         }
 
-        private static String show(Response response) {
+        private static String format(Response response) {
             String details =
                     switch (response) {
                         case PutResponse put ->
-                                put.hasPrevKv() ? "prev " + show(put.getPrevKv()) : "";
+                                put.hasPrevKv() ? "prev " + format(put.getPrevKv()) : "";
                         case GetResponse get ->
                                 "%s more=%s count=%d"
                                         .formatted(
-                                                show(get.getKvs()), get.isMore(), get.getCount());
+                                                format(get.getKvs()), get.isMore(), get.getCount());
                         case DeleteResponse delete ->
-                                delete.getDeleted() + " prev " + show(delete.getPrevKvs());
+                                delete.getDeleted() + " prev " + format(delete.getPrevKvs());
                         case TxnResponse txn ->
                                 "%s puts %s gets %s deletes %s txns %s"
                                         .formatted(
                                                 txn.isSucceeded(),
-                                                all(txn.getPutResponses()),
-                                                all(txn.getGetResponses()),
-                                                all(txn.getDeleteResponses()),
-                                                all(txn.getTxnResponses()));
+                                                formatAll(txn.getPutResponses()),
+                                                formatAll(txn.getGetResponses()),
+                                                formatAll(txn.getDeleteResponses()),
+                                                formatAll(txn.getTxnResponses()));
                         default -> "";
                     };
             return "revision %d %s".formatted(response.getHeader().getRevision(), details);
         }
 
-        private static List<String> all(List<? extends Response> responses) {
-            return responses.stream().map(Printer::show).toList();
+        private static List<String> formatAll(List<? extends Response> responses) {
+            return responses.stream().map(ResponseRecorder::format).toList();
         }
 
-        private static List<String> show(List<KeyValue> kvs) {
-            return kvs.stream().map(Printer::show).toList();
+        private static List<String> format(List<KeyValue> kvs) {
+            return kvs.stream().map(ResponseRecorder::format).toList();
         }
 
-        private static String show(KeyValue kv) {
+        private static String format(KeyValue kv) {
             return "%s=%s (create %d, mod %d, version %d, lease %d)"
                     .formatted(
-                            printable(kv.getKey()),
-                            printable(kv.getValue()),
+                            toHex(kv.getKey()),
+                            toHex(kv.getValue()),
                             kv.getCreateRevision(),
                             kv.getModRevision(),
                             kv.getVersion(),
                             kv.getLease());
         }
 
-        private static String printable(ByteSequence bytes) {
+        private static String toHex(ByteSequence bytes) {
             return java.util.HexFormat.of().formatHex(bytes.getBytes());
         }
     }

@@ -53,10 +53,11 @@ public final class JetcdWatchIT {
     /**
      * Runs the session on an empty store and returns a line for each event.
      *
-     * @param admin may compact
-     * @param base the number of revisions that earlier writes have used
+     * @param admin a client that is permitted to compact
+     * @param baseRevision the number of revisions that earlier writes have used
      */
-    public static List<String> session(Client client, KV admin, long base) throws Exception {
+    public static List<String> session(Client client, KV admin, long baseRevision)
+            throws Exception {
         KV kv = client.getKVClient();
         List<String> lines = new ArrayList<>();
         put(kv, "a", "1");
@@ -65,13 +66,14 @@ public final class JetcdWatchIT {
         put(kv, "b", "1");
         put(kv, "a", "3");
         put(kv, "z", END);
-        var all = WatchOption.builder().withRange(bytes("zz"));
-        lines.addAll(watch(client, all.withRevision(base + 1).build()));
-        lines.addAll(watch(client, all.withRevision(base + 3).withPrevKV(true).build()));
-        lines.addAll(watch(client, all.withNoPut(false).withNoDelete(true).build()));
-        admin.compact(base + 4).get();
-        lines.addAll(watch(client, all.withRevision(base + 4).build()));
-        lines.addAll(watch(client, all.withRevision(base + 2).build()));
+        var options = WatchOption.builder().withRange(bytes("zz"));
+        lines.addAll(watch(client, options.withRevision(baseRevision + 1).build()));
+        lines.addAll(
+                watch(client, options.withRevision(baseRevision + 3).withPrevKV(true).build()));
+        lines.addAll(watch(client, options.withNoPut(false).withNoDelete(true).build()));
+        admin.compact(baseRevision + 4).get();
+        lines.addAll(watch(client, options.withRevision(baseRevision + 4).build()));
+        lines.addAll(watch(client, options.withRevision(baseRevision + 2).build()));
         return lines;
     }
 
@@ -81,7 +83,7 @@ public final class JetcdWatchIT {
 
     /** Collects events until the end marker arrives or the watch fails. */
     private static List<String> watch(Client client, WatchOption option) throws Exception {
-        BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+        BlockingQueue<String> receivedLines = new LinkedBlockingQueue<>();
         List<String> lines = new ArrayList<>();
         try (Watch.Watcher _ =
                 client.getWatchClient()
@@ -89,18 +91,18 @@ public final class JetcdWatchIT {
                                 bytes("a"),
                                 option,
                                 Watch.listener(
-                                        response -> print(response, seen),
-                                        failure -> seen.add(print(failure))))) {
+                                        response -> format(response, receivedLines),
+                                        failure -> receivedLines.add(format(failure))))) {
             String line;
             do {
-                line = seen.poll(60, TimeUnit.SECONDS);
+                line = receivedLines.poll(60, TimeUnit.SECONDS);
                 lines.add(line);
             } while (line != null && !line.contains("=" + END) && !line.startsWith("failed"));
         }
         return lines;
     }
 
-    private static void print(WatchResponse response, BlockingQueue<String> lines) {
+    private static void format(WatchResponse response, BlockingQueue<String> lines) {
         for (WatchEvent event : response.getEvents()) {
             lines.add(
                     "%s %s=%s created %d mod %d version %d was %s"
@@ -117,7 +119,7 @@ public final class JetcdWatchIT {
         }
     }
 
-    private static String print(Throwable failure) {
+    private static String format(Throwable failure) {
         return failure instanceof CompactedException compacted
                 ? "failed: compacted " + compacted.getCompactedRevision()
                 : "failed: " + failure;

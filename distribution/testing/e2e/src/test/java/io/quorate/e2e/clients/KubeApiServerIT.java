@@ -61,7 +61,7 @@ final class KubeApiServerIT {
     /** Runs the workload and returns the objects that exist at the end. */
     private List<String> run(String store, Path executable, Certificates certificates)
             throws Exception {
-        Cluster cluster = cluster(executable, certificates);
+        Cluster cluster = startCluster(executable, certificates);
         String endpoints =
                 NAMES.stream()
                         .map(name -> cluster.member(name).endpoint())
@@ -73,20 +73,20 @@ final class KubeApiServerIT {
                         program, members.newDirectory("apiserver"), certificates, endpoints)) {
             server.awaitReady();
             System.out.printf(
-                    "%s: the API server is ready after %.1f s%n", store, seconds(startNanos));
-            Map<String, Item> confirmed = runWorkload(store, server, cluster);
+                    "%s: the API server is ready after %.1f s%n", store, secondsSince(startNanos));
+            Map<String, Item> acknowledgedItems = runWorkload(store, server, cluster);
 
             // A list may be served from the API server's cache, but a single object is read from
             // the store.
-            assertEquals(confirmed, server.list(KubeWriter.LABEL).items());
-            for (Item item : confirmed.values()) {
+            assertEquals(acknowledgedItems, server.list(KubeWriter.LABEL).items());
+            for (Item item : acknowledgedItems.values()) {
                 assertEquals(
                         item,
                         Item.of(server.call("GET", CONFIG_MAPS + "/" + item.name(), "").json()));
             }
             assertTrue(cluster.etcdctl("get", "any", "--rev=2").stderr().contains("compacted"));
             cluster.awaitSameHash();
-            return confirmed.values().stream()
+            return acknowledgedItems.values().stream()
                     .map(item -> item.name() + "=" + item.count())
                     .toList();
         } finally {
@@ -94,7 +94,7 @@ final class KubeApiServerIT {
         }
     }
 
-    private Cluster cluster(Path executable, Certificates certificates) {
+    private Cluster startCluster(Path executable, Certificates certificates) {
         List<String> flags = new ArrayList<>();
         for (String prefix : List.of("--", "--peer-")) {
             flags.add(prefix + "cert-file=" + certificates.certificate("member"));
@@ -126,19 +126,19 @@ final class KubeApiServerIT {
         int steps = WRITES / WRITERS / (KILLS + 1);
         long startNanos = System.nanoTime();
         for (int round = 0; round <= KILLS; round++) {
-            round(
+            runRound(
                     writers,
                     steps,
                     informer,
-                    round == 0 ? Optional.empty() : Optional.of(cluster.leader()));
+                    round == 0 ? Optional.empty() : Optional.of(cluster.awaitLeader()));
         }
-        double seconds = seconds(startNanos);
+        double seconds = secondsSince(startNanos);
 
-        Map<String, Item> confirmed = new TreeMap<>();
-        for (KubeWriter writer : writers) confirmed.putAll(writer.confirmed);
+        Map<String, Item> acknowledgedItems = new TreeMap<>();
+        for (KubeWriter writer : writers) acknowledgedItems.putAll(writer.acknowledgedItems);
         cluster.await(() -> {
             informer.poll();
-            return informer.items.equals(confirmed);
+            return informer.items.equals(acknowledgedItems);
         });
         double[] millis =
                 writers.stream()
@@ -156,20 +156,20 @@ final class KubeApiServerIT {
                 millis[millis.length / 2],
                 millis[millis.length * 99 / 100],
                 millis[millis.length - 1],
-                informer.events,
-                informer.lists);
-        return confirmed;
+                informer.eventCount,
+                informer.listCount);
+        return acknowledgedItems;
     }
 
     /** Runs one round. The victim is killed and restarted after a third of the writes. */
-    private static void round(
+    private static void runRound(
             List<KubeWriter> writers, int steps, KubeInformer informer, Optional<Member> victim)
             throws Exception {
         CountDownLatch oneThirdDone = new CountDownLatch(writers.size() * steps / 3);
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
-            List<Future<?>> writing = new ArrayList<>();
+            List<Future<?>> writerTasks = new ArrayList<>();
             for (KubeWriter writer : writers) {
-                writing.add(
+                writerTasks.add(
                         threads.submit(() -> {
                             for (int i = 0; i < steps; i++) {
                                 writer.step();
@@ -177,19 +177,19 @@ final class KubeApiServerIT {
                             }
                         }));
             }
-            Future<?> watching =
+            Future<?> informerTask =
                     threads.submit(() -> {
-                        while (!writing.stream().allMatch(Future::isDone)) informer.poll();
+                        while (!writerTasks.stream().allMatch(Future::isDone)) informer.poll();
                     });
-            while (!oneThirdDone.await(1, TimeUnit.SECONDS) && !watching.isDone()) continue;
+            while (!oneThirdDone.await(1, TimeUnit.SECONDS) && !informerTask.isDone()) continue;
             victim.ifPresent(Member::kill);
             victim.ifPresent(Member::start);
-            for (Future<?> writer : writing) writer.get();
-            watching.get();
+            for (Future<?> writer : writerTasks) writer.get();
+            informerTask.get();
         }
     }
 
-    private static double seconds(long sinceNanos) {
+    private static double secondsSince(long sinceNanos) {
         return (System.nanoTime() - sinceNanos) / 1e9;
     }
 }

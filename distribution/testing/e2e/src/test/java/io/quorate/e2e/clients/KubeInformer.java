@@ -16,8 +16,8 @@ import java.util.Map;
  */
 final class KubeInformer {
     Map<String, Item> items;
-    int events;
-    int lists;
+    int eventCount;
+    int listCount;
 
     private final KubeApiServer server;
     private String version;
@@ -31,7 +31,7 @@ final class KubeInformer {
         Listing listing = server.list(KubeWriter.LABEL);
         items = listing.items();
         version = listing.version();
-        lists++;
+        listCount++;
     }
 
     /** Applies one second's worth of watch events. */
@@ -49,7 +49,7 @@ final class KubeInformer {
                 Long.parseLong(item.version()) > Long.parseLong(version),
                 item + " after " + version);
         version = item.version();
-        events++;
+        eventCount++;
         boolean deleted = type.equals("DELETED");
         Item previous = deleted ? items.remove(item.name()) : items.put(item.name(), item);
         String description = type + " " + item + " after " + previous;

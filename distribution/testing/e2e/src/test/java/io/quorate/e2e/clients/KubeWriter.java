@@ -27,7 +27,7 @@ final class KubeWriter {
 {"metadata":{"name":"%s","resourceVersion":"%s","labels":{"writer":"%s"}},"data":{"count":"%d","filling":"%s"}}\
 """;
 
-    final Map<String, Item> confirmed = new TreeMap<>();
+    final Map<String, Item> acknowledgedItems = new TreeMap<>();
     final List<Long> writeNanos = new ArrayList<>();
 
     private final KubeApiServer server;
@@ -42,7 +42,7 @@ final class KubeWriter {
 
     void step() {
         long startNanos = System.nanoTime();
-        switch (confirmed.isEmpty() ? 0 : random.nextInt(6)) {
+        switch (acknowledgedItems.isEmpty() ? 0 : random.nextInt(6)) {
             case 0, 1 ->
                     write("POST", CONFIG_MAPS, new Item(name + "-" + writeNanos.size(), 0, ""));
             case 2 -> delete(randomItem());
@@ -50,12 +50,13 @@ final class KubeWriter {
         }
         writeNanos.add(System.nanoTime() - startNanos);
         if (writeNanos.size() % WRITES_PER_LIST == 0) {
-            assertEquals(confirmed, server.list(LABEL + "%3D" + name).items());
+            assertEquals(acknowledgedItems, server.list(LABEL + "%3D" + name).items());
         }
     }
 
     private Item randomItem() {
-        return List.copyOf(confirmed.values()).get(random.nextInt(confirmed.size()));
+        return List.copyOf(acknowledgedItems.values())
+                .get(random.nextInt(acknowledgedItems.size()));
     }
 
     private static String path(Item item) {
@@ -76,12 +77,12 @@ final class KubeWriter {
         assertEquals(2, reply.status() / 100, reply.body());
         Item written = Item.of(reply.json());
         assertEquals(item.count(), written.count());
-        confirmed.put(item.name(), written);
+        acknowledgedItems.put(item.name(), written);
     }
 
     private void delete(Item item) {
         Reply reply = server.call("DELETE", path(item), "");
         assertTrue(reply.status() == 200 || reply.status() == 404 && reply.retried(), reply.body());
-        confirmed.remove(item.name());
+        acknowledgedItems.remove(item.name());
     }
 }

@@ -35,20 +35,20 @@ final class KubernetesStorageIT {
     @Tag("WA-25")
     @Tag("WA-26")
     void consistentListsAreServedFromWatchCacheAlsoThroughProxy() {
-        Path storage = Binaries.kubernetesStorage();
+        Path testProgram = Binaries.kubernetesStorage();
         Member etcd = members.start("real", Binaries.etcd37());
-        String expected = session(storage, etcd.endpoint(), "/registry");
+        String expected = runSession(testProgram, etcd.endpoint(), "/registry");
         assertTrue(expected.contains(": 20 fallback=false success=true\n"), expected);
         Member quorate = members.start("ours", Binaries.quorate());
-        assertEquals(expected, session(storage, quorate.endpoint(), "/registry"));
+        assertEquals(expected, runSession(testProgram, quorate.endpoint(), "/registry"));
         try (ProxyProcess proxy =
                 new ProxyProcess(Binaries.quorate(), quorate.endpoint(), List.of())) {
-            assertEquals(expected, session(storage, proxy.endpoint(), "/proxied"));
+            assertEquals(expected, runSession(testProgram, proxy.endpoint(), "/proxied"));
         }
     }
 
-    private static String session(Path storage, String endpoint, String root) {
-        List<String> command = List.of(storage.toString(), "http://" + endpoint, root);
+    private static String runSession(Path testProgram, String endpoint, String root) {
+        List<String> command = List.of(testProgram.toString(), "http://" + endpoint, root);
         Exec.Result result = Exec.run(command, Map.of(), "");
         assertEquals(0, result.exitCode(), result::stderr);
         return result.stdout();

@@ -41,7 +41,10 @@ final class AdministrationIT {
         assertEquals("", etcdctl(member, "alarm", "list"));
     }
 
-    /** A location must not work for the first start and then make the data unreachable. */
+    /**
+     * A WAL directory must either be rejected on the first start or also work after a restart;
+     * otherwise the data would become unreachable.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"member/wal", "", "member/snap", "member/state", "proxy"})
     void walDirectoryInsideDataDirectoryIsRestartableOrRejected(String location) {
@@ -74,7 +77,7 @@ final class AdministrationIT {
     void rootWithACertificatePromotesThroughAFollower() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issue("root");
-        String[] tls = {
+        String[] tlsFlags = {
             "--cert-file=" + certificates.certificate("root"),
             "--key-file=" + certificates.key("root"),
             "--trusted-ca-file=" + certificates.ca(),
@@ -87,12 +90,12 @@ final class AdministrationIT {
                                 "--cacert=" + certificates.ca(),
                                 "--cert=" + certificates.certificate("root"),
                                 "--key=" + certificates.key("root"))
-                        .withMember("a", tls)
-                        .withMember("b", tls)
+                        .withMember("a", tlsFlags)
+                        .withMember("b", tlsFlags)
                         .start();
         assertEquals(0, cluster.etcdctl("user", "add", "root", "--no-password").exitCode());
         assertEquals(0, cluster.etcdctl("auth", "enable").exitCode());
-        Member learner = cluster.addLearner("c", tls);
+        Member learner = cluster.addLearner("c", tlsFlags);
         String id =
                 cluster.etcdctl("member", "list")
                         .stdout()
@@ -102,10 +105,14 @@ final class AdministrationIT {
                         .orElseThrow()
                         .split(",")[0];
 
-        // One of the two is a follower, and both must apply the leader's check.
+        // One of the two members is a follower. Both must report the leader's check that the
+        // learner is in sync.
         for (String name : List.of("a", "b")) {
-            Exec.Result early = cluster.etcdctlAt(cluster.member(name), "member", "promote", id);
-            assertTrue(early.stderr().contains("in sync with leader"), early::stderr);
+            Exec.Result earlyPromotion =
+                    cluster.etcdctlAt(cluster.member(name), "member", "promote", id);
+            assertTrue(
+                    earlyPromotion.stderr().contains("in sync with leader"),
+                    earlyPromotion::stderr);
         }
         learner.start();
         Member a = cluster.member("a");

@@ -80,36 +80,37 @@ final class ClusterIT {
             }
         }
 
-        Member killed = cluster.leader();
+        Member killedLeader = cluster.awaitLeader();
         long start = System.nanoTime();
-        killed.kill();
+        killedLeader.kill();
         // A write that was forwarded to the dead leader gets no response.
         cluster.await(() ->
                 cluster.etcdctl("put", "after", "kill", "--command-timeout=2s").exitCode() == 0);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
         System.out.println("first write " + millis + " ms after kill -9 of the leader");
-        Member next = cluster.leader();
-        assertNotSame(killed, next);
-        assertEquals("value", cluster.get(next, "a"));
-        killed.start();
-        assertEquals("kill", cluster.get(killed, "after"));
+        Member newLeader = cluster.awaitLeader();
+        assertNotSame(killedLeader, newLeader);
+        assertEquals("value", cluster.get(newLeader, "a"));
+        killedLeader.start();
+        assertEquals("kill", cluster.get(killedLeader, "after"));
         cluster.awaitSameHash();
 
-        replace(cluster, cluster.otherThan(cluster.leader()));
+        replaceMember(cluster, cluster.otherThan(cluster.awaitLeader()));
 
         // Disaster recovery: all members but one are lost permanently.
-        Member last = cluster.member("d");
+        Member lastSurvivor = cluster.member("d");
         for (String name : new String[] {"a", "b", "c"}) {
             if (cluster.member(name) != null) cluster.member(name).kill();
         }
-        last.kill();
-        last.addFlags("--force-new-cluster").start();
-        assertEquals(1, count("started", cluster.etcdctlAt(last, "member", "list").stdout()));
-        assertEquals("kill", cluster.get(last, "after"));
-        cluster.putAt(last, "alone", "value");
+        lastSurvivor.kill();
+        lastSurvivor.addFlags("--force-new-cluster").start();
+        assertEquals(
+                1, count("started", cluster.etcdctlAt(lastSurvivor, "member", "list").stdout()));
+        assertEquals("kill", cluster.get(lastSurvivor, "after"));
+        cluster.putAt(lastSurvivor, "alone", "value");
     }
 
-    private static void replace(Cluster cluster, Member victim) {
+    private static void replaceMember(Cluster cluster, Member victim) {
         String id = cluster.id(victim);
         // A member is not considered healthy for the first five seconds after it starts.
         Exec.Result removed = cluster.etcdctlWithRetry("unhealthy cluster", "member", "remove", id);
@@ -122,17 +123,17 @@ final class ClusterIT {
         String removalMessage = "the member has been permanently removed from the cluster";
         assertTrue(victim.log().contains(removalMessage), victim::diagnostics);
         assertTrue(victim.log().contains("data-dir used by this member must be removed"));
-        // Restarted on its old data, it discovers again that it was removed.
+        // When restarted on its old data, the removed member learns again that it was removed.
         victim.launch();
         assertEquals(0, victim.awaitExit(), victim::diagnostics);
         assertEquals(2, count(removalMessage, victim.log()), victim::diagnostics);
-        Member joined = cluster.add("d");
-        joined.start();
-        assertEquals("kill", cluster.get(joined, "after"));
+        Member newMember = cluster.add("d");
+        newMember.start();
+        assertEquals("kill", cluster.get(newMember, "after"));
         cluster.put("after", "kill");
-        assertEquals(3, count("started", cluster.etcdctlAt(joined, "member", "list").stdout()));
+        assertEquals(3, count("started", cluster.etcdctlAt(newMember, "member", "list").stdout()));
         for (String name : new String[] {"a", "b", "c"}) {
-            if (cluster.member(name) == victim) cluster.forget(name);
+            if (cluster.member(name) == victim) cluster.excludeMember(name);
         }
         cluster.awaitSameHash();
     }
@@ -172,7 +173,7 @@ final class ClusterIT {
         String disconnectMessage = "lost the connection to peer " + cluster.id(b);
         b.kill();
         // Wait for a leader: as in etcd, a write forwarded to a dead leader times out.
-        cluster.leader();
+        cluster.awaitLeader();
         // A member that has not noticed the failure would still accept the addition.
         for (Member other : List.of(cluster.member("a"), cluster.member("c"))) {
             cluster.await(() -> other.log().contains(disconnectMessage));
@@ -199,34 +200,36 @@ final class ClusterIT {
 
         // The cluster recovers by itself. The pending write completes too, unless leadership
         // changed.
-        CompletableFuture<Exec.Result> waiting =
+        CompletableFuture<Exec.Result> pendingPut =
                 CompletableFuture.supplyAsync(() ->
                         cluster.etcdctlAt(a, "put", "waited", "yes", "--command-timeout=50s"));
         c.resume();
-        Exec.Result waited = waiting.join();
-        boolean lost = waited.stderr().contains("etcdserver: request timed out");
-        assertTrue(waited.exitCode() == 0 || lost, () -> waited.stderr() + cluster.diagnostics());
-        if (lost) cluster.putAt(a, "waited", "yes");
+        Exec.Result putResult = pendingPut.join();
+        boolean timedOut = putResult.stderr().contains("etcdserver: request timed out");
+        assertTrue(
+                putResult.exitCode() == 0 || timedOut,
+                () -> putResult.stderr() + cluster.diagnostics());
+        if (timedOut) cluster.putAt(a, "waited", "yes");
         b.start();
         assertEquals("yes", cluster.get(b, "waited"));
         cluster.awaitSameHash();
 
         // A leader that is paused through an election must not serve stale reads afterwards.
-        Member pausedLeader = cluster.leader();
+        Member pausedLeader = cluster.awaitLeader();
         cluster.put("x", "old");
-        long paused = System.nanoTime();
+        long pausedAtNanos = System.nanoTime();
         pausedLeader.pause();
         Member survivor = cluster.otherThan(pausedLeader);
         cluster.await(() ->
                 cluster.etcdctlAt(survivor, "put", "x", "new", "--command-timeout=10s").exitCode()
                         == 0);
         // Pause for as long as a worst-case JVM pause.
-        cluster.await(() -> System.nanoTime() - paused > TimeUnit.SECONDS.toNanos(5));
+        cluster.await(() -> System.nanoTime() - pausedAtNanos > TimeUnit.SECONDS.toNanos(5));
         pausedLeader.resume();
-        Exec.Result late =
+        Exec.Result readAfterResume =
                 cluster.etcdctlAt(
                         pausedLeader, "get", "x", "--print-value-only", "--command-timeout=30s");
-        if (late.exitCode() == 0) assertEquals("new", late.stdout().strip());
+        if (readAfterResume.exitCode() == 0) assertEquals("new", readAfterResume.stdout().strip());
         assertEquals("new", cluster.get(pausedLeader, "x"));
         cluster.awaitSameHash();
 
@@ -253,15 +256,17 @@ final class ClusterIT {
     void memberAddIsRejectedWhileMembersAreDown(String server) {
         Cluster cluster = startCluster(server, "--max-learners=3");
         Member survivor = cluster.member("a");
-        String[] voter = {"member", "add", "d", "--peer-urls=http://127.0.0.1:1"};
-        String[] learner = {"member", "add", "d", "--peer-urls=http://127.0.0.1:1", "--learner"};
+        String[] addVoterArgs = {"member", "add", "d", "--peer-urls=http://127.0.0.1:1"};
+        String[] addLearnerArgs = {
+            "member", "add", "d", "--peer-urls=http://127.0.0.1:1", "--learner"
+        };
         for (String down : List.of("b", "c")) {
             String label = "Remote=\"" + cluster.id(cluster.member(down)) + "\"";
             cluster.await(() -> survivor.metric("etcd_network_active_peers", label) == 1);
             cluster.member(down).kill();
             // Peers notice the failure with a short delay.
             cluster.await(() -> survivor.metric("etcd_network_active_peers", label) == 0);
-            for (String[] args : List.of(voter, learner)) {
+            for (String[] args : List.of(addVoterArgs, addLearnerArgs)) {
                 Exec.Result added = cluster.etcdctlAt(survivor, args);
                 assertEquals(1, added.exitCode(), () -> added.stdout() + cluster.diagnostics());
                 assertTrue(
@@ -278,7 +283,7 @@ final class ClusterIT {
         // Pausing the followers keeps the first change from being committed.
         Cluster cluster =
                 startCluster(server, "--strict-reconfig-check=false", "--election-timeout=4000");
-        Member leader = cluster.leader();
+        Member leader = cluster.awaitLeader();
         List<Member> followers =
                 List.of("a", "b", "c").stream()
                         .map(cluster::member)

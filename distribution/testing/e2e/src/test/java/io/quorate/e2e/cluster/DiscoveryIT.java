@@ -35,7 +35,7 @@ import java.util.regex.Pattern;
 @Timeout(300)
 final class DiscoveryIT {
     private static final String STARTING_MESSAGE = "starting local member";
-    private static final Pattern CLUSTER = Pattern.compile("\"cluster-id\":\"([0-9a-f]+)\"");
+    private static final Pattern CLUSTER_ID = Pattern.compile("\"cluster-id\":\"([0-9a-f]+)\"");
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -55,14 +55,14 @@ final class DiscoveryIT {
 
     private void discoverWithToken(Member service) {
         String endpoints = "--endpoints=" + service.endpoint();
-        List<String> size =
+        List<String> setClusterSize =
                 List.of(
                         Binaries.quorateEtcdctl().toString(),
                         endpoints,
                         "put",
                         "/_etcd/registry/meeting/_config/size",
                         "2");
-        assertEquals("OK\n", Exec.run(size, Map.of(), "").stdout());
+        assertEquals("OK\n", Exec.run(setClusterSize, Map.of(), "").stdout());
         assertSameClusterId(
                 members.create("theirs", Binaries.etcd37()),
                 "--discovery-token=meeting",
@@ -77,12 +77,12 @@ final class DiscoveryIT {
     void v2DiscoveryHostedByEtcd() throws Exception {
         Member service = members.start("service", Binaries.etcd34(), "--enable-v2");
         String token = "http://" + service.endpoint() + "/v2/keys/discovery/meeting";
-        HttpRequest size =
+        HttpRequest setClusterSize =
                 HttpRequest.newBuilder(URI.create(token + "/_config/size"))
                         .header("Content-Type", "application/x-www-form-urlencoded")
                         .PUT(BodyPublishers.ofString("value=2"))
                         .build();
-        assertEquals(201, send(size).statusCode());
+        assertEquals(201, send(setClusterSize).statusCode());
         assertSameClusterId(
                 members.create("theirs", Binaries.etcd34(), "--logger=zap"),
                 "--discovery=" + token);
@@ -98,11 +98,11 @@ final class DiscoveryIT {
     @Tag("SD-13")
     @Tag("SD-14")
     void v2DiscoveryHostedByBuiltInRegistry() throws Exception {
-        Path start = members.newDirectory("start").resolve("start");
+        Path script = members.newDirectory("start").resolve("start");
         Files.writeString(
-                start, "#!/bin/sh\nexec " + Binaries.quorate() + " discovery start \"$@\"\n");
-        assertTrue(start.toFile().setExecutable(true));
-        Member service = members.start("service", start);
+                script, "#!/bin/sh\nexec " + Binaries.quorate() + " discovery start \"$@\"\n");
+        assertTrue(script.toFile().setExecutable(true));
+        Member service = members.start("service", script);
         URI newTokenUrl = URI.create("http://" + service.endpoint() + "/new?size=2");
         String token = send(HttpRequest.newBuilder(newTokenUrl).build()).body();
         assertTrue(token.matches("http://" + service.endpoint() + "/[0-9a-f]{32}"), token);
@@ -119,9 +119,10 @@ final class DiscoveryIT {
     }
 
     private void assertSameClusterId(Member etcdMember, String... flags) {
-        List<Member> both = List.of(members.create("ours", Binaries.quorate()), etcdMember);
+        List<Member> clusterMembers =
+                List.of(members.create("ours", Binaries.quorate()), etcdMember);
         List<CompletableFuture<String>> started = new ArrayList<>();
-        for (Member member : both) {
+        for (Member member : clusterMembers) {
             started.add(
                     member.asClusterMember()
                             .addFlags("--name=" + member.name())
@@ -130,10 +131,10 @@ final class DiscoveryIT {
             member.launch();
         }
         List<String> clusterIds = new ArrayList<>();
-        for (int i = 0; i < both.size(); i++) {
-            both.get(i).await(started.get(i));
-            Matcher id = CLUSTER.matcher(started.get(i).join());
-            assertTrue(id.find(), both.get(i)::diagnostics);
+        for (int i = 0; i < clusterMembers.size(); i++) {
+            clusterMembers.get(i).await(started.get(i));
+            Matcher id = CLUSTER_ID.matcher(started.get(i).join());
+            assertTrue(id.find(), clusterMembers.get(i)::diagnostics);
             clusterIds.add(id.group(1));
         }
         assertEquals(clusterIds.getFirst(), clusterIds.getLast());

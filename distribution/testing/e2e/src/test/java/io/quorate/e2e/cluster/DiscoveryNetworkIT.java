@@ -30,13 +30,13 @@ import java.util.List;
  */
 @Timeout(400)
 final class DiscoveryNetworkIT {
-    private static final String SERVICE = "http://10.0.1.2:2379";
+    private static final String SERVICE_URL = "http://10.0.1.2:2379";
     private static final String READY_MESSAGE = "ready to serve client requests";
     private static final String CURL = "curl -fsS --noproxy '*' ";
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private final List<Member> infra = new ArrayList<>();
+    private final List<Member> infraMembers = new ArrayList<>();
     private final List<Host> hosts = new ArrayList<>();
     private NamespaceNetwork network;
     private Host client;
@@ -48,7 +48,7 @@ final class DiscoveryNetworkIT {
         for (int i = 0; i < 4; i++) {
             String address = "10.0.1.1" + i;
             hosts.add(network.addHost(address));
-            infra.add(
+            infraMembers.add(
                     members.create(
                                     "infra" + i,
                                     hosts.get(i).wrapperScript(Binaries.quorate().toString()))
@@ -86,7 +86,8 @@ final class DiscoveryNetworkIT {
         String list =
                 "infra0=http://infra0:2380,infra1=http://infra1:2380,infra2=http://infra2:2380";
         for (int i = 0; i < 3; i++) {
-            infra.get(i)
+            infraMembers
+                    .get(i)
                     .addFlags("--initial-advertise-peer-urls", scheme + "://infra" + i + ":2380")
                     .addFlags("--listen-peer-urls", scheme + "://10.0.1.1" + i + ":2380")
                     .addFlags("--peer-auto-tls=" + scheme.equals("https"))
@@ -100,7 +101,7 @@ final class DiscoveryNetworkIT {
         String lease =
                 client.run(etcdctl("--endpoints=10.0.1.10:2379 lease grant 600")).split(" ")[1];
         for (int i = 0; i < 3; i++) {
-            eventually(
+            awaitEtcdctlOutput(
                     i,
                     "lease keep-alive --once " + lease,
                     "lease " + lease + " keepalived with TTL(600)");
@@ -120,29 +121,29 @@ final class DiscoveryNetworkIT {
     @Tag("DS-06")
     @Tag("SD-14")
     void v2DiscoveryWithBuiltInRegistry() throws IOException {
-        Member service = service(" discovery start");
-        String url = client.run(CURL + SERVICE + "/new?size=3");
-        infra.forEach(member -> member.withEnv("ETCD_DISCOVERY", url));
+        Member service = startDiscoveryService(" discovery start");
+        String url = client.run(CURL + SERVICE_URL + "/new?size=3");
+        infraMembers.forEach(member -> member.withEnv("ETCD_DISCOVERY", url));
         bootstrapDespiteServiceOutages(service);
     }
 
     @Test
     @Tag("D3-03")
     void v3DiscoveryWithExistingCluster() throws IOException {
-        Member service = service("");
-        client.run(etcdctl("--endpoints=" + SERVICE + " put /_etcd/registry/t/_config/size 3"));
-        for (Member member : infra) {
-            member.addFlags("--discovery-token=t", "--discovery-endpoints=" + SERVICE);
+        Member service = startDiscoveryService("");
+        client.run(etcdctl("--endpoints=" + SERVICE_URL + " put /_etcd/registry/t/_config/size 3"));
+        for (Member member : infraMembers) {
+            member.addFlags("--discovery-token=t", "--discovery-endpoints=" + SERVICE_URL);
         }
         bootstrapDespiteServiceOutages(service);
     }
 
-    private Member service(String command) throws IOException {
+    private Member startDiscoveryService(String command) throws IOException {
         return members.start(
                 "service",
                 network.addHost("10.0.1.2").wrapperScript(Binaries.quorate() + command),
-                "--listen-client-urls=" + SERVICE,
-                "--advertise-client-urls=" + SERVICE);
+                "--listen-client-urls=" + SERVICE_URL,
+                "--advertise-client-urls=" + SERVICE_URL);
     }
 
     /**
@@ -150,7 +151,7 @@ final class DiscoveryNetworkIT {
      * restarts.
      */
     private void bootstrapDespiteServiceOutages(Member service) {
-        Member first = infra.getFirst();
+        Member first = infraMembers.getFirst();
         service.kill();
         first.launch();
         first.awaitLog("retry connecting to discovery service");
@@ -159,8 +160,8 @@ final class DiscoveryNetworkIT {
 
         service.kill();
         service.start();
-        infra.get(1).launch();
-        infra.get(2).launch();
+        infraMembers.get(1).launch();
+        infraMembers.get(2).launch();
         assertThreeMembersFormCluster();
         assertFourthMemberIsRejected("discovery: cluster is full");
 
@@ -179,12 +180,12 @@ final class DiscoveryNetworkIT {
         Process nameServer =
                 network.addHost(NamespaceNetwork.NAME_SERVER).start(ExampleZone.command());
         hosts.get(1).run("ip address add 10.0.1.111/24 dev eth0");
-        infra.forEach(member ->
+        infraMembers.forEach(member ->
                 member.addFlags(
                         "--discovery-srv=example.com", "--discovery-setting=dns.patience=5m"));
-        infra.subList(0, 3).forEach(Member::launch);
-        infra.get(2).awaitLog("lookup infra2.example.com: no such host");
-        infra.get(0).awaitLog(READY_MESSAGE);
+        infraMembers.subList(0, 3).forEach(Member::launch);
+        infraMembers.get(2).awaitLog("lookup infra2.example.com: no such host");
+        infraMembers.get(0).awaitLog(READY_MESSAGE);
 
         nameServer.outputWriter().append('\n').flush();
         assertThreeMembersFormCluster();
@@ -196,26 +197,26 @@ final class DiscoveryNetworkIT {
     }
 
     private void assertThreeMembersFormCluster() {
-        infra.subList(0, 3).forEach(member -> member.awaitLog(READY_MESSAGE));
-        eventually(0, "put key value", "OK");
+        infraMembers.subList(0, 3).forEach(member -> member.awaitLog(READY_MESSAGE));
+        awaitEtcdctlOutput(0, "put key value", "OK");
         for (int i = 1; i < 3; i++) assertHasKey(i);
         String list = client.run(CURL + "10.0.1.12:2379/v2/machines");
         assertEquals("http://10.0.1.10:2379, http://10.0.1.11:2379, http://10.0.1.12:2379", list);
     }
 
     private void assertFourthMemberIsRejected(String reason) {
-        Member fourth = infra.get(3);
+        Member fourth = infraMembers.get(3);
         fourth.launch();
         assertEquals(1, fourth.awaitExit(), fourth::diagnostics);
         assertTrue(fourth.log().contains(reason), fourth::diagnostics);
     }
 
     private void assertHasKey(int member) {
-        eventually(member, "get key", "key\nvalue");
+        awaitEtcdctlOutput(member, "get key", "key\nvalue");
     }
 
     /** Retries, because an election may be in progress. */
-    private void eventually(int member, String args, String expected) {
+    private void awaitEtcdctlOutput(int member, String args, String expected) {
         String command = etcdctl("--endpoints=10.0.1.1" + member + ":2379 " + args);
         Cluster.await(
                 () -> client.tryRun(command).stdout().strip().equals(expected),

@@ -37,8 +37,8 @@ final class ExampleZone {
                 new FakeNameServer(
                         new InetSocketAddress(NamespaceNetwork.NAME_SERVER, 53), Map.of())) {
             dns.rotateRecords()
-                    .serve("_etcd-server._tcp.example.com", members(2380))
-                    .serve("_etcd-client._tcp.example.com", members(2379))
+                    .serve("_etcd-server._tcp.example.com", memberRecords(2380))
+                    .serve("_etcd-client._tcp.example.com", memberRecords(2379))
                     .addHost("infra0.example.com", "10.0.1.10")
                     .addHost("infra1.example.com", "10.0.1.11", "10.0.1.111");
             System.out.println("ready");
@@ -46,7 +46,7 @@ final class ExampleZone {
         }
     }
 
-    private static Service[] members(int port) {
+    private static Service[] memberRecords(int port) {
         return IntStream.range(0, 3)
                 .mapToObj(i -> new Service(0, 0, port, "infra" + i + ".example.com"))
                 .toArray(Service[]::new);

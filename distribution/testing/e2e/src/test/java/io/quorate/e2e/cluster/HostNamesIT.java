@@ -29,20 +29,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Host names and DNS changes that Go handles and the JDK, by default, does not. */
+/** Tests host names and DNS changes that Go handles and the JDK, by default, does not. */
 @Timeout(300)
 final class HostNamesIT {
-    @RegisterExtension static final Members SHARED = Members.perClass();
+    @RegisterExtension static final Members CLASS_MEMBERS = Members.perClass();
     @RegisterExtension final Members members = Members.perTest();
 
-    private static Certificates keys;
+    private static Certificates sharedCertificates;
 
-    private static synchronized Certificates keys() throws Exception {
-        if (keys == null) {
-            keys = new Certificates(SHARED.newDirectory("keys"));
-            keys.issueForNames("member", "stack_etcd1", "stack_etcd2.example");
+    private static synchronized Certificates sharedCertificates() throws Exception {
+        if (sharedCertificates == null) {
+            sharedCertificates = new Certificates(CLASS_MEMBERS.newDirectory("keys"));
+            sharedCertificates.issueForNames("member", "stack_etcd1", "stack_etcd2.example");
         }
-        return keys;
+        return sharedCertificates;
     }
 
     /** The CA is configured only through SSL_CERT_FILE. */
@@ -50,11 +50,15 @@ final class HostNamesIT {
     @ValueSource(strings = {"tcp", "http2", "rafthttp"})
     void clusterFormsOverTlsWithUnderscoresUpperCaseAndTrailingDot(String transport)
             throws Exception {
-        Certificates certificates = keys();
-        Path hosts = members.newDirectory("dns").resolve("hosts");
-        Files.writeString(hosts, "127.0.0.1 stack_etcd1 stack_etcd2.example localhost\n");
+        Certificates certificates = sharedCertificates();
+        Path hostsFile = members.newDirectory("dns").resolve("hosts");
+        Files.writeString(hostsFile, "127.0.0.1 stack_etcd1 stack_etcd2.example localhost\n");
         Map<String, String> environment =
-                Map.of("QUORATE_JAVA_OPTS", hostsOption(hosts), "SSL_CERT_FILE", certificates.ca());
+                Map.of(
+                        "QUORATE_JAVA_OPTS",
+                        hostsOption(hostsFile),
+                        "SSL_CERT_FILE",
+                        certificates.ca());
         Member a = members.create("a", Binaries.quorate()).asClusterMember().withTls();
         Member b = members.create("b", Binaries.quorate()).asClusterMember().withTls();
         String urlOfA = "https://stack_etcd1:" + a.peerPort();
@@ -120,20 +124,25 @@ final class HostNamesIT {
             String renewed = post(member, "/v3/lease/keepalive", "{\"ID\":7}");
             assertTrue(renewed.contains("\"TTL\":\"600\""), renewed);
         }
-        Map<String, String> v2 = new HashMap<>(environment);
-        v2.put("ETCDCTL_API", "2");
+        Map<String, String> v2Environment = new HashMap<>(environment);
+        v2Environment.put("ETCDCTL_API", "2");
         List<String> set =
                 new ArrayList<>(List.of(Binaries.quorateEtcdctl().toString(), "--no-sync"));
         set.add("--endpoints=https://stack_etcd1:" + cluster.getFirst().clientPort());
         set.addAll(List.of("--timeout=60s", "--total-timeout=60s", "set", "k", "v"));
-        Exec.Result written = Exec.run(set, v2, "");
+        Exec.Result written = Exec.run(set, v2Environment, "");
         assertEquals("v\n", written.stdout(), written::stderr);
     }
 
     private static String post(Member member, String path, String json) throws Exception {
         String authority = "stack_etcd1:" + member.clientPort();
         List<String> curl = new ArrayList<>(List.of("curl", "-sS", "--noproxy", "*", "-d", json));
-        curl.addAll(List.of("--cacert", keys().ca(), "--resolve", authority + ":127.0.0.1"));
+        curl.addAll(
+                List.of(
+                        "--cacert",
+                        sharedCertificates().ca(),
+                        "--resolve",
+                        authority + ":127.0.0.1"));
         curl.add("https://" + authority + path);
         Exec.Result response = Exec.run(curl, Map.of(), "");
         assertEquals(0, response.exitCode(), response::stderr);
@@ -146,10 +155,10 @@ final class HostNamesIT {
      */
     @Test
     void gatewayResolvesTheEndpointForEachConnection() throws Exception {
-        Path hosts = members.newDirectory("dns").resolve("hosts");
+        Path hostsFile = members.newDirectory("dns").resolve("hosts");
         int port = Member.freePort();
         int gatewayPort = Member.freePort();
-        Files.writeString(hosts, "127.0.0.2 etcd_1\n");
+        Files.writeString(hostsFile, "127.0.0.2 etcd_1\n");
         ProcessBuilder builder =
                 new ProcessBuilder(
                         Binaries.quorate().toString(),
@@ -157,17 +166,17 @@ final class HostNamesIT {
                         "start",
                         "--listen-addr=127.0.0.1:" + gatewayPort,
                         "--endpoints=http://etcd_1:" + port);
-        builder.environment().put("QUORATE_JAVA_OPTS", hostsOption(hosts));
+        builder.environment().put("QUORATE_JAVA_OPTS", hostsOption(hostsFile));
         Process gateway = builder.redirectErrorStream(true).start();
-        try (ServerSocket before = listen("127.0.0.2", port);
-                ServerSocket after = listen("127.0.0.3", port)) {
+        try (ServerSocket oldAddressListener = listen("127.0.0.2", port);
+                ServerSocket newAddressListener = listen("127.0.0.3", port)) {
             assertTrue(gateway.inputReader().lines().anyMatch(l -> l.contains("ready to proxy")));
             try (var _ = new Socket("127.0.0.1", gatewayPort)) {
-                before.accept().close();
+                oldAddressListener.accept().close();
             }
-            Files.writeString(hosts, "127.0.0.3 etcd_1\n");
+            Files.writeString(hostsFile, "127.0.0.3 etcd_1\n");
             try (var _ = new Socket("127.0.0.1", gatewayPort)) {
-                after.accept().close();
+                newAddressListener.accept().close();
             }
         } finally {
             gateway.destroyForcibly().waitFor();
@@ -176,27 +185,27 @@ final class HostNamesIT {
 
     @Test
     void memberDialsTheNewAddressOfAPeerAtTheNextAttempt() throws Exception {
-        Path hosts = members.newDirectory("dns").resolve("hosts");
+        Path hostsFile = members.newDirectory("dns").resolve("hosts");
         int port = Member.freePort();
-        Files.writeString(hosts, "127.0.0.2 etcd_b\n");
+        Files.writeString(hostsFile, "127.0.0.2 etcd_b\n");
         Member a = members.create("a", Binaries.quorate()).asClusterMember();
-        a.withEnv("QUORATE_JAVA_OPTS", hostsOption(hosts))
+        a.withEnv("QUORATE_JAVA_OPTS", hostsOption(hostsFile))
                 .addFlags("--name", "a")
                 .addFlags("--initial-cluster", "a=" + a.peerUrl() + ",b=http://etcd_b:" + port);
-        try (ServerSocket before = listen("127.0.0.2", port);
-                ServerSocket after = listen("127.0.0.3", port)) {
+        try (ServerSocket oldAddressListener = listen("127.0.0.2", port);
+                ServerSocket newAddressListener = listen("127.0.0.3", port)) {
             a.launch();
-            try (var _ = awaitTransport(before)) {
-                Files.writeString(hosts, "127.0.0.3 etcd_b\n");
+            try (var _ = awaitTransport(oldAddressListener)) {
+                Files.writeString(hostsFile, "127.0.0.3 etcd_b\n");
             }
-            awaitTransport(after).close();
+            awaitTransport(newAddressListener).close();
 
-            before.setSoTimeout(1);
+            oldAddressListener.setSoTimeout(1);
             // One attempt may have timed out and been repeated while the file was written.
             assertThrows(
                     SocketTimeoutException.class,
                     () -> {
-                        for (int i = 0; i < 2; i++) awaitTransport(before).close();
+                        for (int i = 0; i < 2; i++) awaitTransport(oldAddressListener).close();
                     });
         }
     }
@@ -216,7 +225,7 @@ final class HostNamesIT {
         return listener;
     }
 
-    private static String hostsOption(Path hosts) {
-        return "-Djdk.net.hosts.file=" + hosts;
+    private static String hostsOption(Path hostsFile) {
+        return "-Djdk.net.hosts.file=" + hostsFile;
     }
 }

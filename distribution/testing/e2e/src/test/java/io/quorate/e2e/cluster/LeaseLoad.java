@@ -43,10 +43,10 @@ final class LeaseLoad implements AutoCloseable {
     private static final long FIRST_ID = 1_000_000;
 
     private final Channel channel;
-    private final AtomicLong renewed = new AtomicLong();
+    private final AtomicLong renewalCount = new AtomicLong();
     private final CompletableFuture<Void> failure = new CompletableFuture<>();
-    private final Thread renewer = Thread.ofPlatform().daemon().unstarted(this::renew);
-    private volatile int granted;
+    private final Thread renewer = Thread.ofPlatform().daemon().unstarted(this::runRenewalLoop);
+    private volatile int grantedCount;
     private volatile boolean closed;
 
     LeaseLoad(Channel channel) {
@@ -57,14 +57,16 @@ final class LeaseLoad implements AutoCloseable {
     /** Grants leases up to the given total; the earlier ones are renewed meanwhile. */
     void grant(int total) throws Exception {
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            while (granted < total) {
+            while (grantedCount < total) {
                 List<Future<?>> grants = new ArrayList<>();
-                for (int i = granted; i < Math.min(total, granted + CONCURRENT_GRANTS); i++) {
+                for (int i = grantedCount;
+                        i < Math.min(total, grantedCount + CONCURRENT_GRANTS);
+                        i++) {
                     long id = FIRST_ID + i;
                     grants.add(threads.submit(() -> grant(id, "kept/" + id)));
                 }
                 for (Future<?> grant : grants) grant.get();
-                granted += grants.size();
+                grantedCount += grants.size();
             }
         }
     }
@@ -82,8 +84,8 @@ final class LeaseLoad implements AutoCloseable {
 
     /** Waits until as many renewals have succeeded as there are leases. */
     void awaitRound() {
-        long target = renewed.get() + granted;
-        await(() -> renewed.get() >= target);
+        long target = renewalCount.get() + grantedCount;
+        await(() -> renewalCount.get() >= target);
     }
 
     /** Grants a lease that is not renewed, waits until it expires, and checks all the others. */
@@ -91,16 +93,16 @@ final class LeaseLoad implements AutoCloseable {
         grant(0, "idle/key");
         await(() -> {
             LockSupport.parkNanos(SLICE_NANOS);
-            return count("idle") == 0;
+            return countKeysUnder("idle") == 0;
         });
-        assertEquals(granted, count("kept"), "leases that are alive");
+        assertEquals(grantedCount, countKeysUnder("kept"), "leases that are alive");
     }
 
-    private long count(String directory) {
+    private long countKeysUnder(String prefix) {
         var range =
                 RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(directory + "/"))
-                        .setRangeEnd(ByteString.copyFromUtf8(directory + "0"))
+                        .setKey(ByteString.copyFromUtf8(prefix + "/"))
+                        .setRangeEnd(ByteString.copyFromUtf8(prefix + "0"))
                         .setCountOnly(true);
         return KVGrpc.newBlockingStub(channel).range(range.build()).getCount();
     }
@@ -108,16 +110,16 @@ final class LeaseLoad implements AutoCloseable {
     private void await(BooleanSupplier condition) {
         Cluster.await(
                 () -> failure.isDone() || condition.getAsBoolean(),
-                () -> "; " + renewed + " renewals succeeded");
+                () -> "; " + renewalCount + " renewals succeeded");
         failure.getNow(null);
     }
 
-    private void renew() {
-        Stream stream = new Stream();
+    private void runRenewalLoop() {
+        KeepAliveStream stream = new KeepAliveStream();
         long due = System.nanoTime();
         for (int slice = 0; !closed; slice = (slice + 1) % SLICES) {
-            if (stream.broken) stream = new Stream();
-            for (int i = slice; i < granted; i += SLICES) stream.send(FIRST_ID + i);
+            if (stream.broken) stream = new KeepAliveStream();
+            for (int i = slice; i < grantedCount; i += SLICES) stream.send(FIRST_ID + i);
             due += SLICE_NANOS;
             LockSupport.parkNanos(due - System.nanoTime());
         }
@@ -127,10 +129,10 @@ final class LeaseLoad implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        System.out.println(granted + " leases, " + renewed + " renewals");
+        System.out.println(grantedCount + " leases, " + renewalCount + " renewals");
     }
 
-    private final class Stream implements StreamObserver<LeaseKeepAliveResponse> {
+    private final class KeepAliveStream implements StreamObserver<LeaseKeepAliveResponse> {
         private final Queue<Long> pending = new ConcurrentLinkedQueue<>();
         private final StreamObserver<LeaseKeepAliveRequest> requests =
                 LeaseGrpc.newStub(channel).leaseKeepAlive(this);
@@ -145,7 +147,7 @@ final class LeaseLoad implements AutoCloseable {
         public void onNext(LeaseKeepAliveResponse response) {
             long expected = pending.remove();
             if (response.getID() == expected && response.getTTL() == TTL_SECONDS) {
-                renewed.incrementAndGet();
+                renewalCount.incrementAndGet();
             } else {
                 failure.completeExceptionally(
                         new AssertionError("the renewal of " + expected + " got " + response));

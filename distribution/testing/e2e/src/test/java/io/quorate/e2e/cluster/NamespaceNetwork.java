@@ -22,7 +22,7 @@ final class NamespaceNetwork implements AutoCloseable {
     /** The name server in every host's {@code /etc/resolv.conf}. */
     static final String NAME_SERVER = "10.0.1.53";
 
-    private static final String TOOLS = "PATH=$PATH:/usr/sbin:/sbin; ";
+    private static final String EXTEND_PATH = "PATH=$PATH:/usr/sbin:/sbin; ";
     private static final String UNSHARE = "unshare --map-root-user --net --mount";
 
     /** A command that holds its namespaces until it is killed or the test JVM exits. */
@@ -35,23 +35,23 @@ final class NamespaceNetwork implements AutoCloseable {
     /** Creates the network, or skips the test if the system does not permit it. */
     NamespaceNetwork(Path directory) throws IOException {
         this.directory = directory;
-        Path resolver =
+        Path resolvConf =
                 Files.writeString(
                         directory.resolve("resolv.conf"), "nameserver " + NAME_SERVER + "\n");
-        String setUp =
+        String setUpCommands =
                 "ip link add name switch up type bridge; mount --bind "
-                        + resolver
+                        + resolvConf
                         + " /etc/resolv.conf";
         Exec.Result probe =
                 Exec.run(
-                        shell(UNSHARE + " sh -ec '" + setUp + "; ip link add type veth'"),
+                        shell(UNSHARE + " sh -ec '" + setUpCommands + "; ip link add type veth'"),
                         Map.of(),
                         "");
         assumeTrue(
                 probe.exitCode() == 0,
                 "network namespaces or iproute2 are unavailable: " + probe.stderr());
         bridgeHost = new Host(start(UNSHARE + HOLD_NAMESPACES).pid());
-        bridgeHost.run(setUp);
+        bridgeHost.run(setUpCommands);
     }
 
     /** Adds a host with an address in 10.0.1.0/24. */
@@ -70,11 +70,11 @@ final class NamespaceNetwork implements AutoCloseable {
     /** One host, represented by the namespaces of a process. */
     final class Host {
         private final long pid;
-        private final String enter;
+        private final String nsenterPrefix;
 
         private Host(long pid) {
             this.pid = pid;
-            this.enter =
+            this.nsenterPrefix =
                     "nsenter --target " + pid + " --user --net --mount --preserve-credentials ";
         }
 
@@ -88,12 +88,12 @@ final class NamespaceNetwork implements AutoCloseable {
         }
 
         Exec.Result tryRun(String commands) {
-            return Exec.run(shell(enter + "sh -e"), Map.of(), commands);
+            return Exec.run(shell(nsenterPrefix + "sh -e"), Map.of(), commands);
         }
 
         /** Starts a command on this host and waits for its first line, {@code ready}. */
         Process start(String command) throws IOException {
-            return NamespaceNetwork.this.start(enter + command);
+            return NamespaceNetwork.this.start(nsenterPrefix + command);
         }
 
         /**
@@ -102,7 +102,7 @@ final class NamespaceNetwork implements AutoCloseable {
          */
         Path wrapperScript(String command) throws IOException {
             Path script = Files.createTempFile(directory, "program", "");
-            Files.writeString(script, "#!/bin/sh\nexec " + enter + command + " \"$@\"\n");
+            Files.writeString(script, "#!/bin/sh\nexec " + nsenterPrefix + command + " \"$@\"\n");
             if (!script.toFile().setExecutable(true)) throw new IOException("cannot run " + script);
             return script;
         }
@@ -119,7 +119,7 @@ final class NamespaceNetwork implements AutoCloseable {
     }
 
     private static List<String> shell(String command) {
-        return List.of("sh", "-c", TOOLS + "exec " + command);
+        return List.of("sh", "-c", EXTEND_PATH + "exec " + command);
     }
 
     @Override

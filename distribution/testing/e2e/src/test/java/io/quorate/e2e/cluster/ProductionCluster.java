@@ -52,13 +52,13 @@ final class ProductionCluster implements AutoCloseable {
 
     private final Certificates certificates;
     private final Cluster cluster;
-    private final List<Member> active = new ArrayList<>();
+    private final List<Member> activeMembers = new ArrayList<>();
     private final Map<Member, ManagedChannel> rootChannels = new HashMap<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final Member follower;
 
     /** Issues the certificates that a cluster needs; several clusters may share them. */
-    static Certificates certificates(Path directory) throws Exception {
+    static Certificates issueCertificates(Path directory) throws Exception {
         Certificates certificates = new Certificates(directory);
         // The client certificate names no user, so that only the token grants permissions.
         for (String name : List.of("member", "root", "client")) certificates.issueForJdk(name);
@@ -89,13 +89,16 @@ final class ProductionCluster implements AutoCloseable {
                         prefix + "trusted-ca-file=" + certificates.ca(),
                         prefix + "client-cert-auth");
             }
-            active.add(member.addFlags("--peer-cert-allowed-cn=member"));
+            activeMembers.add(member.addFlags("--peer-cert-allowed-cn=member"));
         }
         cluster.start();
-        for (Member member : active) rootChannels.put(member, connect(member, "root"));
-        Member leader = leader();
+        for (Member member : activeMembers) rootChannels.put(member, connect(member, "root"));
+        Member leader = awaitLeader();
         this.follower =
-                active.stream().filter(candidate -> candidate != leader).findFirst().orElse(leader);
+                activeMembers.stream()
+                        .filter(candidate -> candidate != leader)
+                        .findFirst()
+                        .orElse(leader);
         enableAuth();
     }
 
@@ -173,40 +176,43 @@ final class ProductionCluster implements AutoCloseable {
         return channels.getLast();
     }
 
-    /** Waits until the leader is an active member other than the follower, and returns it. */
-    Member remoteLeader() {
-        Member leader = leader();
+    /**
+     * Ensures that the leader is an active member other than the follower, transferring leadership
+     * if necessary, and returns it.
+     */
+    Member ensureRemoteLeader() {
+        Member leader = awaitLeader();
         return leader == follower ? moveLeader() : leader;
     }
 
     /** Transfers leadership to a member that is neither the leader nor the follower. */
     Member moveLeader() {
-        Member from = leader();
+        Member from = awaitLeader();
         Member to =
-                active.stream()
+                activeMembers.stream()
                         .filter(candidate -> candidate != from && candidate != follower)
                         .findFirst()
                         .orElseThrow();
         cluster.await(() -> {
             try {
                 long id = status(to).getHeader().getMemberId();
-                maintenance(leader())
+                maintenance(awaitLeader())
                         .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
             } catch (StatusRuntimeException e) {
                 // An election intervened; retry.
             }
-            return leader() == to;
+            return awaitLeader() == to;
         });
         return to;
     }
 
     /** Stops waiting for a member that the test has killed or paused. */
     void exclude(Member member) {
-        active.remove(member);
+        activeMembers.remove(member);
     }
 
     /** Waits until the active members agree that one of them is the leader. */
-    private Member leader() {
+    private Member awaitLeader() {
         List<Member> found = new ArrayList<>();
         cluster.await(() -> agreedLeader().map(found::add).orElse(false));
         return found.getFirst();
@@ -214,14 +220,14 @@ final class ProductionCluster implements AutoCloseable {
 
     private Optional<Member> agreedLeader() {
         try {
-            List<StatusResponse> statuses = active.stream().map(this::status).toList();
+            List<StatusResponse> statuses = activeMembers.stream().map(this::status).toList();
             long leader = statuses.getFirst().getLeader();
             if (statuses.stream().anyMatch(candidate -> candidate.getLeader() != leader)) {
                 return Optional.empty();
             }
-            return Stream.iterate(0, i -> i < active.size(), i -> i + 1)
+            return Stream.iterate(0, i -> i < activeMembers.size(), i -> i + 1)
                     .filter(i -> statuses.get(i).getHeader().getMemberId() == leader)
-                    .map(active::get)
+                    .map(activeMembers::get)
                     .findFirst();
         } catch (StatusRuntimeException e) {
             return Optional.empty();

@@ -30,7 +30,7 @@ import java.util.Map;
 /**
  * Runs the KV, watch, lease, election and lock suites through a follower of a {@link
  * ProductionCluster} and compares the responses with those of etcd 3.7. Then keeps 10,000 leases
- * alive through that follower while the leader changes. One cluster serves both, to save time.
+ * alive through that follower while the leader changes. Both parts share one cluster to save time.
  */
 @Timeout(900)
 final class ProductionClusterIT {
@@ -43,7 +43,7 @@ final class ProductionClusterIT {
 
     @BeforeAll
     static void issueCertificates(@TempDir Path directory) throws Exception {
-        certificates = ProductionCluster.certificates(directory);
+        certificates = ProductionCluster.issueCertificates(directory);
     }
 
     @ParameterizedTest(name = "{0} storage, {1} tokens, {2} the leader")
@@ -68,10 +68,10 @@ final class ProductionClusterIT {
         };
         try (var cluster =
                 new ProductionCluster(members, Binaries.quorate(), certificates, 3, flags)) {
-            cluster.remoteLeader();
+            cluster.ensureRemoteLeader();
             runSuites(cluster)
                     .forEach((suite, lines) -> assertEquals(expected.get(suite), lines, suite));
-            keepLeases(cluster, fault);
+            assertLeasesSurviveLeaderChanges(cluster, fault);
         }
     }
 
@@ -82,27 +82,37 @@ final class ProductionClusterIT {
         try (Client client = cluster.jetcd();
                 Client root = cluster.jetcdAsRoot()) {
             output.put("kv", String.join("\n", JetcdSessionIT.session(client)));
-            long base = clear(client) - 1;
+            long base = deleteAllKeys(client) - 1;
             output.put(
                     "watch",
                     String.join("\n", JetcdWatchIT.session(client, root.getKVClient(), base)));
             output.put(
                     "lease",
                     JetcdScenario.run(
-                            member, client, clear(client), JetcdLeaseIT::grantsAndRevokes));
+                            member,
+                            client,
+                            deleteAllKeys(client),
+                            JetcdLeaseIT::runGrantAndRevokeScenario));
             output.put(
                     "election",
                     JetcdScenario.run(
-                            member, client, clear(client), JetcdConcurrencyIT::elections));
+                            member,
+                            client,
+                            deleteAllKeys(client),
+                            JetcdConcurrencyIT::runElectionScenario));
             output.put(
                     "lock",
-                    JetcdScenario.run(member, client, clear(client), JetcdConcurrencyIT::locks));
+                    JetcdScenario.run(
+                            member,
+                            client,
+                            deleteAllKeys(client),
+                            JetcdConcurrencyIT::runLockScenario));
         }
         return output;
     }
 
     /** Deletes all keys and returns the revision. */
-    private static long clear(Client client) {
+    private static long deleteAllKeys(Client client) {
         ByteSequence zero = ByteSequence.from(new byte[1]);
         DeleteOption all = DeleteOption.builder().withRange(zero).build();
         return JetcdScenario.await(client.getKVClient().delete(zero, all))
@@ -110,22 +120,23 @@ final class ProductionClusterIT {
                 .getRevision();
     }
 
-    private static void keepLeases(ProductionCluster cluster, String fault) throws Exception {
+    private static void assertLeasesSurviveLeaderChanges(ProductionCluster cluster, String fault)
+            throws Exception {
         try (var leases = new LeaseLoad(cluster.channel())) {
-            cluster.remoteLeader();
+            cluster.ensureRemoteLeader();
             leases.grant(LEASES);
             // A new leader extends all leases, which would hide renewals that are too slow.
             leases.assertAllOutliveTheirTtl();
 
-            cluster.remoteLeader();
+            cluster.ensureRemoteLeader();
             cluster.moveLeader();
             leases.awaitRound();
 
-            Member leader = cluster.remoteLeader();
+            Member leader = cluster.ensureRemoteLeader();
             if (fault.equals("kill")) leader.kill();
             else leader.pause();
             cluster.exclude(leader);
-            cluster.remoteLeader();
+            cluster.ensureRemoteLeader();
             leases.assertAllOutliveTheirTtl();
             leases.awaitRound();
         }

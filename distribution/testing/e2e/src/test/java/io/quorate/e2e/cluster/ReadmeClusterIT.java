@@ -28,7 +28,10 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs the README's cluster section verbatim, except for the ports, with etcd's own etcdctl. */
+/**
+ * Runs the commands of {@code docs/getting-started/local-cluster.md} verbatim, except for the
+ * ports, with etcd's own etcdctl.
+ */
 @Timeout(300)
 final class ReadmeClusterIT {
     private static final Path README = Path.of("../../../docs/getting-started/local-cluster.md");
@@ -36,10 +39,10 @@ final class ReadmeClusterIT {
     private static final Pattern PORT = Pattern.compile("(127\\.0\\.0\\.1:)(\\d+)");
 
     /** Matches the row of the status table for a member that is the leader and not a learner. */
-    private static final String LEADER =
+    private static final String LEADER_ROW =
             "(?m)^.*http://127\\.0\\.0\\.1:(\\d+) .*\\btrue\\b.*\\bfalse\\b.*$";
 
-    private static final String STATUS = "etcdctl endpoint status --cluster -w table";
+    private static final String STATUS_COMMAND = "etcdctl endpoint status --cluster -w table";
 
     private static final long TIMEOUT_SECONDS = 90;
 
@@ -60,9 +63,11 @@ final class ReadmeClusterIT {
     void documentedCommandsFormClusterThatSurvivesLeaderKill() throws IOException {
         directory = members.newDirectory("readme");
         List<String> blocks = blocks();
-        String[] starts = blocks.get(0).split("(?m)^(?=bin/etcd )");
-        assertEquals(4, starts.length, blocks.get(0));
-        for (int i = 1; i < starts.length; i++) start(starts[0] + "exec " + starts[i]);
+        String[] startCommands = blocks.get(0).split("(?m)^(?=bin/etcd )");
+        assertEquals(4, startCommands.length, blocks.get(0));
+        for (int i = 1; i < startCommands.length; i++) {
+            start(startCommands[0] + "exec " + startCommands[i]);
+        }
 
         String[] lines = blocks.get(1).strip().split("\n");
         String endpoints = lines[0];
@@ -75,15 +80,16 @@ final class ReadmeClusterIT {
             await(() -> {
                 Exec.Result result = sh(endpoints, line);
                 outputs.put(line, result.stdout());
-                boolean hasOneLeader = !line.equals(STATUS) || count(LEADER, result.stdout()) == 1;
+                boolean hasOneLeader =
+                        !line.equals(STATUS_COMMAND) || count(LEADER_ROW, result.stdout()) == 1;
                 return result.exitCode() == 0 && hasOneLeader;
             });
         }
         assertEquals(3, count("\\bstarted\\b", outputs.get("etcdctl member list -w table")));
-        String status = outputs.get(STATUS);
+        String status = outputs.get(STATUS_COMMAND);
 
         // Reads and writes must continue after the leader is killed.
-        Matcher leader = Pattern.compile(LEADER).matcher(status);
+        Matcher leader = Pattern.compile(LEADER_ROW).matcher(status);
         assertTrue(leader.find(), status);
         kill(Integer.parseInt(leader.group(1)));
         await(() -> sh(endpoints, "etcdctl put greeting again").exitCode() == 0);
@@ -110,7 +116,7 @@ final class ReadmeClusterIT {
     }
 
     private int port(String documentedPort) {
-        return ports.computeIfAbsent(documentedPort, w -> Member.freePort());
+        return ports.computeIfAbsent(documentedPort, unused -> Member.freePort());
     }
 
     private void start(String script) throws IOException {

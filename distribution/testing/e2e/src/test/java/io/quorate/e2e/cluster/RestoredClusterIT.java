@@ -50,7 +50,8 @@ final class RestoredClusterIT {
     @RegisterExtension final Members members = Members.perTest();
 
     /** The state of the old cluster when the snapshot was taken. */
-    private record OldCluster(Set<String> ids, String cluster, String stored, Path snapshot) {}
+    private record OldCluster(
+            Set<String> memberIds, String clusterId, String keyDump, Path snapshot) {}
 
     @ParameterizedTest
     @ValueSource(strings = {"ours", "etcd"})
@@ -60,7 +61,7 @@ final class RestoredClusterIT {
     void survivingOldMemberNeitherJoinsNorDisruptsRestoredCluster(String server)
             throws IOException {
         boolean isQuorate = server.equals("ours");
-        Path tool = isQuorate ? Binaries.quorateEtcdutl() : Binaries.etcdutl37();
+        Path etcdutl = isQuorate ? Binaries.quorateEtcdutl() : Binaries.etcdutl37();
         Cluster cluster =
                 new Cluster(members, isQuorate ? Binaries.quorate() : Binaries.etcd37())
                         .withMember("a")
@@ -70,17 +71,17 @@ final class RestoredClusterIT {
         Member a = cluster.member("a");
         Member b = cluster.member("b");
         Member survivor = cluster.member("c");
-        OldCluster old = save(cluster, survivor);
+        OldCluster old = saveSnapshot(cluster, survivor);
         a.kill();
         b.kill();
         if (isQuorate) {
-            restore(tool, old, "other", List.of(a));
+            restore(etcdutl, old, "other", List.of(a));
             assertClustersIgnoreEachOther(cluster, survivor, old, List.of(a), 0);
             a.kill();
         }
         // With the old token, the restored members also get their old IDs.
         List<Member> restored = List.of(a, b);
-        restore(tool, old, OLD_TOKEN, restored);
+        restore(etcdutl, old, OLD_TOKEN, restored);
         assertClustersIgnoreEachOther(cluster, survivor, old, restored, 2);
 
         configureAsJoining(survivor, restored);
@@ -90,17 +91,17 @@ final class RestoredClusterIT {
         restored.forEach(Member::kill);
         launch(restored);
         for (Member member : restored) {
-            assertEquals(ids(cluster, a), ids(cluster, member));
+            assertEquals(memberIds(cluster, a), memberIds(cluster, member));
             assertEquals("restart", cluster.get(member, "after"));
             assertEquals("", cluster.get(member, "late"));
         }
     }
 
-    private OldCluster save(Cluster cluster, Member survivor) {
+    private OldCluster saveSnapshot(Cluster cluster, Member survivor) {
         for (int i = 0; i < KEYS; i++) cluster.putAt(survivor, "key" + i, "value" + i);
         OldCluster old =
                 new OldCluster(
-                        ids(cluster, survivor),
+                        memberIds(cluster, survivor),
                         statusField(cluster, survivor, "cluster_id"),
                         dumpKeys(cluster, survivor),
                         members.newDirectory("files").resolve("saved.db"));
@@ -116,27 +117,31 @@ final class RestoredClusterIT {
      * Starts the restored cluster and asserts that it and the old member do not affect each other.
      */
     private static void assertClustersIgnoreEachOther(
-            Cluster cluster, Member survivor, OldCluster old, List<Member> restored, int oldIds) {
+            Cluster cluster,
+            Member survivor,
+            OldCluster old,
+            List<Member> restored,
+            int expectedReusedIds) {
         Member first = restored.getFirst();
         CompletableFuture<String> mismatchLogged = first.whenLogged(MISMATCH);
         launch(restored);
         first.await(mismatchLogged);
         Cluster.await(() -> survivor.log().contains(MISMATCH), survivor::diagnostics);
 
-        assertNotEquals(old.cluster(), statusField(cluster, first, "cluster_id"));
-        Set<String> ids = ids(cluster, first);
+        assertNotEquals(old.clusterId(), statusField(cluster, first, "cluster_id"));
+        Set<String> ids = memberIds(cluster, first);
         assertEquals(restored.size(), ids.size());
-        assertEquals(oldIds, ids.stream().filter(old.ids()::contains).count());
+        assertEquals(expectedReusedIds, ids.stream().filter(old.memberIds()::contains).count());
         for (Member member : restored) {
-            assertEquals(ids, ids(cluster, member));
-            assertEquals(old.stored(), dumpKeys(cluster, member));
+            assertEquals(ids, memberIds(cluster, member));
+            assertEquals(old.keyDump(), dumpKeys(cluster, member));
         }
         // Polls, because a busy machine may occasionally cause an election of its own.
         cluster.await(() -> isTermStableForElectionTimeout(cluster, first));
         assertTrue(survivor.isAlive(), survivor::diagnostics);
-        Exec.Result zombie =
+        Exec.Result putOnOldMember =
                 cluster.etcdctlAt(survivor, "put", "x", "zombie", "--command-timeout=1s");
-        assertNotEquals(0, zombie.exitCode());
+        assertNotEquals(0, putOnOldMember.exitCode());
         assertEquals("lost\n", serializableGet(cluster, survivor, "late"));
         assertEquals("", serializableGet(cluster, survivor, "after"));
     }
@@ -173,18 +178,18 @@ final class RestoredClusterIT {
     }
 
     /** Restores the snapshot into the data directories of the old members. */
-    private static void restore(Path tool, OldCluster old, String token, List<Member> all)
+    private static void restore(Path etcdutl, OldCluster old, String token, List<Member> all)
             throws IOException {
         for (Member member : all) {
             delete(member.dataDir());
-            restore(tool, old.snapshot(), member, initialClusterOf(all), token);
+            restore(etcdutl, old.snapshot(), member, initialClusterOf(all), token);
         }
     }
 
     private static void restore(
-            Path tool, Path snapshot, Member member, String initialCluster, String token) {
+            Path etcdutl, Path snapshot, Member member, String initialCluster, String token) {
         member.addFlags("--initial-cluster", initialCluster, "--initial-cluster-token", token);
-        List<String> line = new ArrayList<>(List.of(tool.toString(), "snapshot", "restore"));
+        List<String> line = new ArrayList<>(List.of(etcdutl.toString(), "snapshot", "restore"));
         line.addAll(List.of(snapshot.toString(), "--name", member.name()));
         line.addAll(List.of("--data-dir", member.dataDir().toString()));
         line.addAll(List.of("--initial-cluster", initialCluster, "--initial-cluster-token", token));
@@ -215,7 +220,7 @@ final class RestoredClusterIT {
     }
 
     /** Returns the member IDs as one member lists them. */
-    private static Set<String> ids(Cluster cluster, Member member) {
+    private static Set<String> memberIds(Cluster cluster, Member member) {
         Exec.Result list = cluster.etcdctlAt(member, "member", "list", "--command-timeout=30s");
         assertEquals(0, list.exitCode(), () -> list.stderr() + member.diagnostics());
         return list.stdout()

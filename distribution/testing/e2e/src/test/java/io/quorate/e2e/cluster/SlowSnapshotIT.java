@@ -45,9 +45,9 @@ import java.util.function.BooleanSupplier;
  */
 @Timeout(3600)
 final class SlowSnapshotIT {
-    private static final int MEGABYTES = Integer.getInteger("quorate.t17.megabytes", 48);
-    private static final String STORAGE = System.getProperty("quorate.t17.storage", "file");
-    private static final String TRANSPORT = System.getProperty("quorate.t17.transport", "tcp");
+    private static final int MEGABYTES = Integer.getInteger("quorate.snapshot.megabytes", 48);
+    private static final String STORAGE = System.getProperty("quorate.snapshot.storage", "file");
+    private static final String TRANSPORT = System.getProperty("quorate.snapshot.transport", "tcp");
 
     /** The transfer takes 16 seconds at the default size, and 100 seconds for very large ones. */
     private static final long BYTES_PER_SECOND = (long) Math.max(3, MEGABYTES / 100) << 20;
@@ -105,8 +105,8 @@ final class SlowSnapshotIT {
             FaultInjectingCluster.Node follower) {
         cluster.throttle(follower, BYTES_PER_SECOND);
         final StatusResponse before = status(leader);
-        final double elections = metric(leader, "etcd_server_leader_changes_seen_total");
-        final double sent = metric(leader, "etcd_network_snapshot_send_success");
+        final double leaderChangesBefore = metric(leader, "etcd_server_leader_changes_seen_total");
+        final double snapshotsSentBefore = metric(leader, "etcd_network_snapshot_send_success");
         List<Put> puts = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<Void> writer =
                 CompletableFuture.runAsync(() -> write(leader, puts), THREADS);
@@ -121,29 +121,33 @@ final class SlowSnapshotIT {
                 () -> {
                     peakMemory.sample(leader, follower);
                     return writer.isDone()
-                            || metric(leader, "etcd_network_snapshot_send_success") > sent;
+                            || metric(leader, "etcd_network_snapshot_send_success")
+                                    > snapshotsSentBefore;
                 });
         long transferEnd = System.nanoTime();
         stopped.set(true);
         writer.join();
-        double transfer = seconds(transferEnd - transferStart);
+        double transferSeconds = seconds(transferEnd - transferStart);
         long bytes = cluster.bytesTransferred(leader, follower);
         System.out.printf(
                 "slow snapshot: %.1f MiB in %.1f s; peak RSS: leader %d MiB, follower %d MiB%n",
-                bytes / 1048576.0, transfer, peakMemory.leader >> 20, peakMemory.follower >> 20);
-        double longestBefore = longest("before", puts, Long.MIN_VALUE, transferStart);
-        double longestDuring = longest("during", puts, transferStart, transferEnd);
+                bytes / 1048576.0,
+                transferSeconds,
+                peakMemory.leader >> 20,
+                peakMemory.follower >> 20);
+        double longestBefore = maxLatencySeconds("before", puts, Long.MIN_VALUE, transferStart);
+        double longestDuring = maxLatencySeconds("during", puts, transferStart, transferEnd);
 
         assertEquals(before.getRaftTerm(), status(leader).getRaftTerm());
         assertEquals(before.getLeader(), status(leader).getLeader());
-        assertEquals(elections, metric(leader, "etcd_server_leader_changes_seen_total"));
+        assertEquals(leaderChangesBefore, metric(leader, "etcd_server_leader_changes_seen_total"));
         assertEquals(0, metric(leader, "etcd_network_snapshot_send_failures"));
         assertTrue(
                 bytes >= (long) VALUES * VALUE_BYTES, "less than the whole state was transferred");
-        assertTrue(transfer > TRANSFER_SECONDS / 2.0, "the transfer was not throttled");
+        assertTrue(transferSeconds > TRANSFER_SECONDS / 2.0, "the transfer was not throttled");
         // A put that is blocked by the follower would take most of the transfer time.
         assertTrue(
-                longestDuring < transfer / 2,
+                longestDuring < transferSeconds / 2,
                 "a put took "
                         + longestDuring
                         + " s during the transfer, and at most "
@@ -152,7 +156,7 @@ final class SlowSnapshotIT {
 
         assertSameState(leader, follower);
         assertEquals(
-                sent + 1,
+                snapshotsSentBefore + 1,
                 metric(leader, "etcd_network_snapshot_send_success"),
                 "the log must be retained so that one snapshot suffices");
     }
@@ -175,17 +179,17 @@ final class SlowSnapshotIT {
         List<CompletableFuture<Void>> writers = new ArrayList<>();
         try (Client client = clientWithoutTimeout(leader)) {
             for (int i = 0; i < WRITERS; i++) {
-                int number = i;
-                writers.add(CompletableFuture.runAsync(() -> fill(client, number), THREADS));
+                int writerIndex = i;
+                writers.add(CompletableFuture.runAsync(() -> fill(client, writerIndex), THREADS));
             }
             writers.forEach(CompletableFuture::join);
         }
     }
 
-    private static void fill(Client client, int number) {
-        Random random = new Random(number);
-        for (int i = number; i < VALUES; i += WRITERS) {
-            PutRequest put = put("large/%08d".formatted(i), random, VALUE_BYTES);
+    private static void fill(Client client, int writerIndex) {
+        Random random = new Random(writerIndex);
+        for (int i = writerIndex; i < VALUES; i += WRITERS) {
+            PutRequest put = putRequest("large/%08d".formatted(i), random, VALUE_BYTES);
             boolean done = false;
             while (!done) done = tryPut(client, put);
         }
@@ -206,7 +210,7 @@ final class SlowSnapshotIT {
         Random random = new Random(WRITERS);
         try (Client client = clientWithoutTimeout(leader)) {
             for (int i = 0; !stopped.get(); i++) {
-                PutRequest put = put("during/" + i, random, 4 << 10);
+                PutRequest put = putRequest("during/" + i, random, 4 << 10);
                 long start = System.nanoTime();
                 client.kv().put(put);
                 puts.add(new Put(start, System.nanoTime() - start));
@@ -215,7 +219,7 @@ final class SlowSnapshotIT {
         }
     }
 
-    private static PutRequest put(String key, Random random, int bytes) {
+    private static PutRequest putRequest(String key, Random random, int bytes) {
         byte[] value = new byte[bytes];
         random.nextBytes(value);
         return PutRequest.newBuilder()
@@ -228,7 +232,7 @@ final class SlowSnapshotIT {
      * Returns the maximum latency in seconds of the puts that overlap the interval. There must be
      * at least one.
      */
-    private static double longest(String phase, List<Put> puts, long from, long to) {
+    private static double maxLatencySeconds(String phase, List<Put> puts, long from, long to) {
         long[] nanos =
                 puts.stream()
                         .filter(put -> put.startNanos < to)

@@ -111,7 +111,7 @@ final class ApiFuzzIT {
                     "POST /console/ask/leases",
                     "POST /console/ask/queues");
 
-    private static final MethodDescriptor.Marshaller<byte[]> RAW =
+    private static final MethodDescriptor.Marshaller<byte[]> RAW_MARSHALLER =
             new MethodDescriptor.Marshaller<>() {
                 @Override
                 public InputStream stream(byte[] bytes) {
@@ -139,15 +139,16 @@ final class ApiFuzzIT {
 
     private final Random random = new Random(SEED);
     private final FuzzValues values = new FuzzValues(random);
-    private final Deque<String> recent = new ArrayDeque<>();
+    private final Deque<String> recentEvents = new ArrayDeque<>();
     private final Map<String, Integer> counts = new TreeMap<>();
-    private final Set<String> accepted = new TreeSet<>();
+    private final Set<String> acceptedOperations = new TreeSet<>();
     private HttpClient http;
     private FuzzCluster cluster;
 
     @Test
     void everyMutatingRpcHasAGenerator() throws IOException {
-        Set<String> declared = find("api/proto/src/main/protobuf", "(?m)^\\s*rpc (\\w+)", false);
+        Set<String> declared =
+                findInSources("api/proto/src/main/protobuf", "(?m)^\\s*rpc (\\w+)", false);
         declared.removeAll(READ_ONLY_RPCS);
 
         assertEquals(declared, names(FuzzV3Requests.MUTATING.stream().map(Rpc::name)));
@@ -158,7 +159,7 @@ final class ApiFuzzIT {
         String handler = "(?s)@(?:PUT|POST|DELETE|PATCH)\\b.*?public \\w+ (\\w+)\\(";
 
         assertEquals(
-                find("engine/services/v2/src/main/java", handler, true),
+                findInSources("engine/services/v2/src/main/java", handler, true),
                 names(Stream.of(Route.values()).map(route -> route.handler)));
     }
 
@@ -167,7 +168,7 @@ final class ApiFuzzIT {
     }
 
     /** Returns the first group of every match in the files below a source directory. */
-    private static Set<String> find(String directory, String regex, boolean qualified)
+    private static Set<String> findInSources(String directory, String regex, boolean qualified)
             throws IOException {
         Set<String> found = new TreeSet<>();
         try (Stream<Path> files = Files.walk(SOURCES.resolve(directory))) {
@@ -193,7 +194,7 @@ final class ApiFuzzIT {
         } catch (AssertionError e) {
             throw new AssertionError(
                     "-Dseed=%d; last requests:%n%s%n%s"
-                            .formatted(SEED, String.join("\n", recent), e.getMessage()),
+                            .formatted(SEED, String.join("\n", recentEvents), e.getMessage()),
                     e);
         } finally {
             http.shutdownNow();
@@ -204,25 +205,25 @@ final class ApiFuzzIT {
     private void fuzz() {
         String root = "{\"user\":\"root\",\"password\":\"" + FuzzCluster.ROOT_PASSWORD + "\"}";
         Request addV2Root =
-                http("PUT", "/v2/auth/users/root", "application/json", utf8(root), TIMEOUT);
+                httpRequest("PUT", "/v2/auth/users/root", "application/json", utf8(root), TIMEOUT);
         Cluster.await(() -> addV2Root.sender.apply(anyMember()).isEmpty(), () -> ": no v2 root");
         List<Operation> operations = operations();
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-        boolean last = false;
-        for (int round = 1; !last; round++) {
+        boolean lastRound = false;
+        for (int round = 1; !lastRound; round++) {
             // Restarts take most of the time, so later rounds send more requests per kill.
             for (int pass = 0; round > 1 && pass < EXTRA_PASSES; pass++) {
                 Collections.shuffle(operations, random);
                 operations.forEach(this::run);
             }
             Collections.shuffle(operations, random);
-            round(operations);
+            runRound(operations);
             cluster.reset();
             cluster.requireEqualHashes();
             requireReadable();
             count("rounds");
-            last = System.nanoTime() - end >= 0;
-            if (last || round % ROUNDS_PER_SNAPSHOT == 0) {
+            lastRound = System.nanoTime() - end >= 0;
+            if (lastRound || round % ROUNDS_PER_SNAPSHOT == 0) {
                 cluster.requireRestorableSnapshot(anyMember(), values.oneOf("file", "xodus"));
                 count("snapshots restored");
             }
@@ -233,28 +234,28 @@ final class ApiFuzzIT {
             assertTrue(counts.containsKey(api + " accepted"), api + " accepted no request");
         }
         Set<String> neverAccepted = names(operations.stream().map(Operation::name));
-        neverAccepted.removeAll(accepted);
+        neverAccepted.removeAll(acceptedOperations);
         System.out.println("API fuzzer: never accepted: " + neverAccepted);
     }
 
     /** Invariant: nothing that was stored makes an endpoint fail on all members. */
     private void requireReadable() {
         for (String endpoint : READS) {
-            Request request = read(endpoint, Duration.ofSeconds(30));
+            Request request = readRequest(endpoint, Duration.ofSeconds(30));
             Cluster.await(
                     () -> cluster.running().stream().map(request.sender).anyMatch(String::isEmpty),
                     () -> ": " + endpoint + ": " + request.sender.apply(anyMember()));
         }
     }
 
-    private Request read(String endpoint, Duration timeout) {
+    private Request readRequest(String endpoint, Duration timeout) {
         String[] parts = endpoint.split(" ");
         byte[] body = utf8(parts[0].equals("GET") ? "" : "{}");
-        return http(parts[0], parts[1], "application/json", body, timeout);
+        return httpRequest(parts[0], parts[1], "application/json", body, timeout);
     }
 
-    private void round(List<Operation> operations) {
-        int killAt = operations.size() / 2 + values.below(operations.size() / 2);
+    private void runRound(List<Operation> operations) {
+        int killAt = operations.size() / 2 + values.nextInt(operations.size() / 2);
         for (int i = 0; i < operations.size(); i++) {
             if (i == killAt) killDuring(operations.get(i), operations);
             else run(operations.get(i));
@@ -267,27 +268,28 @@ final class ApiFuzzIT {
         String error = generate(operation, recipient).sender.apply(recipient);
         cluster.requireAlive();
         count(operation.api + (error.isEmpty() ? " accepted" : " rejected"));
-        if (error.isEmpty()) accepted.add(operation.name);
+        if (error.isEmpty()) acceptedOperations.add(operation.name);
         cluster.logInIfNeeded(recipient, error);
         // Three running members are a quorum of four or five voters.
         if (operation.changesMembership) cluster.limitUnstartedMembers(1);
         if (error.contains("corrupt cluster") || error.contains("space exceeded")) {
-            if (values.percent(30)) cluster.disarmAlarms();
+            if (values.withPercentChance(30)) cluster.disarmAlarms();
         }
     }
 
     private void killDuring(Operation inFlight, List<Operation> operations) {
         cluster.limitUnstartedMembers(0);
-        List<Member> victims = values.percent(25) ? cluster.running() : List.of(anyMember());
+        List<Member> victims =
+                values.withPercentChance(25) ? cluster.running() : List.of(anyMember());
         Member recipient = anyMember();
         Request request = generate(inFlight, recipient);
         var sent =
                 CompletableFuture.supplyAsync(
                         () -> request.sender.apply(recipient), Thread::startVirtualThread);
-        LockSupport.parkNanos(values.below(5_000_000));
+        LockSupport.parkNanos(values.nextInt(5_000_000));
         for (Member victim : victims) {
             cluster.kill(victim);
-            remember("kill -9 " + victim.name());
+            recordEvent("kill -9 " + victim.name());
             count("kills");
         }
         sent.join();
@@ -304,13 +306,13 @@ final class ApiFuzzIT {
 
     private Request generate(Operation operation, Member recipient) {
         Request request = operation.generator.get();
-        remember(recipient.name() + " " + operation.api + " " + request.description);
+        recordEvent(recipient.name() + " " + operation.api + " " + request.description);
         return request;
     }
 
-    private void remember(String event) {
-        if (recent.size() == REQUESTS_REPORTED) recent.removeFirst();
-        recent.add(event.substring(0, Math.min(event.length(), 300)));
+    private void recordEvent(String event) {
+        if (recentEvents.size() == REQUESTS_REPORTED) recentEvents.removeFirst();
+        recentEvents.add(event.substring(0, Math.min(event.length(), 300)));
     }
 
     private void count(String event) {
@@ -330,10 +332,10 @@ final class ApiFuzzIT {
         List<Operation> operations = new ArrayList<>();
         for (Rpc rpc : FuzzV3Requests.MUTATING) {
             Map<String, Supplier<Request>> apis = new TreeMap<>();
-            apis.put("grpc", () -> grpc(rpc, v3.next(rpc)));
-            apis.put("json", () -> json("/v3", rpc, v3.next(rpc)));
+            apis.put("grpc", () -> grpcRequest(rpc, v3.next(rpc)));
+            apis.put("json", () -> jsonRequest("/v3", rpc, v3.next(rpc)));
             if (consoleServes(rpc)) {
-                apis.put("console", () -> json("/console/v3", rpc, v3.next(rpc)));
+                apis.put("console", () -> jsonRequest("/console/v3", rpc, v3.next(rpc)));
             }
             apis.forEach((api, generator) ->
                     operations.addAll(
@@ -343,7 +345,7 @@ final class ApiFuzzIT {
                                             api, rpc.name(), rpc.changesMembership(), generator))));
         }
         for (Route route : Route.values()) {
-            Supplier<Request> generator = () -> v2(route, v2.next(route));
+            Supplier<Request> generator = () -> v2Request(route, v2.next(route));
             operations.addAll(
                     Collections.nCopies(
                             route.weight,
@@ -351,16 +353,19 @@ final class ApiFuzzIT {
                                     "v2", route.handler, route.changesMembership(), generator)));
         }
         for (String read : READS) {
-            Request request = read(read, TIMEOUT);
+            Request request = readRequest(read, TIMEOUT);
             operations.add(new Operation("read", read, false, () -> request));
         }
         return operations;
     }
 
-    /** Probes with invalid JSON, so that a call that is added to the console is fuzzed too. */
+    /**
+     * Returns whether the console serves an RPC. This is probed with invalid JSON, so that RPCs
+     * added to the console later are fuzzed too.
+     */
     private boolean consoleServes(Rpc rpc) {
         Request probe =
-                http(
+                httpRequest(
                         "POST",
                         "/console/v3" + rpc.path(),
                         "application/json",
@@ -369,9 +374,11 @@ final class ApiFuzzIT {
         return !probe.sender.apply(anyMember()).startsWith("404");
     }
 
-    private Request grpc(Rpc rpc, Message message) {
+    private Request grpcRequest(Rpc rpc, Message message) {
         var method =
-                rpc.method().toBuilder(RAW, RAW).setType(MethodDescriptor.MethodType.UNARY).build();
+                rpc.method().toBuilder(RAW_MARSHALLER, RAW_MARSHALLER)
+                        .setType(MethodDescriptor.MethodType.UNARY)
+                        .build();
         byte[] body = sometimesCorrupt(message.toByteArray(), rpc.changesMembership());
         return new Request(
                 rpc.name() + " " + FuzzV3Requests.json(message),
@@ -386,9 +393,9 @@ final class ApiFuzzIT {
                 });
     }
 
-    private Request json(String prefix, Rpc rpc, Message message) {
+    private Request jsonRequest(String prefix, Rpc rpc, Message message) {
         byte[] body = sometimesCorrupt(utf8(FuzzV3Requests.json(message)), rpc.changesMembership());
-        return http(
+        return httpRequest(
                 "POST",
                 prefix + rpc.path(),
                 "application/json",
@@ -396,23 +403,28 @@ final class ApiFuzzIT {
                 rpc.blocks() ? LOCK_TIMEOUT : TIMEOUT);
     }
 
-    private Request v2(Route route, FuzzV2Requests.Request request) {
+    private Request v2Request(Route route, FuzzV2Requests.Request request) {
         byte[] body = sometimesCorrupt(utf8(request.body()), route.changesMembership());
-        return http(request.method(), request.target(), request.contentType(), body, TIMEOUT);
+        return httpRequest(
+                request.method(), request.target(), request.contentType(), body, TIMEOUT);
     }
 
-    /** A membership change only gets a bad first byte: a mutated URL could name another host. */
+    /**
+     * Occasionally corrupts a request body. For a membership change, only the first byte is
+     * corrupted, because a mutated URL could name another host.
+     */
     private byte[] sometimesCorrupt(byte[] body, boolean changesMembership) {
-        if (!values.percent(8)) return body;
+        if (!values.withPercentChance(8)) return body;
         if (!changesMembership || body.length == 0) return values.corrupt(body);
         body[0] = 0;
         return body;
     }
 
-    private Request http(String method, String target, String type, byte[] body, Duration timeout) {
-        String start = new String(body, 0, Math.min(body.length, 300), StandardCharsets.UTF_8);
+    private Request httpRequest(
+            String method, String target, String type, byte[] body, Duration timeout) {
+        String bodyPrefix = new String(body, 0, Math.min(body.length, 300), StandardCharsets.UTF_8);
         return new Request(
-                method + " " + target + " " + start,
+                method + " " + target + " " + bodyPrefix,
                 recipient -> {
                     String origin = "http://" + recipient.endpoint();
                     HttpRequest.Builder request =

@@ -101,8 +101,8 @@ final class AuthKillIT {
             }
             threads.add(Thread.ofVirtual().start(() -> changeAuthRandomly(root)));
             long start = System.nanoTime();
-            kill(cluster);
-            until(() -> changes.get() > KILLS && rejections.get() > 0);
+            killMembersRandomly(cluster);
+            awaitCondition(() -> changes.get() > KILLS && rejections.get() > 0);
             stopped = true;
             for (Thread thread : threads) thread.join();
             System.out.printf(
@@ -112,7 +112,8 @@ final class AuthKillIT {
                     rejections.get(),
                     changes.get(),
                     KILLS);
-            until(() -> call(root, AuthGrpc.getAuthDisableMethod(), disable()).isOk());
+            awaitCondition(
+                    () -> call(root, AuthGrpc.getAuthDisableMethod(), disableRequest()).isOk());
             verifyHistory(root, writers);
             assertMembersAgree(cluster);
         } finally {
@@ -121,7 +122,7 @@ final class AuthKillIT {
         }
     }
 
-    private void kill(FaultInjectingCluster cluster) {
+    private void killMembersRandomly(FaultInjectingCluster cluster) {
         Random random = new Random(SEED);
         for (int i = 0; i < KILLS; i++) {
             awaitWrites(WRITES_BETWEEN_KILLS);
@@ -136,10 +137,10 @@ final class AuthKillIT {
 
     private void awaitWrites(int count) {
         long target = writes.get() + count;
-        until(() -> writes.get() >= target);
+        awaitCondition(() -> writes.get() >= target);
     }
 
-    private static void until(BooleanSupplier condition) {
+    private static void awaitCondition(BooleanSupplier condition) {
         Cluster.await(condition, () -> "; seed " + SEED);
     }
 
@@ -159,15 +160,15 @@ final class AuthKillIT {
 
     // ---- users and roles
 
-    private static AuthDisableRequest disable() {
+    private static AuthDisableRequest disableRequest() {
         return AuthDisableRequest.getDefaultInstance();
     }
 
-    private static AuthUserGrantRoleRequest grant(String user, String role) {
+    private static AuthUserGrantRoleRequest grantRoleRequest(String user, String role) {
         return AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
     }
 
-    private static AuthRoleGrantPermissionRequest permission(String end) {
+    private static AuthRoleGrantPermissionRequest grantPermissionRequest(String end) {
         return AuthRoleGrantPermissionRequest.newBuilder()
                 .setName("r")
                 .setPerm(
@@ -185,21 +186,21 @@ final class AuthKillIT {
                     AuthGrpc.getUserAddMethod(),
                     AuthUserAddRequest.newBuilder().setName(name).setPassword("password").build());
         }
-        ensureApplied(root, AuthGrpc.getUserGrantRoleMethod(), grant("root", "root"));
+        ensureApplied(root, AuthGrpc.getUserGrantRoleMethod(), grantRoleRequest("root", "root"));
         ensureApplied(
                 root,
                 AuthGrpc.getRoleAddMethod(),
                 AuthRoleAddRequest.newBuilder().setName("r").build());
-        ensureApplied(root, AuthGrpc.getRoleGrantPermissionMethod(), permission("w0"));
+        ensureApplied(root, AuthGrpc.getRoleGrantPermissionMethod(), grantPermissionRequest("w0"));
         for (String name : List.of("u0", "u1")) {
-            ensureApplied(root, AuthGrpc.getUserGrantRoleMethod(), grant(name, "r"));
+            ensureApplied(root, AuthGrpc.getUserGrantRoleMethod(), grantRoleRequest(name, "r"));
         }
     }
 
     /** Retries across elections. "Already exists" means that an earlier attempt was applied. */
-    private static <Q, S> void ensureApplied(
-            Client client, MethodDescriptor<Q, S> method, Q request) {
-        until(() -> {
+    private static <ReqT, RespT> void ensureApplied(
+            Client client, MethodDescriptor<ReqT, RespT> method, ReqT request) {
+        awaitCondition(() -> {
             Status status = call(client, method, request);
             return status.isOk() || String.valueOf(status.getDescription()).contains("already");
         });
@@ -210,7 +211,7 @@ final class AuthKillIT {
         Random random = new Random(SEED + 1);
         while (!stopped) {
             long target = writes.get() + rejections.get() + RESPONSES_BETWEEN_CHANGES;
-            until(() -> stopped || writes.get() + rejections.get() >= target);
+            awaitCondition(() -> stopped || writes.get() + rejections.get() >= target);
             String user = "u" + random.nextInt(2);
             Status status =
                     switch (random.nextInt(9)) {
@@ -219,7 +220,7 @@ final class AuthKillIT {
                                         root,
                                         AuthGrpc.getAuthEnableMethod(),
                                         AuthEnableRequest.getDefaultInstance());
-                        case 2 -> call(root, AuthGrpc.getAuthDisableMethod(), disable());
+                        case 2 -> call(root, AuthGrpc.getAuthDisableMethod(), disableRequest());
                         case 3 ->
                                 call(
                                         root,
@@ -229,7 +230,10 @@ final class AuthKillIT {
                                                 .setRole("r")
                                                 .build());
                         case 4, 5 ->
-                                call(root, AuthGrpc.getUserGrantRoleMethod(), grant(user, "r"));
+                                call(
+                                        root,
+                                        AuthGrpc.getUserGrantRoleMethod(),
+                                        grantRoleRequest(user, "r"));
                         case 6 ->
                                 call(
                                         root,
@@ -243,7 +247,8 @@ final class AuthKillIT {
                                 call(
                                         root,
                                         AuthGrpc.getRoleGrantPermissionMethod(),
-                                        permission(random.nextInt(4) == 0 ? "w/2" : "w0"));
+                                        grantPermissionRequest(
+                                                random.nextInt(4) == 0 ? "w/2" : "w0"));
                         default ->
                                 call(
                                         root,
@@ -257,11 +262,12 @@ final class AuthKillIT {
         }
     }
 
-    private static <Q, S> Status call(Client client, MethodDescriptor<Q, S> method, Q request) {
-        return status(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT));
+    private static <ReqT, RespT> Status call(
+            Client client, MethodDescriptor<ReqT, RespT> method, ReqT request) {
+        return statusOf(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT));
     }
 
-    private static Status status(Runnable call) {
+    private static Status statusOf(Runnable call) {
         try {
             call.run();
             return Status.OK;
@@ -286,7 +292,7 @@ final class AuthKillIT {
         public void run() {
             for (long number = 0; !stopped; number++) {
                 String value = Long.toString(number);
-                Status status = status(() -> client.kv().put(key, value));
+                Status status = statusOf(() -> client.kv().put(key, value));
                 switch (status.getCode()) {
                     case OK -> {
                         acknowledged.add(number);
@@ -309,7 +315,7 @@ final class AuthKillIT {
     // ---- verification
 
     private static void verifyHistory(Client root, List<Writer> writers) {
-        until(() -> status(() -> root.kv().put(LAST_KEY, "")).isOk());
+        awaitCondition(() -> statusOf(() -> root.kv().put(LAST_KEY, "")).isOk());
         Map<String, List<Long>> history = new TreeMap<>();
         var request =
                 WatchCreateRequest.newBuilder()
@@ -348,7 +354,7 @@ final class AuthKillIT {
         Set<String> states = new HashSet<>();
         for (FaultInjectingCluster.Node node : cluster.nodes()) {
             try (Client client = node.client()) {
-                until(() -> status(() -> client.kv().get(LAST_KEY)).isOk());
+                awaitCondition(() -> statusOf(() -> client.kv().get(LAST_KEY)).isOk());
                 long revision = client.kv().get(LAST_KEY).orElseThrow().getModRevision();
                 states.add(
                         "revision %d, hash %08x, %s"

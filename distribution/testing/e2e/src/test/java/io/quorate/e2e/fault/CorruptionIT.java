@@ -39,11 +39,11 @@ import java.util.stream.Stream;
  * exit when it reads the corrupted data, or return its original HashKV. It must never serve wrong
  * data.
  *
- * <p>{@code -Ddamages=200} makes a long run. {@code -Dseed=N} selects the same bits if the files
- * are the same.
+ * <p>{@code -Dcorruptions=200} makes a long run. {@code -Dseed=N} selects the same bits if the
+ * files are the same.
  */
 final class CorruptionIT {
-    private static final int BIT_FLIPS = Integer.getInteger("damages", 8);
+    private static final int BIT_FLIPS = Integer.getInteger("corruptions", 8);
     private static final int WRITES = 600;
     private static final int KEYS = 150;
 
@@ -60,7 +60,7 @@ final class CorruptionIT {
     @Tag("T21")
     void corruptedDataIsNeverServed(String plugin) throws IOException {
         long seed = Long.getLong("seed", System.nanoTime());
-        System.out.println("corruption test: -Ddamages=" + BIT_FLIPS + " -Dseed=" + seed);
+        System.out.println("corruption test: -Dcorruptions=" + BIT_FLIPS + " -Dseed=" + seed);
         Random random = new Random(seed);
         Member member = create("whole", plugin);
         member.start();

@@ -42,21 +42,21 @@ final class FirstStartKillIT {
 
     @Test
     void bootstrapResumesAfterAKill() throws Exception {
-        atSteps(
+        runAtKillSteps(
                 "bootstrap",
                 step -> {
                     Member member = create();
-                    boolean reached = killAndRestart(member, step);
+                    boolean stepReached = killAndRestart(member, step);
                     etcdctl(member, "put", "key", "value");
                     member.kill();
-                    return reached;
+                    return stepReached;
                 });
     }
 
     @Test
     void discoveryResumesAfterAKill() throws Exception {
         Member service = members.start("service", Binaries.quorate());
-        atSteps(
+        runAtKillSteps(
                 "discovery",
                 step -> {
                     etcdctl(service, "put", "/_etcd/registry/t" + step + "/_config/size", "1");
@@ -66,10 +66,10 @@ final class FirstStartKillIT {
                                             "--name=m1",
                                             "--discovery-token=t" + step,
                                             "--discovery-endpoints=http://" + service.endpoint());
-                    boolean reached = killAndRestart(member, step);
+                    boolean stepReached = killAndRestart(member, step);
                     etcdctl(member, "put", "key", "value");
                     member.kill();
-                    return reached;
+                    return stepReached;
                 });
     }
 
@@ -83,7 +83,7 @@ final class FirstStartKillIT {
                         "--snapshot-catchup-entries=1");
         // Enough for a checkpoint, after which the log no longer begins at index 1.
         for (int i = 0; i < 30; i++) etcdctl(leader, "put", "key", "value");
-        atSteps(
+        runAtKillSteps(
                 "join by snapshot",
                 step -> {
                     Member joiner = create().asClusterMember();
@@ -101,7 +101,7 @@ final class FirstStartKillIT {
                             "--name=m2",
                             "--initial-cluster-state=existing",
                             "--initial-cluster=m1=" + leader.peerUrl() + ",m2=" + joiner.peerUrl());
-                    boolean reached = killAndRestart(joiner, step);
+                    boolean stepReached = killAndRestart(joiner, step);
                     assertTrue(
                             joiner.log().contains("receiving database snapshot"),
                             joiner::diagnostics);
@@ -109,7 +109,7 @@ final class FirstStartKillIT {
                     assertEquals(1, joiner.metric("etcd_server_is_learner"));
                     joiner.kill();
                     etcdctl(leader, "member", "remove", added.group(1));
-                    return reached;
+                    return stepReached;
                 });
     }
 
@@ -119,10 +119,10 @@ final class FirstStartKillIT {
         member.start();
         etcdctl(member, "put", "key", "value");
         member.addFlags("--force-new-cluster");
-        atSteps(
+        runAtKillSteps(
                 "--force-new-cluster",
                 step -> {
-                    // A second voter that never starts takes the quorum away.
+                    // Adding a second voter that never starts makes the cluster lose its quorum.
                     etcdctl(
                             member,
                             "member",
@@ -130,10 +130,10 @@ final class FirstStartKillIT {
                             "lost",
                             "--peer-urls=http://127.0.0.1:" + Member.freePort());
                     member.kill();
-                    boolean reached = killAndRestart(member, step);
+                    boolean stepReached = killAndRestart(member, step);
                     assertEquals("key\nvalue\n", etcdctl(member, "get", "key"));
                     assertEquals(1, etcdctl(member, "member", "list").lines().count());
-                    return reached;
+                    return stepReached;
                 });
     }
 
@@ -145,7 +145,7 @@ final class FirstStartKillIT {
                 "--storage-state=" + STORAGE);
     }
 
-    private static void atSteps(String scenario, Round round) throws Exception {
+    private static void runAtKillSteps(String scenario, Round round) throws Exception {
         if (STRIDE == 0) {
             long seed = Long.getLong("seed", System.nanoTime());
             int step = 1 + new Random(seed).nextInt(MAX_RANDOM_STEP);
@@ -160,9 +160,9 @@ final class FirstStartKillIT {
     }
 
     private static boolean killAndRestart(Member member, int step) throws Exception {
-        boolean reached = StepKiller.launchAndKill(member, step);
+        boolean stepReached = StepKiller.launchAndKill(member, step);
         member.start();
-        return reached;
+        return stepReached;
     }
 
     private static String etcdctl(Member member, String... arguments) {

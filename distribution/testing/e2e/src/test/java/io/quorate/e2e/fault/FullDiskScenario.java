@@ -51,12 +51,12 @@ public final class FullDiskScenario {
                             "--storage-log=" + log,
                             "--storage-state=" + state);
             member.start();
-            int acknowledged;
+            int acknowledgedPuts;
             try (EtcdClient client = new EtcdClient(member)) {
-                acknowledged = fill(client, member, seed);
-                assertTrue(acknowledged > 0, member::diagnostics);
-                assertKeysPresent(client, acknowledged, seed);
-                assertEquals(1, alarms(client, AlarmAction.GET), member::diagnostics);
+                acknowledgedPuts = fill(client, member, seed);
+                assertTrue(acknowledgedPuts > 0, member::diagnostics);
+                assertKeysPresent(client, acknowledgedPuts, seed);
+                assertEquals(1, listOrClearAlarms(client, AlarmAction.GET), member::diagnostics);
                 assertTrue(isRejectedForSpace(client, seed), member::diagnostics);
 
                 run("mount", "-o", "remount,size=512m", directory.toString());
@@ -66,17 +66,17 @@ public final class FullDiskScenario {
                                 + member.diagnostics());
                 Cluster.await(
                         () -> {
-                            alarms(client, AlarmAction.DEACTIVATE);
+                            listOrClearAlarms(client, AlarmAction.DEACTIVATE);
                             return !isRejectedForSpace(client, seed);
                         },
                         member::diagnostics);
-                put(client, acknowledged, seed);
-                acknowledged++;
+                put(client, acknowledgedPuts, seed);
+                acknowledgedPuts++;
             }
             member.kill();
             member.start();
             try (EtcdClient client = new EtcdClient(member)) {
-                assertKeysPresent(client, acknowledged, seed);
+                assertKeysPresent(client, acknowledgedPuts, seed);
             }
             member.kill();
             return true;
@@ -129,7 +129,7 @@ public final class FullDiskScenario {
     }
 
     /** Lists or clears the alarms, and returns how many were active. */
-    private static int alarms(EtcdClient client, AlarmAction action) {
+    private static int listOrClearAlarms(EtcdClient client, AlarmAction action) {
         AlarmRequest.Builder request =
                 AlarmRequest.newBuilder().setAction(AlarmAction.GET).setAlarm(AlarmType.NOSPACE);
         List<AlarmMember> active =
@@ -143,11 +143,11 @@ public final class FullDiskScenario {
         return active.size();
     }
 
-    private static void assertKeysPresent(EtcdClient client, int acknowledged, long seed) {
-        for (int i = 0; i < acknowledged; i++) {
+    private static void assertKeysPresent(EtcdClient client, int acknowledgedPuts, long seed) {
+        for (int i = 0; i < acknowledgedPuts; i++) {
             RangeResponse response =
                     client.kvBlocking.range(RangeRequest.newBuilder().setKey(key(i)).build());
-            assertEquals(1, response.getCount(), "key " + i + " of " + acknowledged);
+            assertEquals(1, response.getCount(), "key " + i + " of " + acknowledgedPuts);
             assertEquals(value(seed, i), response.getKvs(0).getValue());
         }
     }

@@ -65,7 +65,7 @@ final class FuzzCluster implements AutoCloseable {
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     /** Log messages that show an unhandled exception in a member that keeps running. */
-    private static final List<String> FAULTS =
+    private static final List<String> UNHANDLED_EXCEPTION_MESSAGES =
             List.of(
                     "failed with an unexpected exception",
                     "Exception in thread",
@@ -75,46 +75,49 @@ final class FuzzCluster implements AutoCloseable {
     record Update(long id, List<String> peerUrls) {}
 
     private final Members processes;
-    private final List<Member> all;
+    private final List<Member> allMembers;
     private final List<Member> running = new ArrayList<>();
     private final Map<Member, EtcdClient> clients = new ConcurrentHashMap<>();
-    private final Map<Long, Member> byId = new TreeMap<>();
-    private List<io.quorate.api.proto.Member> unstarted = List.of();
+    private final Map<Long, Member> membersById = new TreeMap<>();
+    private List<io.quorate.api.proto.Member> unstartedMembers = List.of();
     private volatile String token = "";
     private int roundRobin;
 
-    /** Starts the members. One replays a long log after a kill; two often need a snapshot. */
+    /**
+     * Starts the members. After a kill, the first member replays a long log; the other two keep a
+     * short log and often need a snapshot.
+     */
     FuzzCluster(Members processes) {
         this.processes = processes;
-        String[] shortLog = {"--snapshot-count=2", "--snapshot-catchup-entries=5"};
+        String[] shortLogFlags = {"--snapshot-count=2", "--snapshot-catchup-entries=5"};
         Cluster cluster =
                 new Cluster(processes, Binaries.quorate())
                         .withMember("a", "--storage-log=file", "--storage-state=file")
                         .withMember("b", "--storage-log=xodus", "--storage-state=xodus")
                         .withMember("c", "--storage-log=xodus", "--storage-state=file")
                         .configureInitialCluster();
-        all =
+        allMembers =
                 List.of(
                         cluster.member("a"),
-                        cluster.member("b").addFlags(shortLog),
-                        cluster.member("c").addFlags(shortLog));
-        for (Member member : all) {
+                        cluster.member("b").addFlags(shortLogFlags),
+                        cluster.member("c").addFlags(shortLogFlags));
+        for (Member member : allMembers) {
             member.addFlags("--bcrypt-cost=4", "--strict-reconfig-check=false", "--max-learners=3");
         }
         restart();
-        for (Member member : all) {
-            byId.put(retry(member, this::status).getHeader().getMemberId(), member);
+        for (Member member : allMembers) {
+            membersById.put(retry(member, this::status).getHeader().getMemberId(), member);
         }
         retry(target -> {
             var users =
-                    admin(
+                    adminCall(
                             target,
                             AuthGrpc.getUserListMethod(),
                             AuthUserListRequest.getDefaultInstance());
             var root = AuthUserAddRequest.newBuilder().setName("root").setPassword(ROOT_PASSWORD);
             return users.getUsersCount() > 0
                     ? users
-                    : admin(target, AuthGrpc.getUserAddMethod(), root.build());
+                    : adminCall(target, AuthGrpc.getUserAddMethod(), root.build());
         });
         reset();
     }
@@ -129,7 +132,8 @@ final class FuzzCluster implements AutoCloseable {
     }
 
     /** Sends a request as root and returns its one response. */
-    <Q, R> R call(Member target, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
+    <ReqT, RespT> RespT call(
+            Member target, MethodDescriptor<ReqT, RespT> method, ReqT request, Duration timeout) {
         Metadata headers = new Metadata();
         if (!token.isEmpty()) headers.put(TOKEN, token);
         Channel channel =
@@ -140,7 +144,8 @@ final class FuzzCluster implements AutoCloseable {
                 channel, method, CallOptions.DEFAULT.withDeadlineAfter(timeout), request);
     }
 
-    private <Q, R> R admin(Member target, MethodDescriptor<Q, R> method, Q request) {
+    private <ReqT, RespT> RespT adminCall(
+            Member target, MethodDescriptor<ReqT, RespT> method, ReqT request) {
         return call(target, method, request, ADMIN_TIMEOUT);
     }
 
@@ -150,7 +155,7 @@ final class FuzzCluster implements AutoCloseable {
         var root = AuthenticateRequest.newBuilder().setName("root").setPassword(ROOT_PASSWORD);
         try {
             token = "";
-            token = admin(target, AuthGrpc.getAuthenticateMethod(), root.build()).getToken();
+            token = adminCall(target, AuthGrpc.getAuthenticateMethod(), root.build()).getToken();
         } catch (StatusRuntimeException e) {
             // Auth is disabled or there is no leader; the next rejected request tries again.
         }
@@ -180,7 +185,8 @@ final class FuzzCluster implements AutoCloseable {
     }
 
     private StatusResponse status(Member target) {
-        return admin(target, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+        return adminCall(
+                target, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
     }
 
     long revision() {
@@ -190,46 +196,49 @@ final class FuzzCluster implements AutoCloseable {
     // ---- membership
 
     long runningMemberId(FuzzValues values) {
-        return values.oneOf(List.copyOf(byId.keySet()));
+        return values.oneOf(List.copyOf(membersById.keySet()));
     }
 
     /** Returns the ID of a member that the fuzzer added, or an unknown ID if there is none. */
     long unstartedMemberId(FuzzValues values) {
-        return unstarted.isEmpty() ? 7 : values.oneOf(unstarted).getID();
+        return unstartedMembers.isEmpty() ? 7 : values.oneOf(unstartedMembers).getID();
     }
 
     /** Returns an update after which every running member still has its real URL. */
     Update memberUpdate(FuzzValues values) {
         List<String> urls = values.peerUrls();
-        if (values.percent(70)) return new Update(values.number(unstartedMemberId(values)), urls);
+        if (values.withPercentChance(70)) {
+            return new Update(values.number(unstartedMemberId(values)), urls);
+        }
         long id = runningMemberId(values);
-        // Peers try the URLs in turn, so hundreds of dead ones would cut the member off.
-        List<String> kept = new ArrayList<>(urls.subList(0, Math.min(urls.size(), 2)));
-        kept.add(byId.get(id).peerUrl());
-        return new Update(id, kept);
+        // Peers try the URLs in turn, so hundreds of unreachable URLs would isolate the member.
+        List<String> peerUrlsToKeep = new ArrayList<>(urls.subList(0, Math.min(urls.size(), 2)));
+        peerUrlsToKeep.add(membersById.get(id).peerUrl());
+        return new Update(id, peerUrlsToKeep);
     }
 
     /** Removes added members until at most this many voters and two learners are left. */
     void limitUnstartedMembers(int voters) {
         retry(target -> {
-            unstarted =
+            unstartedMembers =
                     members(target).stream()
-                            .filter(member -> !byId.containsKey(member.getID()))
+                            .filter(member -> !membersById.containsKey(member.getID()))
                             .toList();
             for (boolean learner : List.of(false, true)) {
-                var sameKind = unstarted.stream().filter(m -> m.getIsLearner() == learner).toList();
+                var sameKind =
+                        unstartedMembers.stream().filter(m -> m.getIsLearner() == learner).toList();
                 if (sameKind.size() <= (learner ? 2 : voters)) continue;
                 var remove = MemberRemoveRequest.newBuilder().setID(sameKind.getFirst().getID());
-                admin(target, ClusterGrpc.getMemberRemoveMethod(), remove.build());
+                adminCall(target, ClusterGrpc.getMemberRemoveMethod(), remove.build());
                 return null;
             }
-            return unstarted;
+            return unstartedMembers;
         });
     }
 
     private List<io.quorate.api.proto.Member> members(Member target) {
         var list = MemberListRequest.newBuilder().setLinearizable(true).build();
-        return admin(target, ClusterGrpc.getMemberListMethod(), list).getMembersList();
+        return adminCall(target, ClusterGrpc.getMemberListMethod(), list).getMembersList();
     }
 
     // ---- recovery from valid requests
@@ -238,7 +247,7 @@ final class FuzzCluster implements AutoCloseable {
     void disarmAlarms() {
         retry(target -> {
             var alarms =
-                    admin(
+                    adminCall(
                             target,
                             MaintenanceGrpc.getAlarmMethod(),
                             AlarmRequest.getDefaultInstance());
@@ -248,7 +257,7 @@ final class FuzzCluster implements AutoCloseable {
                                 .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
                                 .setMemberID(alarm.getMemberID())
                                 .setAlarmValue(alarm.getAlarmValue());
-                admin(target, MaintenanceGrpc.getAlarmMethod(), disarm.build());
+                adminCall(target, MaintenanceGrpc.getAlarmMethod(), disarm.build());
             }
             return alarms;
         });
@@ -257,17 +266,17 @@ final class FuzzCluster implements AutoCloseable {
     /** Disables auth and alarms, and restores the peer URLs and the role of the user root. */
     void reset() {
         retry(target ->
-                admin(
+                adminCall(
                         target,
                         AuthGrpc.getAuthDisableMethod(),
                         AuthDisableRequest.getDefaultInstance()));
         var grant = AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build();
-        retry(target -> admin(target, AuthGrpc.getUserGrantRoleMethod(), grant));
+        retry(target -> adminCall(target, AuthGrpc.getUserGrantRoleMethod(), grant));
         disarmAlarms();
         limitUnstartedMembers(0);
-        byId.forEach((id, member) -> {
+        membersById.forEach((id, member) -> {
             var update = MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(member.peerUrl());
-            retry(target -> admin(target, ClusterGrpc.getMemberUpdateMethod(), update.build()));
+            retry(target -> adminCall(target, ClusterGrpc.getMemberUpdateMethod(), update.build()));
         });
     }
 
@@ -282,7 +291,8 @@ final class FuzzCluster implements AutoCloseable {
 
     /** Starts the members that are down. Invariant: each of them becomes ready. */
     void restart() {
-        List<Member> down = all.stream().filter(member -> !running.contains(member)).toList();
+        List<Member> down =
+                allMembers.stream().filter(member -> !running.contains(member)).toList();
         List<CompletableFuture<String>> ready = down.stream().map(Member::whenReady).toList();
         down.forEach(Member::launch);
         for (int i = 0; i < down.size(); i++) {
@@ -290,7 +300,7 @@ final class FuzzCluster implements AutoCloseable {
             connect(down.get(i));
         }
         running.clear();
-        running.addAll(all);
+        running.addAll(allMembers);
     }
 
     /** Opens a new channel, which has no reconnect backoff. */
@@ -314,7 +324,7 @@ final class FuzzCluster implements AutoCloseable {
         Cluster.await(
                 () -> {
                     hashes.clear();
-                    for (Member member : all) hashes.add(retry(member, this::hashes));
+                    for (Member member : allMembers) hashes.add(retry(member, this::hashes));
                     return new HashSet<>(hashes).size() == 1;
                 },
                 () -> ": revision, store hash and key hash differ between members: " + hashes);
@@ -322,20 +332,21 @@ final class FuzzCluster implements AutoCloseable {
 
     private List<Long> hashes(Member target) {
         var store =
-                admin(target, MaintenanceGrpc.getHashMethod(), HashRequest.getDefaultInstance());
+                adminCall(
+                        target, MaintenanceGrpc.getHashMethod(), HashRequest.getDefaultInstance());
         return List.of(store.getHeader().getRevision(), (long) store.getHash(), keyHash(target, 0));
     }
 
     private long keyHash(Member target, long revision) {
         var request = HashKVRequest.newBuilder().setRevision(revision).build();
-        return admin(target, MaintenanceGrpc.getHashKVMethod(), request).getHash();
+        return adminCall(target, MaintenanceGrpc.getHashKVMethod(), request).getHash();
     }
 
     /** Invariant: a snapshot of the member restores to the same keys, users and roles. */
     void requireRestorableSnapshot(Member source, String storage) {
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("snapshot")).build();
         long revision =
-                retry(source, target -> admin(target, KVGrpc.getPutMethod(), put))
+                retry(source, target -> adminCall(target, KVGrpc.getPutMethod(), put))
                         .getHeader()
                         .getRevision();
         Member restored = processes.create("restored", Binaries.quorate());
@@ -364,12 +375,12 @@ final class FuzzCluster implements AutoCloseable {
                 target ->
                         List.of(
                                 keyHash(target, revision),
-                                admin(
+                                adminCall(
                                                 target,
                                                 AuthGrpc.getUserListMethod(),
                                                 AuthUserListRequest.getDefaultInstance())
                                         .getUsersList(),
-                                admin(
+                                adminCall(
                                                 target,
                                                 AuthGrpc.getRoleListMethod(),
                                                 AuthRoleListRequest.getDefaultInstance())
@@ -389,11 +400,12 @@ final class FuzzCluster implements AutoCloseable {
 
     /** Invariant: no request ends in an unhandled exception. */
     void requireNoLoggedFaults() {
-        for (Member member : all) {
+        for (Member member : allMembers) {
             List<String> faults =
                     member.log()
                             .lines()
-                            .filter(line -> FAULTS.stream().anyMatch(line::contains))
+                            .filter(line ->
+                                    UNHANDLED_EXCEPTION_MESSAGES.stream().anyMatch(line::contains))
                             .limit(5)
                             .toList();
             assertEquals(List.of(), faults, member.name());

@@ -52,17 +52,19 @@ final class FuzzV2Requests {
         this.cluster = cluster;
     }
 
-    /** Returns a request that may be invalid, but never removes or cuts off a running member. */
+    /** Returns a request that may be invalid, but never removes or isolates a running member. */
     Request next(Route route) {
         values.beginRequest();
         return switch (route) {
-            case PUT_KEY -> new Request("PUT", key(), FORM, form());
-            case POST_KEY -> new Request("POST", key(), FORM, form());
-            case DELETE_KEY -> new Request("DELETE", key() + "?" + options(), FORM, "");
-            case ADD_MEMBER -> new Request("POST", "/v2/members", JSON, member(values.peerUrls()));
+            case PUT_KEY -> new Request("PUT", keyPath(), FORM, form());
+            case POST_KEY -> new Request("POST", keyPath(), FORM, form());
+            case DELETE_KEY -> new Request("DELETE", keyPath() + "?" + options(), FORM, "");
+            case ADD_MEMBER ->
+                    new Request("POST", "/v2/members", JSON, memberJson(values.peerUrls()));
             case UPDATE_MEMBER -> {
                 FuzzCluster.Update update = cluster.memberUpdate(values);
-                yield new Request("PUT", memberPath(update.id()), JSON, member(update.peerUrls()));
+                yield new Request(
+                        "PUT", memberPath(update.id()), JSON, memberJson(update.peerUrls()));
             }
             case REMOVE_MEMBER -> {
                 long id = values.number(cluster.unstartedMemberId(values));
@@ -70,17 +72,17 @@ final class FuzzV2Requests {
             }
             case ENABLE_AUTH -> new Request("PUT", "/v2/auth/enable", JSON, "");
             case DISABLE_AUTH -> new Request("DELETE", "/v2/auth/enable", JSON, "");
-            case PUT_USER -> user(name("u1", "u2"));
+            case PUT_USER -> putUserRequest(name("u1", "u2"));
             case DELETE_USER ->
                     new Request("DELETE", "/v2/auth/users/" + encode(name("u1", "u2")), JSON, "");
-            case PUT_ROLE -> role(name("r1", "r2", "guest"));
+            case PUT_ROLE -> putRoleRequest(name("r1", "r2", "guest"));
             case DELETE_ROLE ->
                     new Request("DELETE", "/v2/auth/roles/" + encode(name("r1", "r2")), JSON, "");
         };
     }
 
-    private String key() {
-        if (values.nextIsBorderline() && values.percent(30)) {
+    private String keyPath() {
+        if (values.nextIsBorderline() && values.withPercentChance(30)) {
             return "/v2/keys"
                     + values.oneOf(
                             "",
@@ -95,15 +97,21 @@ final class FuzzV2Requests {
         return "/v2/keys/" + values.oneOf("", "", "d/", "d/e/") + encode(name("a", "b", "d"));
     }
 
-    /** Returns a name that fits into the head of a request, apart from the largest. */
+    /**
+     * Returns one of the valid names, or a borderline name that is truncated to 70,000 characters.
+     */
     private String name(String... valid) {
-        if (values.nextIsBorderline() && values.percent(15)) return "n/".repeat(15_000) + "n";
+        if (values.nextIsBorderline() && values.withPercentChance(15)) {
+            return "n/".repeat(15_000) + "n";
+        }
         String name = values.string(valid);
         return name.substring(0, Math.min(name.length(), 70_000));
     }
 
     private String form() {
-        return (values.percent(75) ? "value=" + encode(values.string("1", "2")) + "&" : "")
+        return (values.withPercentChance(75)
+                        ? "value=" + encode(values.string("1", "2")) + "&"
+                        : "")
                 + options();
     }
 
@@ -111,31 +119,38 @@ final class FuzzV2Requests {
         StringJoiner options = new StringJoiner("&");
         for (String flag :
                 List.of("dir", "recursive", "prevExist", "refresh", "noValueOnSuccess")) {
-            if (!values.percent(15)) continue;
-            options.add(flag + "=" + (values.nextIsBorderline() ? "maybe" : values.percent(75)));
+            if (!values.withPercentChance(15)) continue;
+            options.add(
+                    flag
+                            + "="
+                            + (values.nextIsBorderline() ? "maybe" : values.withPercentChance(75)));
         }
-        if (values.percent(35)) options.add("ttl=" + number(values.percent(50) ? 1 : 600));
-        if (values.percent(8)) options.add("prevIndex=" + number(values.below(50)));
-        if (values.percent(10)) options.add("prevValue=" + values.oneOf("1", "2", "", "%ff"));
+        if (values.withPercentChance(35)) {
+            options.add("ttl=" + number(values.withPercentChance(50) ? 1 : 600));
+        }
+        if (values.withPercentChance(8)) options.add("prevIndex=" + number(values.nextInt(50)));
+        if (values.withPercentChance(10)) {
+            options.add("prevValue=" + values.oneOf("1", "2", "", "%ff"));
+        }
         return options.toString();
     }
 
     private String number(long valid) {
         long number = values.number(valid);
-        return values.percent(80) ? Long.toUnsignedString(number) : Long.toString(number);
+        return values.withPercentChance(80) ? Long.toUnsignedString(number) : Long.toString(number);
     }
 
     private static String memberPath(long id) {
         return "/v2/members/" + Long.toHexString(id);
     }
 
-    private static String member(List<String> peerUrls) {
+    private static String memberJson(List<String> peerUrls) {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("peerURLs").beginArray();
         peerUrls.forEach(json::value);
         return json.endArray().endObject().toString();
     }
 
-    private Request user(String name) {
+    private Request putUserRequest(String name) {
         String body =
                 "{\"user\":%s,\"password\":%s,\"%s\":[%s]}"
                         .formatted(
@@ -146,7 +161,7 @@ final class FuzzV2Requests {
         return new Request("PUT", "/v2/auth/users/" + encode(name), JSON, body);
     }
 
-    private Request role(String name) {
+    private Request putRoleRequest(String name) {
         String body =
                 "{\"role\":%s,\"%s\":{\"kv\":{\"read\":[%s],\"write\":[%s]}}}"
                         .formatted(
@@ -158,7 +173,7 @@ final class FuzzV2Requests {
     }
 
     private String jsonString(String... valid) {
-        return values.nextIsBorderline() && values.percent(30)
+        return values.nextIsBorderline() && values.withPercentChance(30)
                 ? values.oneOf("\"\\ud800\"", "null", "1", "[[]]")
                 : quote(values.string(valid));
     }

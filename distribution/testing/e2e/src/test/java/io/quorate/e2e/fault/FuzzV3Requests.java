@@ -98,7 +98,7 @@ final class FuzzV3Requests {
         this.cluster = cluster;
     }
 
-    /** Returns a request that may be invalid, but never removes or cuts off a running member. */
+    /** Returns a request that may be invalid, but never removes or isolates a running member. */
     Message next(Rpc rpc) {
         values.beginRequest();
         if (rpc.name().equals("MemberUpdate")) {
@@ -112,7 +112,7 @@ final class FuzzV3Requests {
                 (MethodDescriptor.PrototypeMarshaller<?>) rpc.method.getRequestMarshaller();
         Descriptor type = ((Message) marshaller.getMessagePrototype()).getDescriptorForType();
         Message request = fill(type, rpc, 0);
-        return rpc.name().equals("Txn") && values.nextIsBorderline() && values.percent(30)
+        return rpc.name().equals("Txn") && values.nextIsBorderline() && values.withPercentChance(30)
                 ? nest(request)
                 : request;
     }
@@ -133,7 +133,7 @@ final class FuzzV3Requests {
         DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
         if (depth > MAX_MESSAGE_DEPTH) return message.build();
         for (var oneof : type.getRealOneofs()) {
-            if (values.nextIsBorderline() && values.percent(10)) continue;
+            if (values.nextIsBorderline() && values.withPercentChance(10)) continue;
             FieldDescriptor field = values.oneOf(oneof.getFields());
             message.setField(field, value(field, rpc, depth));
         }
@@ -142,10 +142,10 @@ final class FuzzV3Requests {
             if (field.getName().equals("peerURLs")) {
                 message.setField(field, values.peerUrls());
             } else if (field.isRepeated()) {
-                for (int count = values.below(3); count > 0; count--) {
+                for (int count = values.nextInt(3); count > 0; count--) {
                     message.addRepeatedField(field, value(field, rpc, depth));
                 }
-            } else if (!(values.nextIsBorderline() && values.percent(10))) {
+            } else if (!(values.nextIsBorderline() && values.withPercentChance(10))) {
                 message.setField(field, value(field, rpc, depth));
             }
         }
@@ -156,12 +156,12 @@ final class FuzzV3Requests {
         String name = field.getName().toLowerCase(Locale.ROOT);
         return switch (field.getJavaType()) {
             case MESSAGE -> fill(field.getMessageType(), rpc, depth + 1);
-            case BOOLEAN -> values.percent(name.equals("islearner") ? 60 : 15);
+            case BOOLEAN -> values.withPercentChance(name.equals("islearner") ? 60 : 15);
             case LONG -> number(name, rpc);
             case STRING -> string(name, rpc);
             case BYTE_STRING -> ByteString.copyFrom(bytes(name, rpc));
             case ENUM ->
-                    values.nextIsBorderline() && values.percent(20)
+                    values.nextIsBorderline() && values.withPercentChance(20)
                             ? field.getEnumType()
                                     .findValueByNumberCreatingIfUnknown(
                                             values.oneOf(List.of(-1, 5, Integer.MAX_VALUE)))
@@ -174,19 +174,22 @@ final class FuzzV3Requests {
         if (rpc.changesMembership()) return values.number(cluster.unstartedMemberId(values));
         return values.number(
                 switch (name) {
-                    case "id" -> 1 + values.below(4);
-                    case "lease" -> values.percent(80) ? 0 : 1 + values.below(4);
-                    case "ttl" -> values.percent(30) ? 2 : 600;
+                    case "id" -> 1 + values.nextInt(4);
+                    case "lease" -> values.withPercentChance(80) ? 0 : 1 + values.nextInt(4);
+                    case "ttl" -> values.withPercentChance(30) ? 2 : 600;
                     case "memberid", "targetid" -> cluster.runningMemberId(values);
                     case "revision" ->
-                            rpc.name().equals("Compact") || values.percent(20)
-                                    ? cluster.revision() - values.below(3)
+                            rpc.name().equals("Compact") || values.withPercentChance(20)
+                                    ? cluster.revision() - values.nextInt(3)
                                     : 0;
-                    default -> values.below(3);
+                    default -> values.nextInt(3);
                 });
     }
 
-    /** Never names the user root, whose password the fuzzer needs. */
+    /**
+     * Returns a value for a string field. It never names the user root, whose password the fuzzer
+     * depends on.
+     */
     private String string(String name, Rpc rpc) {
         boolean role = name.equals("role") || rpc.name().startsWith("Role");
         return switch (name) {
@@ -198,7 +201,7 @@ final class FuzzV3Requests {
     }
 
     private byte[] bytes(String name, Rpc rpc) {
-        if (rpc.blocks() && name.equals("name")) return values.bytes("lock" + values.below(50));
+        if (rpc.blocks() && name.equals("name")) return values.bytes("lock" + values.nextInt(50));
         // Few distinct permissions, so that a revocation finds its grant.
         if (rpc.name().startsWith("Role")) return values.bytes(name.equals("key") ? "a" : "b");
         return switch (name) {

@@ -61,40 +61,42 @@ final class FuzzValues {
 
     /** Starts a request, and decides whether some of its fields get borderline values. */
     void beginRequest() {
-        borderline = percent(45);
+        borderline = withPercentChance(45);
     }
 
     /** Returns whether the next field gets a borderline value. */
     boolean nextIsBorderline() {
-        return borderline && percent(50);
+        return borderline && withPercentChance(50);
     }
 
-    boolean percent(int chance) {
+    boolean withPercentChance(int chance) {
         return random.nextInt(100) < chance;
     }
 
-    int below(int bound) {
+    int nextInt(int bound) {
         return random.nextInt(bound);
     }
 
     <T> T oneOf(List<T> choices) {
-        return choices.get(below(choices.size()));
+        return choices.get(nextInt(choices.size()));
     }
 
     String oneOf(String... choices) {
-        return choices[below(choices.length)];
+        return choices[nextInt(choices.length)];
     }
 
     /** Returns one of the valid strings, or a borderline string. */
     String string(String... valid) {
         if (!nextIsBorderline()) return oneOf(valid);
-        if (percent(30)) return "x".repeat(oneOf(SIZES));
+        if (withPercentChance(30)) return "x".repeat(oneOf(SIZES));
         return oneOf("", " ", "\0", "a/b", "..", "_h", "\"\\{0}%s\n", "é😀", "\uffff", "\u2028");
     }
 
     /** Returns one of the valid strings as bytes, or borderline bytes. */
     byte[] bytes(String... valid) {
-        if (nextIsBorderline() && percent(20)) return new byte[] {(byte) 0xff, (byte) 0xff};
+        if (nextIsBorderline() && withPercentChance(20)) {
+            return new byte[] {(byte) 0xff, (byte) 0xff};
+        }
         return string(valid).getBytes(StandardCharsets.UTF_8);
     }
 
@@ -122,17 +124,21 @@ final class FuzzValues {
         List<String> urls = new ArrayList<>();
         for (int count = nextIsBorderline() ? oneOf(List.of(0, 2, 300)) : 1; count > 0; count--) {
             boolean borderlineUrl = borderline && count <= 2;
-            urls.add(borderlineUrl ? oneOf(BORDERLINE_URLS) : "http://127.0.0.1:" + (2 + below(8)));
+            urls.add(
+                    borderlineUrl
+                            ? oneOf(BORDERLINE_URLS)
+                            : "http://127.0.0.1:" + (2 + nextInt(8)));
         }
         return urls;
     }
 
     /** Returns the bytes truncated, extended, or with one byte replaced. */
     byte[] corrupt(byte[] bytes) {
-        int kind = bytes.length == 0 ? 0 : below(3);
-        int length = kind == 0 ? bytes.length + 1 : kind == 1 ? below(bytes.length) : bytes.length;
+        int kind = bytes.length == 0 ? 0 : nextInt(3);
+        int length =
+                kind == 0 ? bytes.length + 1 : kind == 1 ? nextInt(bytes.length) : bytes.length;
         byte[] corrupt = Arrays.copyOf(bytes, length);
-        if (kind != 1) corrupt[kind == 0 ? length - 1 : below(length)] = (byte) below(256);
+        if (kind != 1) corrupt[kind == 0 ? length - 1 : nextInt(length)] = (byte) nextInt(256);
         return corrupt;
     }
 }

@@ -38,16 +38,16 @@ import java.util.stream.Stream;
  */
 final class InterruptedCommandIT {
     private static final int STEP = Integer.getInteger("interrupt.step", 0);
-    private static final String INJECTED = "injected fault at ";
-    private static final String ROOT = "--user=root:secret";
+    private static final String INJECTED_MESSAGE = "injected fault at ";
+    private static final String ROOT_USER_FLAG = "--user=root:secret";
     private static final String[] FAST_ELECTION_FLAGS = {
         "--heartbeat-interval=20", "--election-timeout=200"
     };
 
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 
-    private static Path library;
-    private static Path source;
+    private static Path faultLibrary;
+    private static Path sourceDataDir;
     private static Path snapshot;
 
     private enum Kind {
@@ -64,7 +64,7 @@ final class InterruptedCommandIT {
 
         Map<String, String> environment(Path root) {
             return Map.of(
-                    "LD_PRELOAD", library.toString(),
+                    "LD_PRELOAD", faultLibrary.toString(),
                     "FAULT", kind.name(),
                     "FAULT_ROOT", root.toString(),
                     "FAULT_PATTERN", pattern,
@@ -81,37 +81,38 @@ final class InterruptedCommandIT {
     @BeforeAll
     static void createSource() {
         Path directory = MEMBERS.newDirectory("faults");
-        boolean compiler = ReleaseArtifacts.trySh(directory, "command -v cc").exitCode() == 0;
+        boolean hasCompiler = ReleaseArtifacts.trySh(directory, "command -v cc").exitCode() == 0;
         Assumptions.assumeTrue(
-                compiler || System.getenv("CI") != null, "no cc; see src/test/sh/c-compiler.sh");
-        library = directory.resolve("file-faults.so");
+                hasCompiler || System.getenv("CI") != null, "no cc; see src/test/sh/c-compiler.sh");
+        faultLibrary = directory.resolve("file-faults.so");
         Path code = Path.of("src/test/c/file-faults.c").toAbsolutePath();
-        ReleaseArtifacts.sh(directory, "cc -shared -fPIC -o \"$1\" \"$2\" -ldl", library, code);
+        ReleaseArtifacts.sh(
+                directory, "cc -shared -fPIC -o \"$1\" \"$2\" -ldl", faultLibrary, code);
         snapshot = directory.resolve("snapshot.db");
         Member member = MEMBERS.start("source", Binaries.quorate(), "--enable-v2");
         String v2 = "ETCDCTL_API=2 \"$1\" --endpoints=http://$2 --total-timeout=60s set /old v2";
         ReleaseArtifacts.sh(directory, v2, Binaries.etcdctl34(), member.endpoint());
-        succeed(etcdctl(member, "put", "key", "value"));
-        succeed(etcdctl(member, "user", "add", "root:secret"));
-        succeed(etcdctl(member, "auth", "enable"));
-        succeed(etcdctl(member, ROOT, "snapshot", "save", snapshot));
+        runSuccessfully(etcdctl(member, "put", "key", "value"));
+        runSuccessfully(etcdctl(member, "user", "add", "root:secret"));
+        runSuccessfully(etcdctl(member, "auth", "enable"));
+        runSuccessfully(etcdctl(member, ROOT_USER_FLAG, "snapshot", "save", snapshot));
         member.kill();
-        source = member.dataDir();
+        sourceDataDir = member.dataDir();
     }
 
     @Test
     void migrateIntoAnEmptyDirectoryIsAtomic() throws IOException {
-        inject(
+        runWithFaults(
                 fault -> {
-                    Member target = member();
+                    Member target = createMember();
                     Files.createDirectory(target.dataDir());
-                    return createsDataDirectory(
+                    return verifyDataDirectoryCreation(
                             fault,
                             target.addFlags("--storage-state=xodus"),
                             etcdutl(
                                     "migrate",
                                     "--data-dir",
-                                    source,
+                                    sourceDataDir,
                                     "--into",
                                     target.dataDir(),
                                     "--storage-state=xodus"));
@@ -122,11 +123,11 @@ final class InterruptedCommandIT {
 
     @Test
     void restoreWithAWalDirectoryIsAtomic() throws IOException {
-        inject(
+        runWithFaults(
                 fault -> {
-                    Member target = member();
+                    Member target = createMember();
                     String wal = "--wal-dir=" + target.directory().resolve("wal");
-                    return createsDataDirectory(
+                    return verifyDataDirectoryCreation(
                             fault,
                             target.addFlags(wal),
                             etcdutl(
@@ -142,16 +143,16 @@ final class InterruptedCommandIT {
 
     @Test
     void backupIsAtomic() throws IOException {
-        inject(
+        runWithFaults(
                 fault -> {
-                    Member target = member();
-                    return createsDataDirectory(
+                    Member target = createMember();
+                    return verifyDataDirectoryCreation(
                             fault,
                             target,
                             etcdutl(
                                     "backup",
                                     "--data-dir",
-                                    source,
+                                    sourceDataDir,
                                     "--backup-dir",
                                     target.dataDir()));
                 },
@@ -160,32 +161,34 @@ final class InterruptedCommandIT {
 
     @Test
     void migrateOfV2KeysAndDefragAreAtomic() throws IOException {
-        inject(
+        runWithFaults(
                 fault -> {
-                    Member copy = member();
-                    ReleaseArtifacts.sh(copy.directory(), "cp -R \"$1\" data", source);
-                    boolean reached = false;
+                    Member copy = createMember();
+                    ReleaseArtifacts.sh(copy.directory(), "cp -R \"$1\" data", sourceDataDir);
+                    boolean faultInjected = false;
                     for (List<String> command :
                             List.of(
                                     etcdutl("migrate", "--v2-keys", "--data-dir", copy.dataDir()),
                                     etcdutl("defrag", "--data-dir", copy.dataDir()))) {
-                        reached |= reached(run(command, fault, copy.directory()));
-                        succeed(command);
+                        faultInjected |= wasFaultInjected(run(command, fault, copy.directory()));
+                        runSuccessfully(command);
                     }
                     copy.start();
-                    assertHoldsSource(copy);
-                    assertEquals("/old\nv2\n", succeed(etcdctl(copy, ROOT, "get", "/old")));
+                    assertContainsSourceData(copy);
+                    assertEquals(
+                            "/old\nv2\n",
+                            runSuccessfully(etcdctl(copy, ROOT_USER_FLAG, "get", "/old")));
                     copy.kill();
-                    return reached;
+                    return faultInjected;
                 },
                 new Fault(Kind.KILL, "rename */MANIFEST"));
     }
 
     @Test
     void snapshotSaveKeepsThePreviousFileUntilTheNewOneIsComplete() throws IOException {
-        Member member = member();
+        Member member = createMember();
         member.start();
-        inject(
+        runWithFaults(
                 fault -> {
                     Path directory = MEMBERS.newDirectory("save");
                     Path file = Files.copy(snapshot, directory.resolve("saved.db"));
@@ -198,13 +201,13 @@ final class InterruptedCommandIT {
                                     "snapshot",
                                     "save",
                                     file);
-                    boolean reached = reached(run(save, fault, directory));
+                    boolean faultInjected = wasFaultInjected(run(save, fault, directory));
                     if (Files.mismatch(snapshot, file) >= 0) assertRestores(file);
-                    succeed(save);
+                    runSuccessfully(save);
                     assertNotEquals(-1, Files.mismatch(snapshot, file));
-                    assertEquals(List.of("saved.db"), names(directory));
+                    assertEquals(List.of("saved.db"), fileNames(directory));
                     assertRestores(file);
-                    return reached;
+                    return faultInjected;
                 },
                 new Fault(Kind.TERM, "write *.part"));
         member.kill();
@@ -215,38 +218,39 @@ final class InterruptedCommandIT {
         Path jar =
                 StartupErrorIT.buildPluginWithMissingNativeLibrary(
                         MEMBERS.newDirectory("jar").resolve("acme"));
-        inject(
+        runWithFaults(
                 fault -> {
                     Path directory = MEMBERS.newDirectory("plugins");
                     Path installed = directory.resolve("acme");
                     List<String> install = plugins(directory, "install", jar);
-                    boolean reached = reached(run(install, fault, directory));
-                    if (Files.notExists(installed)) succeed(install);
-                    assertEquals("acme: OK\n", succeed(plugins(directory, "verify")));
+                    boolean faultInjected = wasFaultInjected(run(install, fault, directory));
+                    if (Files.notExists(installed)) runSuccessfully(install);
+                    assertEquals("acme: OK\n", runSuccessfully(plugins(directory, "verify")));
                     List<String> remove = plugins(directory, "remove", "acme");
-                    reached |= reached(run(remove, fault, directory));
+                    faultInjected |= wasFaultInjected(run(remove, fault, directory));
                     if (Files.exists(installed)) {
-                        succeed(plugins(directory, "verify"));
-                        succeed(remove);
+                        runSuccessfully(plugins(directory, "verify"));
+                        runSuccessfully(remove);
                     }
                     assertFalse(Files.exists(installed));
-                    return reached;
+                    return faultInjected;
                 },
                 new Fault(Kind.KILL, "rename *"));
     }
 
     @Test
     void memberStartsAfterItsCertificateGenerationWasInterrupted() throws IOException {
-        inject(
+        runWithFaults(
                 fault -> {
-                    Member member = member().withTls().addFlags("--auto-tls", "--peer-auto-tls");
+                    Member member =
+                            createMember().withTls().addFlags("--auto-tls", "--peer-auto-tls");
                     fault.environment(member.dataDir().resolve("fixtures"))
                             .forEach(member::withEnv);
-                    boolean started = starts(member);
+                    boolean started = tryStart(member);
                     member.kill();
-                    assertTrue(starts(member.withEnv("LD_PRELOAD", "")), member::diagnostics);
+                    assertTrue(tryStart(member.withEnv("LD_PRELOAD", "")), member::diagnostics);
                     member.kill();
-                    return !started || member.log().contains(INJECTED);
+                    return !started || member.log().contains(INJECTED_MESSAGE);
                 },
                 new Fault(Kind.KILL, "write */key.pem*"));
     }
@@ -255,29 +259,35 @@ final class InterruptedCommandIT {
     void packagerPublishesOnlyCompleteFilesAndCleansUpAfterAKilledRun() throws IOException {
         Path recipe =
                 Files.writeString(MEMBERS.newDirectory("recipe").resolve("own.yml"), "name: own");
-        inject(
+        runWithFaults(
                 fault -> {
-                    Path into = MEMBERS.newDirectory("dist");
+                    Path outputDirectory = MEMBERS.newDirectory("dist");
                     Path pack = Binaries.home().resolve("bin/quorate-pack");
                     List<String> command =
-                            command(pack, recipe, "--formats=tarball", "--into", into);
-                    boolean reached = reached(run(command, fault, into));
+                            command(pack, recipe, "--formats=tarball", "--into", outputDirectory);
+                    boolean faultInjected = wasFaultInjected(run(command, fault, outputDirectory));
                     ReleaseArtifacts.sh(
-                            into,
+                            outputDirectory,
                             """
                             for file in *.tar.gz; do [ ! -e "$file" ] || gzip -t "$file"; done
                             [ ! -e SHA256SUMS ] || sha256sum -c SHA256SUMS
                             """);
-                    succeed(command);
-                    ReleaseArtifacts.sh(into, "sha256sum -c SHA256SUMS");
-                    assertEquals(3, names(into).size(), names(into)::toString);
-                    return reached;
+                    runSuccessfully(command);
+                    ReleaseArtifacts.sh(outputDirectory, "sha256sum -c SHA256SUMS");
+                    assertEquals(
+                            3,
+                            fileNames(outputDirectory).size(),
+                            fileNames(outputDirectory)::toString);
+                    return faultInjected;
                 },
                 new Fault(Kind.KILL, "write */SHA256SUMS*"));
     }
 
-    /** Runs a scenario with the chosen faults, or in the long variant with all kinds in turn. */
-    private static void inject(Scenario scenario, Fault... chosen) throws IOException {
+    /**
+     * Runs a scenario with each of the chosen faults. With {@code -Dinterrupt.step}, cycles through
+     * all fault kinds at successive calls instead.
+     */
+    private static void runWithFaults(Scenario scenario, Fault... chosen) throws IOException {
         if (STEP == 0) {
             for (Fault fault : chosen) assertTrue(scenario.run(fault), "never reached: " + fault);
             return;
@@ -289,38 +299,40 @@ final class InterruptedCommandIT {
         }
     }
 
-    private static boolean createsDataDirectory(Fault fault, Member target, List<String> command)
-            throws IOException {
+    private static boolean verifyDataDirectoryCreation(
+            Fault fault, Member target, List<String> command) throws IOException {
         Exec.Result result = run(command, fault, target.directory());
-        if (Files.notExists(target.dataDir()) || names(target.dataDir()).isEmpty()) {
+        if (Files.notExists(target.dataDir()) || fileNames(target.dataDir()).isEmpty()) {
             // Only a command that could not even create its first directory leaves no trace.
-            assertTrue(result.stderr().contains(INJECTED + "mkdir"), result::toString);
-            succeed(command);
+            assertTrue(result.stderr().contains(INJECTED_MESSAGE + "mkdir"), result::toString);
+            runSuccessfully(command);
             target.start();
-        } else if (!starts(target)) {
+        } else if (!tryStart(target)) {
             assertNotEquals(0, result.exitCode());
             assertTrue(target.log().contains("run that command again"), target::diagnostics);
-            succeed(command);
+            runSuccessfully(command);
             target.start();
         }
-        assertHoldsSource(target);
+        assertContainsSourceData(target);
         target.kill();
-        return reached(result);
+        return wasFaultInjected(result);
     }
 
-    private static void assertHoldsSource(Member member) {
+    private static void assertContainsSourceData(Member member) {
         Exec.Result anonymous = Exec.run(etcdctl(member, "get", "key"), Map.of(), "");
         assertTrue(anonymous.stderr().contains("user name is empty"), "auth is off: " + anonymous);
-        assertEquals("key\nvalue\n", succeed(etcdctl(member, ROOT, "get", "key")));
+        assertEquals(
+                "key\nvalue\n", runSuccessfully(etcdctl(member, ROOT_USER_FLAG, "get", "key")));
     }
 
     private static void assertRestores(Path file) {
         Path restored = MEMBERS.newDirectory("restored");
-        succeed(command(Binaries.etcdutl37(), "snapshot", "restore", file, "--data-dir", restored));
+        runSuccessfully(
+                command(Binaries.etcdutl37(), "snapshot", "restore", file, "--data-dir", restored));
     }
 
     /** Returns whether a member serves clients; otherwise it has exited with an error. */
-    private static boolean starts(Member member) {
+    private static boolean tryStart(Member member) {
         CompletableFuture<String> ready = member.whenReady();
         member.launch();
         try {
@@ -332,7 +344,7 @@ final class InterruptedCommandIT {
         }
     }
 
-    private static Member member() {
+    private static Member createMember() {
         return MEMBERS.create("target", Binaries.quorate(), FAST_ELECTION_FLAGS)
                 .withEnv("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
     }
@@ -342,15 +354,15 @@ final class InterruptedCommandIT {
         environment.put("QUORATE_AOT", "off");
         Exec.Result result = Exec.run(command, environment, "");
         assertFalse(result.stderr().contains("\tat "), "a stack trace: " + result.stderr());
-        if (!reached(result)) assertEquals(0, result.exitCode(), result::toString);
+        if (!wasFaultInjected(result)) assertEquals(0, result.exitCode(), result::toString);
         return result;
     }
 
-    private static boolean reached(Exec.Result result) {
-        return result.stderr().contains(INJECTED);
+    private static boolean wasFaultInjected(Exec.Result result) {
+        return result.stderr().contains(INJECTED_MESSAGE);
     }
 
-    private static String succeed(List<String> command) {
+    private static String runSuccessfully(List<String> command) {
         Exec.Result result = Exec.run(command, Map.of(), "");
         assertEquals(0, result.exitCode(), () -> command + ": " + result);
         return result.stdout();
@@ -379,7 +391,7 @@ final class InterruptedCommandIT {
         return command;
     }
 
-    private static List<String> names(Path directory) throws IOException {
+    private static List<String> fileNames(Path directory) throws IOException {
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.map(entry -> entry.getFileName().toString()).sorted().toList();
         }

@@ -67,7 +67,7 @@ final class KillIT {
     private static final int WRITES_PER_COMPACTION = 250;
     private static final int MAX_EARLY_KILL_MILLIS = 1500;
     private static final String KEY_PREFIX = "writer-";
-    private static final String CHECKPOINTS =
+    private static final String CHECKPOINT_METRIC =
             "etcd_debugging_snap_save_total_duration_seconds_count";
 
     @RegisterExtension final Members members = Members.perTest();
@@ -97,8 +97,8 @@ final class KillIT {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("kill test: -Dkills=" + kills + " -Dseed=" + seed);
         Random random = new Random(seed);
-        // Checkpoint every 500 entries (20 times the count), so that kills hit checkpoints and log
-        // truncation.
+        // Checkpoint every 500 entries (20 times --snapshot-count), so that kills hit checkpoints
+        // and log truncation.
         List<String> flags = new ArrayList<>(List.of(storage));
         flags.add(Member.LONG_TIMEOUT_FLAG);
         flags.add("--snapshot-count=25");
@@ -108,16 +108,16 @@ final class KillIT {
         List<Writer> writers = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) writers.add(new Writer(i));
         long revision = 1;
-        long compacted = 0;
+        long compactRevision = 0;
         for (int kill = 0; kill < kills; kill++) {
             if (kill > 0 && random.nextInt(4) == 0) killEarly(member, random);
             member.start();
             try (EtcdClient client = new EtcdClient(member)) {
                 revision = verify(client, writers, revision);
-                verifyCompacted(client, compacted);
+                verifyCompacted(client, compactRevision);
                 int writes = 1 + random.nextInt(MAX_WRITES);
                 long last = writeUntilKilled(client, member, writers, writes, revision, kill == 0);
-                compacted = Math.max(compacted, last);
+                compactRevision = Math.max(compactRevision, last);
             }
             for (Writer writer : writers) {
                 revision = Math.max(revision, writer.acknowledgedRevision);
@@ -126,14 +126,14 @@ final class KillIT {
         member.start();
         try (EtcdClient client = new EtcdClient(member)) {
             verify(client, writers, revision);
-            verifyCompacted(client, compacted);
+            verifyCompacted(client, compactRevision);
         }
-        assertEquals(0, stopCode(member), member::diagnostics);
+        assertEquals(0, stopAndGetExitCode(member), member::diagnostics);
         System.out.println("kill test: " + (revision - 1) + " writes, " + kills + " kills");
     }
 
     /** Stops the member and returns its exit code, with termination by SIGTERM mapped to 0. */
-    private static int stopCode(Member member) {
+    private static int stopAndGetExitCode(Member member) {
         int exit = member.stop();
         return exit == 128 + 15 ? 0 : exit;
     }
@@ -161,7 +161,7 @@ final class KillIT {
         List<CompletableFuture<Void>> completions = new ArrayList<>();
         for (Writer writer : writers) completions.add(writer.run(client, acknowledged));
         completions.add(defragmentRepeatedly(client));
-        long compacted = 0;
+        long compactRevision = 0;
         for (int done = 0; done < writes; ) {
             int batch = Math.min(writes - done, WRITES_PER_COMPACTION);
             boolean progressed = acknowledged.tryAcquire(batch, 180, TimeUnit.SECONDS);
@@ -170,17 +170,17 @@ final class KillIT {
             done += batch;
             if (batch < WRITES_PER_COMPACTION) continue;
             // Each counted write created a revision, so the store has reached at least this one.
-            compacted = revision + done;
-            compact(client, compacted);
+            compactRevision = revision + done;
+            compact(client, compactRevision);
         }
         if (awaitCheckpoint) {
-            Cluster.await(() -> member.metric(CHECKPOINTS) > 1, member::diagnostics);
+            Cluster.await(() -> member.metric(CHECKPOINT_METRIC) > 1, member::diagnostics);
         }
         assertTrue(member.isAlive(), () -> "the server exited unexpectedly" + member.diagnostics());
         member.kill();
         CompletableFuture.allOf(completions.toArray(CompletableFuture<?>[]::new))
                 .get(60, TimeUnit.SECONDS);
-        return compacted;
+        return compactRevision;
     }
 
     /** Defragments in a loop until a request fails because the server was killed. */
@@ -216,17 +216,18 @@ final class KillIT {
                 .compact(CompactionRequest.newBuilder().setRevision(revision).build());
     }
 
-    private static void verifyCompacted(EtcdClient client, long compacted) throws Exception {
-        if (compacted == 0) return;
+    private static void verifyCompacted(EtcdClient client, long compactRevision) throws Exception {
+        if (compactRevision == 0) return;
         long actual =
                 client.maintenance
                         .hashKV(HashKVRequest.getDefaultInstance())
                         .get(60, TimeUnit.SECONDS)
                         .getCompactRevision();
-        assertEquals(compacted, actual, "the compact revision");
-        assertEquals(compacted, rangeAt(client, compacted).getKvs(0).getModRevision());
+        assertEquals(compactRevision, actual, "the compact revision");
+        assertEquals(compactRevision, rangeAt(client, compactRevision).getKvs(0).getModRevision());
         StatusRuntimeException thrown =
-                assertThrows(StatusRuntimeException.class, () -> rangeAt(client, compacted - 1));
+                assertThrows(
+                        StatusRuntimeException.class, () -> rangeAt(client, compactRevision - 1));
         assertEquals(
                 "etcdserver: mvcc: required revision has been compacted",
                 thrown.getStatus().getDescription());
@@ -295,7 +296,8 @@ final class KillIT {
             return completion;
         }
 
-        private void write(EtcdClient client, Semaphore count, CompletableFuture<Void> completion) {
+        private void write(
+                EtcdClient client, Semaphore acknowledgements, CompletableFuture<Void> completion) {
             inFlight = true;
             Futures.addCallback(
                     send(client),
@@ -314,8 +316,8 @@ final class KillIT {
                             }
                             acknowledged++;
                             acknowledgedRevision = revision;
-                            count.release();
-                            write(client, count, completion);
+                            acknowledgements.release();
+                            write(client, acknowledgements, completion);
                         }
 
                         @Override

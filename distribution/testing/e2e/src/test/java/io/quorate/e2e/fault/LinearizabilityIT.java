@@ -96,8 +96,8 @@ final class LinearizabilityIT {
 
     private final Random random = new Random(SEED);
     private final CountDownLatch stopSignal = new CountDownLatch(1);
-    private final List<RegisterClient> registers = new ArrayList<>();
-    private final List<ListClient> lists = new ArrayList<>();
+    private final List<RegisterClient> registerClients = new ArrayList<>();
+    private final List<ListClient> listClients = new ArrayList<>();
     private final List<WatchClient> watches = new ArrayList<>();
     private final List<Client> clients = new ArrayList<>();
     private final List<Thread> workers = new ArrayList<>();
@@ -141,14 +141,14 @@ final class LinearizabilityIT {
             // Half of the clients are pinned to one member, to observe it while it is partitioned.
             RegisterClient client =
                     new RegisterClient(++number, connect(cluster, i), new Random(SEED + number));
-            registers.add(client);
-            workers.add(Thread.ofVirtual().start(() -> work(client::runOperation)));
+            registerClients.add(client);
+            workers.add(Thread.ofVirtual().start(() -> runUntilStopped(client::runOperation)));
         }
         for (int i = 0; i < LIST_CLIENTS; i++) {
             ListClient client =
                     new ListClient(++number, connect(cluster, i), new Random(SEED + number));
-            lists.add(client);
-            workers.add(Thread.ofVirtual().start(() -> work(client::runOperation)));
+            listClients.add(client);
+            workers.add(Thread.ofVirtual().start(() -> runUntilStopped(client::runOperation)));
         }
         for (FaultInjectingCluster.Node node : cluster.nodes()) {
             Client client = node.client();
@@ -168,15 +168,15 @@ final class LinearizabilityIT {
         return client;
     }
 
-    private void work(Runnable action) {
+    private void runUntilStopped(Runnable action) {
         Random delays = new Random();
-        while (!await(delays.nextInt(12))) {
+        while (!sleepUnlessStopped(delays.nextInt(12))) {
             action.run();
         }
     }
 
     /** Waits for the given time, and returns true if the test was stopped meanwhile. */
-    private boolean await(long millis) {
+    private boolean sleepUnlessStopped(long millis) {
         try {
             return stopSignal.await(millis, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -190,7 +190,7 @@ final class LinearizabilityIT {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         int next = random.nextInt(FAULTS.size());
         while (System.nanoTime() - deadline < 0) {
-            await(300 + random.nextInt(1500));
+            sleepUnlessStopped(300 + random.nextInt(1500));
             replaceMissingMembers(cluster);
             Fault fault = FAULTS.get(next++ % FAULTS.size());
             faultCounts.merge(fault, 1, Integer::sum);
@@ -242,8 +242,9 @@ final class LinearizabilityIT {
     }
 
     /**
-     * Killing a member without persistent data loses what it acknowledged. That is safe only while
-     * all members are up; otherwise a majority could lose committed entries.
+     * Returns whether a member can be killed. Killing a member without persistent data loses what
+     * it acknowledged. That is safe only while all members are up; otherwise a majority could lose
+     * committed entries.
      */
     private boolean isSafeToKill(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
         return !victim.needsReplacement() || cluster.nodes().stream().allMatch(this::acceptsWrites);
@@ -253,11 +254,11 @@ final class LinearizabilityIT {
         List<FaultInjectingCluster.Node> victims =
                 candidates.stream().filter(victim -> isSafeToKill(cluster, victim)).toList();
         victims.forEach(FaultInjectingCluster.Node::kill);
-        await(random.nextInt(1500));
+        sleepUnlessStopped(random.nextInt(1500));
         victims.forEach(victim -> restartOrReplace(cluster, victim));
         // Long enough for most members to recover before the next fault, and short enough that some
         // do not.
-        await(2500);
+        sleepUnlessStopped(2500);
     }
 
     /** Restarts a member on its data or, as an operator would, replaces it if it has none. */
@@ -268,20 +269,20 @@ final class LinearizabilityIT {
 
     private void pause(FaultInjectingCluster.Node victim) {
         victim.pause();
-        await(500 + random.nextInt(3500));
+        sleepUnlessStopped(500 + random.nextInt(3500));
         victim.resume();
     }
 
     private void isolate(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
         cluster.isolate(victim);
-        await(500 + random.nextInt(4000));
+        sleepUnlessStopped(500 + random.nextInt(4000));
         cluster.heal();
     }
 
     private void replace(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
         // The cluster correctly rejects the change while another member is down.
         if (isSafeToKill(cluster, victim) && cluster.replace(victim)) {
-            await(3000);
+            sleepUnlessStopped(3000);
         }
     }
 
@@ -294,13 +295,13 @@ final class LinearizabilityIT {
             if (System.nanoTime() - deadline > 0) {
                 throw new AssertionError("the cluster did not recover; seed " + SEED);
             }
-            await(500);
+            sleepUnlessStopped(500);
         }
         stopSignal.countDown();
         for (Thread worker : workers) {
             worker.join();
         }
-        for (RegisterClient client : registers) {
+        for (RegisterClient client : registerClients) {
             for (int i = 0; i < RegisterClient.KEYS; i++) {
                 String key = RegisterClient.key(i);
                 retry(() -> client.read(key));
@@ -342,7 +343,7 @@ final class LinearizabilityIT {
                     cluster.replace(node);
                 } else {
                     node.start();
-                    await(1500);
+                    sleepUnlessStopped(1500);
                 }
             }
         }
@@ -373,7 +374,7 @@ final class LinearizabilityIT {
 
     private void checkRegisters() {
         Map<String, List<Operation<Input, Output>>> histories = new TreeMap<>();
-        for (RegisterClient client : registers) {
+        for (RegisterClient client : registerClients) {
             client.histories()
                     .forEach((key, history) ->
                             histories.computeIfAbsent(key, k -> new ArrayList<>()).addAll(history));
@@ -434,7 +435,7 @@ final class LinearizabilityIT {
 
     private void checkLists() {
         List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> history = new ArrayList<>();
-        lists.forEach(client -> history.addAll(client.history()));
+        listClients.forEach(client -> history.addAll(client.history()));
         var failure =
                 LinearizabilityChecker.check(
                         ListAppendModel.forHistory(history), ListAppendModel.prune(history));
@@ -446,13 +447,13 @@ final class LinearizabilityIT {
     /** Validates the checker by removing one appended element from all reads. */
     private static void assertInjectedLostUpdateIsDetected(
             List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> history) {
-        String victim = null;
+        String elementToDrop = null;
         for (Operation<ListAppendModel.Txn, ListAppendModel.Output> operation : history) {
             if (operation.hasKnownOutcome() && !operation.output().reads().getFirst().isEmpty()) {
-                victim = operation.output().reads().getFirst().getFirst();
+                elementToDrop = operation.output().reads().getFirst().getFirst();
             }
         }
-        String lost = Objects.requireNonNull(victim, "no read returned a non-empty list");
+        String lost = Objects.requireNonNull(elementToDrop, "no read returned a non-empty list");
         List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> tampered = new ArrayList<>();
         boolean acknowledged = false;
         for (Operation<ListAppendModel.Txn, ListAppendModel.Output> operation : history) {
@@ -466,7 +467,7 @@ final class LinearizabilityIT {
                                                                     String k,
                                                                     String element)
                                                     && element.equals(lost));
-            tampered.add(operation.hasKnownOutcome() ? without(lost, operation) : operation);
+            tampered.add(operation.hasKnownOutcome() ? withoutElement(lost, operation) : operation);
         }
         // Losing an append with an unknown outcome is legal.
         if (acknowledged) {
@@ -479,7 +480,7 @@ final class LinearizabilityIT {
         }
     }
 
-    private static Operation<ListAppendModel.Txn, ListAppendModel.Output> without(
+    private static Operation<ListAppendModel.Txn, ListAppendModel.Output> withoutElement(
             String lost, Operation<ListAppendModel.Txn, ListAppendModel.Output> operation) {
         List<List<String>> reads =
                 operation.output().reads().stream()

@@ -24,7 +24,7 @@ import java.util.Map;
  */
 @Timeout(300)
 final class OutOfMemoryIT {
-    private static final String OPTIONS = "QUORATE_JAVA_OPTS";
+    private static final String JAVA_OPTS = "QUORATE_JAVA_OPTS";
 
     /** The exit code of {@code -XX:+ExitOnOutOfMemoryError}. */
     private static final int EXIT_OUT_OF_MEMORY = 3;
@@ -36,7 +36,7 @@ final class OutOfMemoryIT {
     void heapExhaustionDuringApplyExitsWithoutDataLoss() {
         Member member =
                 members.create("small", Binaries.quorate(), "--storage-state=memory")
-                        .withEnv(OPTIONS, "-Xms32m -Xmx64m");
+                        .withEnv(JAVA_OPTS, "-Xms32m -Xmx64m");
         member.start();
         List<String> acknowledged = new ArrayList<>();
         String value = "x".repeat(1_000_000);
@@ -47,7 +47,7 @@ final class OutOfMemoryIT {
         assertEquals(EXIT_OUT_OF_MEMORY, member.awaitExit(), member::diagnostics);
         assertTrue(member.log().contains("java.lang.OutOfMemoryError: Java heap space"));
         assertTrue(acknowledged.size() > 3, acknowledged::toString);
-        member.withEnv(OPTIONS, "-Xmx1g").start();
+        member.withEnv(JAVA_OPTS, "-Xmx1g").start();
         // The in-memory state is rebuilt from the Raft log.
         for (String key : acknowledged) assertEquals(value, get(member, key));
     }
@@ -57,13 +57,13 @@ final class OutOfMemoryIT {
     void directMemoryExhaustionInLogExitsWithoutDataLoss() {
         Member member =
                 members.create("small", Binaries.quorate())
-                        .withEnv(OPTIONS, "-XX:MaxDirectMemorySize=1100k");
+                        .withEnv(JAVA_OPTS, "-XX:MaxDirectMemorySize=1100k");
         member.start();
         assertEquals(0, put(member, "small", "value").exitCode());
         assertNotEquals(0, put(member, "large", "x".repeat(1_400_000)).exitCode());
         assertEquals(1, member.awaitExit(), member::diagnostics);
         assertTrue(member.log().contains("bytes of direct buffer memory"), member::diagnostics);
-        member.withEnv(OPTIONS, "-Xmx1g").start();
+        member.withEnv(JAVA_OPTS, "-Xmx1g").start();
         assertEquals("value", get(member, "small"));
         assertEquals(0, put(member, "large", "x".repeat(1_400_000)).exitCode());
     }

@@ -57,22 +57,22 @@ final class SignalIT {
         long[] acknowledged = new long[WRITERS];
         try (EtcdClient client = new EtcdClient(member)) {
             for (int i = 0; i < WRITERS; i++) verify(client, i, 0);
-            Semaphore count = new Semaphore(0);
+            Semaphore acknowledgements = new Semaphore(0);
             List<CompletableFuture<Void>> completions = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) {
                 CompletableFuture<Void> completion = new CompletableFuture<>();
                 completions.add(completion);
-                write(client, i, acknowledged, count, completion);
+                write(client, i, acknowledged, acknowledgements, completion);
             }
             assertTrue(
-                    count.tryAcquire(WRITES_BEFORE_THE_SIGNAL, 120, TimeUnit.SECONDS),
+                    acknowledgements.tryAcquire(WRITES_BEFORE_THE_SIGNAL, 120, TimeUnit.SECONDS),
                     member::diagnostics);
-            Exec.Result sent =
+            Exec.Result killResult =
                     Exec.run(
                             List.of("kill", "-s", signal, Long.toString(member.pid())),
                             Map.of(),
                             "");
-            assertEquals(0, sent.exitCode(), sent::stderr);
+            assertEquals(0, killResult.exitCode(), killResult::stderr);
             assertEquals(expectedExitCode, member.awaitExit(), member::diagnostics);
             // Each writer stops at its first failed request.
             CompletableFuture.allOf(completions.toArray(CompletableFuture<?>[]::new))
@@ -92,15 +92,15 @@ final class SignalIT {
     @Test
     @Tag("EX-14")
     void processTerminatesBySignalAfterGracefulShutdown(@TempDir Path directory) throws Exception {
-        Path parent = directory.resolve("parent");
+        Path wrapperScript = directory.resolve("parent");
         String reportSignal =
                 "system {$ARGV[0]} @ARGV; print \"ended by signal \", $? & 127, \"\\n\"";
         Files.writeString(
-                parent,
+                wrapperScript,
                 "#!/bin/sh\nexec perl -e '%s' %s \"$@\"\n"
                         .formatted(reportSignal, Binaries.quorate()));
-        Files.setPosixFilePermissions(parent, PosixFilePermissions.fromString("rwx------"));
-        Member member = members.start("asked", parent, Member.LONG_TIMEOUT_FLAG);
+        Files.setPosixFilePermissions(wrapperScript, PosixFilePermissions.fromString("rwx------"));
+        Member member = members.start("asked", wrapperScript, Member.LONG_TIMEOUT_FLAG);
         ProcessHandle.of(member.pid()).orElseThrow().children().forEach(ProcessHandle::destroy);
         assertEquals(0, member.awaitExit(), member::diagnostics);
         assertGracefulShutdown(member);
@@ -126,7 +126,7 @@ final class SignalIT {
             EtcdClient client,
             int writer,
             long[] acknowledged,
-            Semaphore count,
+            Semaphore acknowledgements,
             CompletableFuture<Void> completion) {
         long next = acknowledged[writer] + 1;
         PutRequest put =
@@ -140,8 +140,8 @@ final class SignalIT {
                     @Override
                     public void onSuccess(PutResponse response) {
                         acknowledged[writer] = next;
-                        count.release();
-                        write(client, writer, acknowledged, count, completion);
+                        acknowledgements.release();
+                        write(client, writer, acknowledged, acknowledgements, completion);
                     }
 
                     @Override
@@ -179,13 +179,13 @@ final class SignalIT {
 
     /** A shell starts background jobs with SIGINT ignored, and their children inherit that. */
     private static void assumeInterruptsReachChildren() throws IOException {
-        String ignored =
+        String ignoredSignalsMask =
                 Files.readAllLines(Path.of("/proc/self/status")).stream()
                         .filter(line -> line.startsWith("SigIgn:"))
                         .map(line -> line.substring("SigIgn:".length()).strip())
                         .findFirst()
                         .orElse("0");
-        boolean sigintIgnored = (Long.parseUnsignedLong(ignored, 16) & 1 << 1) != 0;
+        boolean sigintIgnored = (Long.parseUnsignedLong(ignoredSignalsMask, 16) & 1 << 1) != 0;
         Assumptions.assumeFalse(sigintIgnored, "this run was started with SIGINT ignored");
     }
 }

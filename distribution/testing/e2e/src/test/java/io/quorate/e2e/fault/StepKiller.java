@@ -52,7 +52,7 @@ final class StepKiller {
                 request.addClassFilter(name);
                 request.enable();
             }
-            return runTo(jvm, step, ready);
+            return runToStep(jvm, step, ready);
         } finally {
             member.kill();
             member.withEnv(JAVA_OPTS, "");
@@ -81,11 +81,14 @@ final class StepKiller {
         }
     }
 
-    /** Returns true with all threads of the JVM suspended at the step. */
-    private static boolean runTo(VirtualMachine jvm, int step, CompletableFuture<String> ready)
+    /**
+     * Runs the JVM until it reaches the step or the member becomes ready. Returns true in the first
+     * case, with all threads suspended.
+     */
+    private static boolean runToStep(VirtualMachine jvm, int step, CompletableFuture<String> ready)
             throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        int steps = 0;
+        int stepCount = 0;
         while (!ready.isDone()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new AssertionError("the member neither reached the step nor became ready");
@@ -95,7 +98,7 @@ final class StepKiller {
             for (Event event : events) {
                 if (event instanceof ClassPrepareEvent loaded) {
                     setBreakpoints(jvm, loaded.referenceType());
-                } else if (event instanceof BreakpointEvent && ++steps == step) {
+                } else if (event instanceof BreakpointEvent && ++stepCount == step) {
                     return true;
                 }
             }

@@ -50,17 +50,17 @@ public final class Binaries {
 
     /** Returns the reference server, etcd 3.7. */
     public static Path etcd37() {
-        return reference("etcd 3.7", "real.etcd", "ETCD37", cached("etcd"));
+        return findReferenceProgram("etcd 3.7", "real.etcd", "ETCD37", cached("etcd"));
     }
 
     /** Returns the etcdctl of etcd 3.7. */
     public static Path etcdctl37() {
-        return reference("etcdctl 3.7", "real.etcdctl", "ETCDCTL37", cached("etcdctl"));
+        return findReferenceProgram("etcdctl 3.7", "real.etcdctl", "ETCDCTL37", cached("etcdctl"));
     }
 
     /** Returns the etcdutl of etcd 3.7. */
     public static Path etcdutl37() {
-        return reference("etcdutl 3.7", "real.etcdutl", "ETCDUTL37", cached("etcdutl"));
+        return findReferenceProgram("etcdutl 3.7", "real.etcdutl", "ETCDUTL37", cached("etcdutl"));
     }
 
     /** Returns Quorate's etcdutl. */
@@ -70,23 +70,24 @@ public final class Binaries {
 
     /** Returns etcd 3.4, the oldest release whose clients are supported. */
     public static Path etcd34() {
-        return reference("etcd 3.4", "real.etcd34", "ETCD34", Path.of("/usr/bin/etcd"));
+        return findReferenceProgram("etcd 3.4", "real.etcd34", "ETCD34", Path.of("/usr/bin/etcd"));
     }
 
     /** Returns the etcdctl of etcd 3.4, as packaged by Debian. */
     public static Path etcdctl34() {
-        return reference("etcdctl 3.4", "real.etcdctl34", "ETCDCTL34", Path.of("/usr/bin/etcdctl"));
+        return findReferenceProgram(
+                "etcdctl 3.4", "real.etcdctl34", "ETCDCTL34", Path.of("/usr/bin/etcdctl"));
     }
 
     /** Returns the browser for the console tests. */
     public static Path chromium() {
-        return reference(
+        return findReferenceProgram(
                 "Chromium", "chromium", "CHROMIUM", Path.of("/usr/bin/chromium"), "chromium.sh");
     }
 
     /** Returns the WebDriver server for that browser. */
     public static Path chromedriver() {
-        return reference(
+        return findReferenceProgram(
                 "chromedriver",
                 "chromedriver",
                 "CHROMEDRIVER",
@@ -96,7 +97,7 @@ public final class Binaries {
 
     /** Returns the HTTP/2 conformance suite. */
     public static Path h2spec() {
-        return reference(
+        return findReferenceProgram(
                 "h2spec",
                 "h2spec",
                 "H2SPEC",
@@ -106,7 +107,7 @@ public final class Binaries {
 
     /** Returns Prometheus's tool for validating metrics. */
     public static Path promtool() {
-        return reference(
+        return findReferenceProgram(
                 "promtool",
                 "promtool",
                 "PROMTOOL",
@@ -132,12 +133,12 @@ public final class Binaries {
         return CACHE.resolve("etcd-3.7.3").resolve(name);
     }
 
-    private static Path reference(
+    private static Path findReferenceProgram(
             String description, String property, String variable, Path defaultPath) {
-        return reference(description, property, variable, defaultPath, "real-etcd.sh");
+        return findReferenceProgram(description, property, variable, defaultPath, "real-etcd.sh");
     }
 
-    private static Path reference(
+    private static Path findReferenceProgram(
             String description, String property, String variable, Path defaultPath, String script) {
         Optional<Path> found =
                 List.of(

@@ -50,26 +50,26 @@ public record CanonicalResponse(String code, String text) {
             EtcdClient client, ApiOperation operation) {
         return switch (operation) {
             case ApiOperation.Range(var request) ->
-                    unary(client.kv.range(request), response -> canonical(request, response));
+                    unary(client.kv.range(request), response -> normalize(request, response));
             case ApiOperation.RangeStream(var request) -> stream(client, request);
             case ApiOperation.Put(var request) ->
-                    unary(client.kv.put(request), CanonicalResponse::canonical);
+                    unary(client.kv.put(request), CanonicalResponse::normalize);
             case ApiOperation.Delete(var request) ->
-                    unary(client.kv.deleteRange(request), CanonicalResponse::canonical);
+                    unary(client.kv.deleteRange(request), CanonicalResponse::normalize);
             case ApiOperation.Txn(var request) ->
-                    unary(client.kv.txn(request), response -> canonical(request, response));
+                    unary(client.kv.txn(request), response -> normalize(request, response));
             case ApiOperation.Compact(var request) ->
-                    unary(client.kv.compact(request), CanonicalResponse::canonical);
+                    unary(client.kv.compact(request), CanonicalResponse::normalize);
             case ApiOperation.Grant(var request) ->
-                    unary(client.lease.leaseGrant(request), CanonicalResponse::canonical);
+                    unary(client.lease.leaseGrant(request), CanonicalResponse::normalize);
             case ApiOperation.Revoke(var request) ->
-                    unary(client.lease.leaseRevoke(request), CanonicalResponse::canonical);
+                    unary(client.lease.leaseRevoke(request), CanonicalResponse::normalize);
             case ApiOperation.TimeToLive(var request) ->
-                    unary(client.lease.leaseTimeToLive(request), CanonicalResponse::canonical);
+                    unary(client.lease.leaseTimeToLive(request), CanonicalResponse::normalize);
             case ApiOperation.Leases(var request) ->
-                    unary(client.lease.leaseLeases(request), CanonicalResponse::canonical);
+                    unary(client.lease.leaseLeases(request), CanonicalResponse::normalize);
             case ApiOperation.HashKv(var request) ->
-                    unary(client.maintenance.hashKV(request), CanonicalResponse::canonical);
+                    unary(client.maintenance.hashKV(request), CanonicalResponse::normalize);
         };
     }
 
@@ -89,13 +89,13 @@ public record CanonicalResponse(String code, String text) {
     }
 
     private static CanonicalResponse ok(Message message) {
-        return new CanonicalResponse("OK", print(message));
+        return new CanonicalResponse("OK", format(message));
     }
 
     /**
      * Formats a message on one line. Two messages have the same text if and only if they are equal.
      */
-    public static String print(Message message) {
+    public static String format(Message message) {
         return TextFormat.printer().emittingSingleLine(true).printToString(message);
     }
 
@@ -110,12 +110,12 @@ public record CanonicalResponse(String code, String text) {
     }
 
     private static <T extends Message> CompletableFuture<CanonicalResponse> unary(
-            ListenableFuture<T> call, java.util.function.Function<T, Message> canonical) {
+            ListenableFuture<T> call, java.util.function.Function<T, Message> normalized) {
         CompletableFuture<CanonicalResponse> future = new CompletableFuture<>();
         call.addListener(
                 () -> {
                     try {
-                        future.complete(ok(canonical.apply(call.get())));
+                        future.complete(ok(normalized.apply(call.get())));
                     } catch (ExecutionException e) {
                         future.complete(failed(e.getCause()));
                     } catch (InterruptedException | RuntimeException e) {
@@ -133,11 +133,11 @@ public record CanonicalResponse(String code, String text) {
                 request,
                 new StreamObserver<RangeStreamResponse>() {
                     private final RangeResponse.Builder merged = RangeResponse.newBuilder();
-                    private int headers;
+                    private int headerCount;
 
                     @Override
                     public void onNext(RangeStreamResponse chunk) {
-                        if (chunk.getRangeResponse().hasHeader()) headers++;
+                        if (chunk.getRangeResponse().hasHeader()) headerCount++;
                         merged.mergeFrom(chunk.getRangeResponse());
                     }
 
@@ -148,117 +148,118 @@ public record CanonicalResponse(String code, String text) {
 
                     @Override
                     public void onCompleted() {
-                        CanonicalResponse combined = ok(canonical(request, merged.build()));
+                        CanonicalResponse combined = ok(normalize(request, merged.build()));
                         future.complete(
                                 new CanonicalResponse(
-                                        "OK", combined.text + " headers: " + headers));
+                                        "OK", combined.text + " headers: " + headerCount));
                     }
                 });
         return future.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    private static ResponseHeader canonical(ResponseHeader header) {
+    private static ResponseHeader normalize(ResponseHeader header) {
         return header.toBuilder().clearClusterId().clearMemberId().clearRaftTerm().build();
     }
 
-    private static PutResponse canonical(PutResponse response) {
-        return response.toBuilder().setHeader(canonical(response.getHeader())).build();
+    private static PutResponse normalize(PutResponse response) {
+        return response.toBuilder().setHeader(normalize(response.getHeader())).build();
     }
 
-    private static DeleteRangeResponse canonical(DeleteRangeResponse response) {
-        return response.toBuilder().setHeader(canonical(response.getHeader())).build();
+    private static DeleteRangeResponse normalize(DeleteRangeResponse response) {
+        return response.toBuilder().setHeader(normalize(response.getHeader())).build();
     }
 
-    private static CompactionResponse canonical(CompactionResponse response) {
-        return response.toBuilder().setHeader(canonical(response.getHeader())).build();
+    private static CompactionResponse normalize(CompactionResponse response) {
+        return response.toBuilder().setHeader(normalize(response.getHeader())).build();
     }
 
-    private static LeaseGrantResponse canonical(LeaseGrantResponse response) {
-        return response.toBuilder().setHeader(canonical(response.getHeader())).build();
+    private static LeaseGrantResponse normalize(LeaseGrantResponse response) {
+        return response.toBuilder().setHeader(normalize(response.getHeader())).build();
     }
 
-    private static LeaseRevokeResponse canonical(LeaseRevokeResponse response) {
-        return response.toBuilder().setHeader(canonical(response.getHeader())).build();
+    private static LeaseRevokeResponse normalize(LeaseRevokeResponse response) {
+        return response.toBuilder().setHeader(normalize(response.getHeader())).build();
     }
 
-    private static HashKVResponse canonical(HashKVResponse response) {
-        return response.toBuilder().setHeader(canonical(response.getHeader())).build();
+    private static HashKVResponse normalize(HashKVResponse response) {
+        return response.toBuilder().setHeader(normalize(response.getHeader())).build();
     }
 
-    private static LeaseTimeToLiveResponse canonical(LeaseTimeToLiveResponse response) {
+    private static LeaseTimeToLiveResponse normalize(LeaseTimeToLiveResponse response) {
         List<ByteString> keys = new ArrayList<>(response.getKeysList());
         keys.sort(ByteString.unsignedLexicographicalComparator());
         return response.toBuilder()
-                .setHeader(canonical(response.getHeader()))
+                .setHeader(normalize(response.getHeader()))
                 .setTTL(Math.min(response.getTTL(), 0))
                 .clearKeys()
                 .addAllKeys(keys)
                 .build();
     }
 
-    private static LeaseLeasesResponse canonical(LeaseLeasesResponse response) {
+    private static LeaseLeasesResponse normalize(LeaseLeasesResponse response) {
         List<LeaseStatus> leases = new ArrayList<>(response.getLeasesList());
         leases.sort(Comparator.comparingLong(LeaseStatus::getID));
         return response.toBuilder()
-                .setHeader(canonical(response.getHeader()))
+                .setHeader(normalize(response.getHeader()))
                 .clearLeases()
                 .addAllLeases(leases)
                 .build();
     }
 
-    private static TxnResponse canonical(TxnRequest request, TxnResponse response) {
-        TxnResponse.Builder canonical = response.toBuilder();
-        if (response.hasHeader()) canonical.setHeader(canonical(response.getHeader()));
+    private static TxnResponse normalize(TxnRequest request, TxnResponse response) {
+        TxnResponse.Builder normalized = response.toBuilder();
+        if (response.hasHeader()) normalized.setHeader(normalize(response.getHeader()));
         List<RequestOp> executedBranch =
                 response.getSucceeded() ? request.getSuccessList() : request.getFailureList();
         // A response count that does not match the branch is left as is, and shows up as a
         // difference.
         for (int i = 0; i < Math.min(executedBranch.size(), response.getResponsesCount()); i++) {
             RequestOp op = executedBranch.get(i);
-            ResponseOp.Builder inner = canonical.getResponsesBuilder(i);
+            ResponseOp.Builder inner = normalized.getResponsesBuilder(i);
             if (op.hasRequestRange() && inner.hasResponseRange()) {
-                inner.setResponseRange(canonical(op.getRequestRange(), inner.getResponseRange()));
+                inner.setResponseRange(normalize(op.getRequestRange(), inner.getResponseRange()));
             } else if (op.hasRequestTxn() && inner.hasResponseTxn()) {
-                inner.setResponseTxn(canonical(op.getRequestTxn(), inner.getResponseTxn()));
+                inner.setResponseTxn(normalize(op.getRequestTxn(), inner.getResponseTxn()));
             }
         }
-        return canonical.build();
+        return normalized.build();
     }
 
-    static RangeResponse canonical(RangeRequest request, RangeResponse response) {
-        RangeResponse.Builder canonical = response.toBuilder();
-        if (response.hasHeader()) canonical.setHeader(canonical(response.getHeader()));
-        if (request.getSortTarget() == RangeRequest.SortTarget.KEY) return canonical.build();
-        canonical.clearKvs().addAllKvs(normalizeTies(request, response));
-        return canonical.build();
+    static RangeResponse normalize(RangeRequest request, RangeResponse response) {
+        RangeResponse.Builder normalized = response.toBuilder();
+        if (response.hasHeader()) normalized.setHeader(normalize(response.getHeader()));
+        if (request.getSortTarget() == RangeRequest.SortTarget.KEY) return normalized.build();
+        normalized.clearKvs().addAllKvs(normalizeTies(request, response));
+        return normalized.build();
     }
 
     /**
-     * Orders ties of the sort target by key. Ties that the limit cut through are reduced to their
-     * sort target.
+     * Orders entries with equal sort values by key. If the limit may have truncated the last group
+     * of ties, its entries are reduced to their sort value, because which of them are returned is
+     * unspecified.
      */
     private static List<KeyValue> normalizeTies(RangeRequest request, RangeResponse response) {
         List<KeyValue> kvs = response.getKvsList();
-        List<KeyValue> canonical = new ArrayList<>();
+        List<KeyValue> normalized = new ArrayList<>();
         for (int from = 0; from < kvs.size(); ) {
-            Object target = target(request, kvs.get(from));
+            Object target = sortTargetValue(request, kvs.get(from));
             int to = from;
-            while (to < kvs.size() && target(request, kvs.get(to)).equals(target)) to++;
+            while (to < kvs.size() && sortTargetValue(request, kvs.get(to)).equals(target)) to++;
             List<KeyValue> ties = new ArrayList<>(kvs.subList(from, to));
             if (to == kvs.size() && response.getMore()) {
-                ties.replaceAll(kv -> onlyTarget(request, kv));
+                ties.replaceAll(kv -> retainSortTarget(request, kv));
             } else {
                 ties.sort(
                         Comparator.comparing(
                                 KeyValue::getKey, ByteString.unsignedLexicographicalComparator()));
             }
-            canonical.addAll(ties);
+            normalized.addAll(ties);
             from = to;
         }
-        return canonical;
+        return normalized;
     }
 
-    private static Object target(RangeRequest request, KeyValue kv) {
+    private static Object sortTargetValue(RangeRequest request, KeyValue kv) {
         return switch (request.getSortTarget()) {
             case VERSION -> kv.getVersion();
             case CREATE -> kv.getCreateRevision();
@@ -269,7 +270,7 @@ public record CanonicalResponse(String code, String text) {
         };
     }
 
-    private static KeyValue onlyTarget(RangeRequest request, KeyValue kv) {
+    private static KeyValue retainSortTarget(RangeRequest request, KeyValue kv) {
         return switch (request.getSortTarget()) {
             case VERSION -> KeyValue.newBuilder().setVersion(kv.getVersion()).build();
             case CREATE -> KeyValue.newBuilder().setCreateRevision(kv.getCreateRevision()).build();
@@ -291,7 +292,7 @@ public record CanonicalResponse(String code, String text) {
             String problem =
                     timedOut ? "no response within " + TIMEOUT_SECONDS + " s" : "invalid response";
             throw new AssertionError(
-                    server + ": " + problem + " for " + print(operation.request()), e);
+                    server + ": " + problem + " for " + format(operation.request()), e);
         }
     }
 }

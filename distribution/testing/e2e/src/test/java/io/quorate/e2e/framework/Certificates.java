@@ -54,16 +54,16 @@ public final class Certificates {
     };
 
     private final Path directory;
-    private final Path store;
+    private final Path trustStoreFile;
     private final KeyPair issuerKeys = generateKeys();
 
     public Certificates(Path directory) throws Exception {
         this.directory = directory;
-        this.store = directory.resolve("trust.p12");
+        this.trustStoreFile = directory.resolve("trust.p12");
         var builder = builder(ISSUER, issuerKeys, Instant.now());
         builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
-        writePem(caFile(), "CERTIFICATE", signed(builder));
-        try (OutputStream out = Files.newOutputStream(store)) {
+        writePem(caFile(), "CERTIFICATE", signAndEncode(builder));
+        try (OutputStream out = Files.newOutputStream(trustStoreFile)) {
             trustStore().store(out, PASSWORD.toCharArray());
         }
     }
@@ -76,7 +76,7 @@ public final class Certificates {
     /** Returns JVM options that make a JVM trust this CA. */
     public String jvmOptions() {
         return "-Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=%s"
-                .formatted(store, PASSWORD);
+                .formatted(trustStoreFile, PASSWORD);
     }
 
     private Path caFile() {
@@ -125,12 +125,13 @@ public final class Certificates {
     public void issueForNames(String name, String... hosts) throws Exception {
         GeneralName[] names =
                 Stream.of(hosts).map(Certificates::dnsName).toArray(GeneralName[]::new);
-        sign(name, "CN=" + name, Instant.now(), names);
+        writeCertificateAndKey(name, "CN=" + name, Instant.now(), names);
     }
 
     /** Issues a certificate for localhost that expired yesterday. */
     public void issueExpired(String name) throws Exception {
-        sign(name, "CN=" + name, Instant.now().minus(Duration.ofDays(3)), LOOPBACK);
+        writeCertificateAndKey(
+                name, "CN=" + name, Instant.now().minus(Duration.ofDays(3)), LOOPBACK);
     }
 
     private void issue(
@@ -144,7 +145,7 @@ public final class Certificates {
                 Stream.of(extendedKeyUsages.split(","))
                         .map(PURPOSES::get)
                         .toArray(KeyPurposeId[]::new);
-        sign(
+        writeCertificateAndKey(
                 name,
                 subject,
                 Instant.now(),
@@ -153,7 +154,7 @@ public final class Certificates {
                 Extension.create(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(ids)));
     }
 
-    private void sign(
+    private void writeCertificateAndKey(
             String name,
             String subject,
             Instant notBefore,
@@ -168,7 +169,7 @@ public final class Certificates {
                 new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(issuerKeys.getPublic()));
         builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(hosts));
         for (Extension extension : extensions) builder.addExtension(extension);
-        writePem(Path.of(certificate(name)), "CERTIFICATE", signed(builder));
+        writePem(Path.of(certificate(name)), "CERTIFICATE", signAndEncode(builder));
         writePem(Path.of(key(name)), "PRIVATE KEY", keys.getPrivate().getEncoded());
     }
 
@@ -215,7 +216,7 @@ public final class Certificates {
                         new JcaX509ExtensionUtils().createSubjectKeyIdentifier(keys.getPublic()));
     }
 
-    private byte[] signed(X509v3CertificateBuilder builder) throws Exception {
+    private byte[] signAndEncode(X509v3CertificateBuilder builder) throws Exception {
         var signer = new JcaContentSignerBuilder("SHA384withECDSA").build(issuerKeys.getPrivate());
         return builder.build(signer).getEncoded();
     }

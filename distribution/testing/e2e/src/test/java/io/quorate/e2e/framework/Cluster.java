@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  */
 public final class Cluster {
     private static final long TIMEOUT_SECONDS = 90;
-    private static final Pattern MEMBER = Pattern.compile("\"member_id\":(\\d+)");
+    private static final Pattern MEMBER_ID = Pattern.compile("\"member_id\":(\\d+)");
     private static final Pattern LEADER = Pattern.compile("\"leader\":(\\d+)");
     private static final Pattern HASH = Pattern.compile("\"hash\":(\\d+)");
 
@@ -31,7 +31,7 @@ public final class Cluster {
     private final Path executable;
     private final Map<String, Member> members = new TreeMap<>();
     private List<String> etcdctlFlags = List.of();
-    private boolean secure;
+    private boolean useTls;
 
     public Cluster(Members processes, Path executable) {
         this.processes = processes;
@@ -40,7 +40,7 @@ public final class Cluster {
 
     /** Makes members that are added later use TLS URLs, and passes these flags to etcdctl. */
     public Cluster withTls(String... flags) {
-        secure = true;
+        useTls = true;
         etcdctlFlags = List.of(flags);
         return this;
     }
@@ -53,7 +53,7 @@ public final class Cluster {
 
     private Member create(String name, String... flags) {
         Member member = processes.create(name, executable, flags).asClusterMember();
-        return secure ? member.withTls() : member;
+        return useTls ? member.withTls() : member;
     }
 
     /** Gives all members the same {@code --initial-cluster}, without starting them. */
@@ -93,7 +93,7 @@ public final class Cluster {
     }
 
     /** Removes a member from the endpoints that {@link #etcdctl} uses. */
-    public void forget(String name) {
+    public void excludeMember(String name) {
         members.remove(name);
     }
 
@@ -111,7 +111,7 @@ public final class Cluster {
     }
 
     private Member add(String name, boolean learner, String... flags) {
-        Member joining = create(name, flags);
+        Member newMember = create(name, flags);
         Exec.Result added =
                 etcdctlWithRetry(
                         "unhealthy cluster",
@@ -119,17 +119,17 @@ public final class Cluster {
                         "add",
                         name,
                         "--learner=" + learner,
-                        "--peer-urls=" + joining.peerUrl());
+                        "--peer-urls=" + newMember.peerUrl());
         assertEquals(0, added.exitCode(), added::stderr);
         Matcher variable = Pattern.compile("(ETCD_[A-Z_]+)=\"([^\"]*)\"").matcher(added.stdout());
         while (variable.find()) {
             // This variable would conflict with the flag that the member already has.
             if (!variable.group(1).equals("ETCD_INITIAL_ADVERTISE_PEER_URLS")) {
-                joining.withEnv(variable.group(1), variable.group(2));
+                newMember.withEnv(variable.group(1), variable.group(2));
             }
         }
-        members.put(name, joining);
-        return joining;
+        members.put(name, newMember);
+        return newMember;
     }
 
     /** Runs etcdctl with the endpoints of all running members. */
@@ -202,7 +202,7 @@ public final class Cluster {
     }
 
     /** Waits until all running members agree on a leader, and returns it. */
-    public Member leader() {
+    public Member awaitLeader() {
         List<Member> found = new ArrayList<>();
         await(() -> {
             found.clear();
@@ -213,7 +213,7 @@ public final class Cluster {
                 Exec.Result status =
                         etcdctlAt(
                                 member, "endpoint", "status", "-w", "json", "--command-timeout=2s");
-                Matcher id = MEMBER.matcher(status.stdout());
+                Matcher id = MEMBER_ID.matcher(status.stdout());
                 Matcher leader = LEADER.matcher(status.stdout());
                 if (!id.find()) continue;
                 byId.put(id.group(1), member);

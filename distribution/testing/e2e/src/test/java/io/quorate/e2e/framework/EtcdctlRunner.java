@@ -68,7 +68,8 @@ public record EtcdctlRunner(String version, Path executable) {
                         default -> Optional.empty();
                     };
             return message.map(decoded ->
-                    CanonicalResponse.print(decoded).replaceAll("raft_term: \\d+", "raft_term: N"));
+                    CanonicalResponse.format(decoded)
+                            .replaceAll("raft_term: \\d+", "raft_term: N"));
         } catch (InvalidProtocolBufferException e) {
             return Optional.empty();
         }
@@ -78,7 +79,7 @@ public record EtcdctlRunner(String version, Path executable) {
      * Removes details that only a Go client logs: the peer, the balancer's last error and stack
      * traces.
      */
-    public static String withoutInternals(String errors) {
+    public static String stripGoClientDetails(String errors) {
         return errors.replaceAll("\"peer\":\"[^\"]*\",", "")
                 .replaceAll("(code = DeadlineExceeded desc = )(\\\\\"|[^\"])*", "$1…")
                 .replaceAll(",\"stacktrace\":\"(\\\\.|[^\"])*\"", "");

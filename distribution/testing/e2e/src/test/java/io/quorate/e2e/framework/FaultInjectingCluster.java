@@ -84,7 +84,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
         this.flags = flags;
         this.members = members;
         this.transport = transport;
-        if (transport.equals("rafthttp")) network.noDelay();
+        if (transport.equals("rafthttp")) network.enableNoDelay();
         for (int i = 0; i < storage.size(); i++) {
             nodes.add(new Node("n" + (i + 1), programs.get(i), storage.get(i)));
         }
@@ -138,7 +138,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
         private final String storage;
         private final int clientPort = Member.freePort();
         private final int peerPort = Member.freePort();
-        private final int relayPort;
+        private final int proxyPort;
         private Member process;
         private boolean removed;
 
@@ -146,7 +146,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
             this.program = program;
             this.name = name;
             this.storage = storage;
-            this.relayPort =
+            this.proxyPort =
                     network.addProxy(
                             name, peerPort, () -> process.isAlive() ? process.pid() : NO_PROCESS);
         }
@@ -164,7 +164,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
         }
 
         public String peerUrl() {
-            return "http://127.0.0.1:" + relayPort;
+            return "http://127.0.0.1:" + proxyPort;
         }
 
         private String initialClusterEntry() {
@@ -273,10 +273,10 @@ public final class FaultInjectingCluster implements AutoCloseable {
     }
 
     /** Limits the traffic from each other member to this one, in bytes per second. */
-    public void throttle(Node receiver, long rate) {
+    public void throttle(Node receiver, long bytesPerSecond) {
         for (Node other : nodes) {
             if (other != receiver) {
-                network.throttle(other.name, receiver.name, rate);
+                network.throttle(other.name, receiver.name, bytesPerSecond);
             }
         }
     }

@@ -47,14 +47,14 @@ public final class Member {
     private static final int FORK = Integer.getInteger("quorate.fork", 1);
 
     /**
-     * JVM options of our members. Most run for seconds, too short for C2 and its profiling to pay
-     * off. {@code -Dmember.jvm=} runs them with the launcher's options only.
+     * JVM options of Quorate members. Most run for seconds, too short for C2 and its profiling to
+     * pay off. {@code -Dmember.jvm=} runs them with the launcher's options only.
      */
     private static final String JVM_OPTIONS =
             System.getProperty("member.jvm", "-XX:TieredStopAtLevel=1");
 
-    private static final int START_SECONDS = 120;
-    private static final int STOP_SECONDS = 60;
+    private static final int START_TIMEOUT_SECONDS = 120;
+    private static final int STOP_TIMEOUT_SECONDS = 60;
     private static final int LOG_TAIL_CHARS = 6000;
 
     private final String name;
@@ -68,7 +68,7 @@ public final class Member {
     private final int clientPort = freePort();
     private final int peerPort = freePort();
     private volatile Process process;
-    private Thread reader;
+    private Thread outputThread;
     private final Map<CompletableFuture<String>, String> pendingLines = new ConcurrentHashMap<>();
 
     Member(String name, Path executable, Path directory, List<String> flags) {
@@ -139,7 +139,7 @@ public final class Member {
     /** Waits for a future from {@link #whenLogged}. A failure includes the log. */
     public void await(CompletableFuture<String> line) {
         try {
-            line.orTimeout(START_SECONDS, TimeUnit.SECONDS).join();
+            line.orTimeout(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         } catch (CompletionException e) {
             throw new AssertionError(name + " did not start: " + e.getCause() + diagnostics(), e);
         }
@@ -155,7 +155,11 @@ public final class Member {
         builder.environment().putAll(environment);
         if (!jvmOptions.isEmpty()) {
             builder.environment()
-                    .merge("QUORATE_JAVA_OPTS", jvmOptions, (own, common) -> common + " " + own);
+                    .merge(
+                            "QUORATE_JAVA_OPTS",
+                            jvmOptions,
+                            (memberOptions, defaultOptions) ->
+                                    defaultOptions + " " + memberOptions);
         }
         try {
             Files.createDirectories(directory);
@@ -164,7 +168,7 @@ public final class Member {
             throw new UncheckedIOException("cannot run " + executable, e);
         }
         Process started = process;
-        reader = Thread.ofVirtual().start(() -> copyOutput(started));
+        outputThread = Thread.ofVirtual().start(() -> copyOutput(started));
     }
 
     private List<String> command() {
@@ -222,10 +226,10 @@ public final class Member {
     /** Waits for the process to exit and returns its exit code. */
     public int awaitExit() {
         try {
-            if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+            if (!process.waitFor(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new AssertionError(name + " did not stop in time" + diagnostics());
             }
-            reader.join();
+            outputThread.join();
             return process.exitValue();
         } catch (InterruptedException e) {
             throw new AssertionError(e);
@@ -244,10 +248,11 @@ public final class Member {
     /** Sends SIGKILL and waits until the process has exited. */
     public void kill() {
         Process victim = process;
-        Thread outputReader = reader;
+        Thread outputReader = outputThread;
         if (victim == null) return;
         Processes.kill(victim);
-        // Otherwise the end of this process's output could fail the futures of the next start.
+        // Wait for the reader thread; otherwise, on reaching the end of this process's output, it
+        // could fail futures that belong to the next start.
         try {
             outputReader.join();
         } catch (InterruptedException e) {

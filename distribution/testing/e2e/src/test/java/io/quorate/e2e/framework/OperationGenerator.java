@@ -46,13 +46,13 @@ public final class OperationGenerator {
      * Whether to include requests for which Quorate is known to differ from etcd, as listed in
      * {@code README.md}. {@code -DknownDifferences=true} shows whether they still differ.
      */
-    private static final boolean KNOWN_DIFFERENCES = Boolean.getBoolean("knownDifferences");
+    private static final boolean INCLUDE_KNOWN_DIFFERENCES = Boolean.getBoolean("knownDifferences");
 
     private final Random random;
-    private final Set<Long> compactions = new HashSet<>();
-    private final boolean leases;
+    private final Set<Long> compactedRevisions = new HashSet<>();
+    private final boolean useLeases;
     private long revision = 1;
-    private long compacted;
+    private long compactRevision;
 
     /** Whether deletes in the current transaction may have no upper bound. */
     private boolean unboundedDeletes;
@@ -60,24 +60,24 @@ public final class OperationGenerator {
     /**
      * Creates a generator.
      *
-     * @param leases whether to use the Lease service; otherwise every lease ID is unknown
+     * @param useLeases whether to use the Lease service; otherwise every lease ID is unknown
      */
-    public OperationGenerator(long seed, boolean leases) {
+    public OperationGenerator(long seed, boolean useLeases) {
         random = new Random(seed);
-        this.leases = leases;
+        this.useLeases = useLeases;
     }
 
     /** Records the current and compact revisions, around which later requests are generated. */
     public void observe(ApiOperation operation, CanonicalResponse response) {
         revision = Math.max(revision, response.revision());
         if (operation instanceof ApiOperation.Compact(var request) && response.ok()) {
-            compacted = request.getRevision();
-            compactions.add(compacted);
+            compactRevision = request.getRevision();
+            compactedRevisions.add(compactRevision);
         }
     }
 
     public ApiOperation next() {
-        int roll = random.nextInt(leases ? 1000 : 950);
+        int roll = random.nextInt(useLeases ? 1000 : 950);
         if (roll < 300) return new ApiOperation.Put(put(key()));
         if (roll < 560) return new ApiOperation.Range(maybeWithInvalidSort(range()));
         if (roll < 610) {
@@ -141,12 +141,12 @@ public final class OperationGenerator {
 
     private long lease() {
         if (oneIn(100)) return UNKNOWN_LEASE;
-        return leases && oneIn(4) ? 1 + random.nextInt(LEASES) : 0;
+        return useLeases && oneIn(4) ? 1 + random.nextInt(LEASES) : 0;
     }
 
     private long readRevision() {
         return switch (random.nextInt(16)) {
-            case 0, 1 -> compacted + random.nextInt(3) - 1;
+            case 0, 1 -> compactRevision + random.nextInt(3) - 1;
             case 2 -> revision + random.nextInt(3) - 1;
             case 3, 4 -> randomRetainedRevision();
             case 5 -> oneIn(4) ? -random.nextInt(3) : 0;
@@ -160,12 +160,12 @@ public final class OperationGenerator {
     }
 
     private long hashableRevision(long candidate) {
-        if (KNOWN_DIFFERENCES) return candidate;
-        return candidate < 0 || compactions.contains(candidate) ? revision + 1 : candidate;
+        if (INCLUDE_KNOWN_DIFFERENCES) return candidate;
+        return candidate < 0 || compactedRevisions.contains(candidate) ? revision + 1 : candidate;
     }
 
     private long randomRetainedRevision() {
-        return compacted + (long) (random.nextDouble() * (revision - compacted + 1));
+        return compactRevision + (long) (random.nextDouble() * (revision - compactRevision + 1));
     }
 
     private PutRequest put(ByteString key) {
@@ -198,7 +198,7 @@ public final class OperationGenerator {
         if (oneIn(3)) {
             range.setSortOrderValue(random.nextInt(3)).setSortTargetValue(random.nextInt(5));
         }
-        if (KNOWN_DIFFERENCES) range = maybeWithInvalidSort(range.build()).toBuilder();
+        if (INCLUDE_KNOWN_DIFFERENCES) range = maybeWithInvalidSort(range.build()).toBuilder();
         if (oneIn(10)) range.setMinModRevision(randomRetainedRevision());
         if (oneIn(10)) range.setMaxModRevision(randomRetainedRevision());
         if (oneIn(10)) range.setMinCreateRevision(randomRetainedRevision());
@@ -211,16 +211,16 @@ public final class OperationGenerator {
      * after its last key, which is unspecified among ties.
      */
     private static RangeRequest withKeyOrder(RangeRequest request) {
-        boolean sorted =
+        boolean hasNoSortOrder =
                 request.getSortOrder() == RangeRequest.SortOrder.NONE
                         && request.getSortTarget() != RangeRequest.SortTarget.UNRECOGNIZED;
-        return sorted ? request.toBuilder().clearSortTarget().build() : request;
+        return hasNoSortOrder ? request.toBuilder().clearSortTarget().build() : request;
     }
 
     /** Occasionally gives the request an invalid sort order or target. */
     private RangeRequest maybeWithInvalidSort(RangeRequest request) {
         // With two errors in one request, the result would depend on validation order.
-        if (!KNOWN_DIFFERENCES && request.getKey().isEmpty()) return request;
+        if (!INCLUDE_KNOWN_DIFFERENCES && request.getKey().isEmpty()) return request;
         if (oneIn(150)) return request.toBuilder().setSortOrderValue(3 + random.nextInt(5)).build();
         if (oneIn(150)) {
             return request.toBuilder().setSortTargetValue(5 + random.nextInt(5)).build();
@@ -238,7 +238,7 @@ public final class OperationGenerator {
     }
 
     private CompactionRequest compaction() {
-        long target = oneIn(4) ? compacted + random.nextInt(3) - 1 : randomRetainedRevision();
+        long target = oneIn(4) ? compactRevision + random.nextInt(3) - 1 : randomRetainedRevision();
         if (oneIn(10)) target = revision + random.nextInt(3);
         // Physical, so that the state after the response does not depend on timing.
         return CompactionRequest.newBuilder().setRevision(target).setPhysical(true).build();
@@ -293,9 +293,9 @@ public final class OperationGenerator {
         RequestOp.Builder op = RequestOp.newBuilder();
         int roll = random.nextInt(300);
         if (roll == 0) return op.build();
-        if (roll < 110) return op.setRequestPut(putIn(usedKeys)).build();
+        if (roll < 110) return op.setRequestPut(txnPut(usedKeys)).build();
         if (roll < 200) return op.setRequestRange(range()).build();
-        if (roll < 250) return op.setRequestDeleteRange(deleteIn(usedKeys)).build();
+        if (roll < 250) return op.setRequestDeleteRange(txnDelete(usedKeys)).build();
         if (depth < MAX_TXN_DEPTH) return op.setRequestTxn(txn(depth + 1, usedKeys)).build();
         return op.setRequestRange(range()).build();
     }
@@ -307,13 +307,13 @@ public final class OperationGenerator {
         return key;
     }
 
-    private PutRequest putIn(Set<ByteString> usedKeys) {
+    private PutRequest txnPut(Set<ByteString> usedKeys) {
         PutRequest put = put(freshKey(usedKeys));
         if (!unboundedDeletes) return put;
         return put.toBuilder().clearIgnoreLease().clearIgnoreValue().build();
     }
 
-    private DeleteRangeRequest deleteIn(Set<ByteString> usedKeys) {
+    private DeleteRangeRequest txnDelete(Set<ByteString> usedKeys) {
         if (usedKeys == null || oneIn(10)) {
             DeleteRangeRequest delete = delete();
             boolean unbounded = delete.getRangeEnd().equals(ZERO);
@@ -342,8 +342,8 @@ public final class OperationGenerator {
             case 4 -> compare.setLease(random.nextInt(LEASES));
             default -> compare.clearTargetUnion();
         }
-        if (KNOWN_DIFFERENCES && oneIn(200)) compare.setResultValue(4 + random.nextInt(3));
-        if (KNOWN_DIFFERENCES && oneIn(200)) compare.setTargetValue(5 + random.nextInt(3));
+        if (INCLUDE_KNOWN_DIFFERENCES && oneIn(200)) compare.setResultValue(4 + random.nextInt(3));
+        if (INCLUDE_KNOWN_DIFFERENCES && oneIn(200)) compare.setTargetValue(5 + random.nextInt(3));
         return compare.build();
     }
 }

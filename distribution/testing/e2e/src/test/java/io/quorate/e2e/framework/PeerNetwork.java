@@ -33,7 +33,7 @@ final class PeerNetwork implements AutoCloseable {
 
     private record Link(String from, String to) {}
 
-    private final Map<String, LongSupplier> processes = new ConcurrentHashMap<>();
+    private final Map<String, LongSupplier> pidsByMember = new ConcurrentHashMap<>();
     private final List<ServerSocket> servers = new ArrayList<>();
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
 
@@ -42,15 +42,15 @@ final class PeerNetwork implements AutoCloseable {
     private volatile boolean noDelay;
 
     // Guarded by this.
-    private final Set<Link> blocked = new HashSet<>();
+    private final Set<Link> blockedLinks = new HashSet<>();
 
     /**
      * Starts a proxy in front of a peer port and returns the proxy's port.
      *
-     * @param process supplies the member's current PID
+     * @param pidSupplier supplies the member's current PID
      */
-    int addProxy(String name, int peerPort, LongSupplier process) {
-        processes.put(name, process);
+    int addProxy(String name, int peerPort, LongSupplier pidSupplier) {
+        pidsByMember.put(name, pidSupplier);
         try {
             ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
             servers.add(server);
@@ -63,19 +63,19 @@ final class PeerNetwork implements AutoCloseable {
 
     /** Blocks traffic between two members in both directions until {@link #heal}. */
     synchronized void partition(String first, String second) {
-        blocked.add(new Link(first, second));
-        blocked.add(new Link(second, first));
+        blockedLinks.add(new Link(first, second));
+        blockedLinks.add(new Link(second, first));
     }
 
     /**
      * Sets {@code TCP_NODELAY} on later connections; otherwise a one-way stream waits for each ACK.
      */
-    void noDelay() {
+    void enableNoDelay() {
         noDelay = true;
     }
 
     synchronized void heal() {
-        blocked.clear();
+        blockedLinks.clear();
         notifyAll();
     }
 
@@ -122,7 +122,7 @@ final class PeerNetwork implements AutoCloseable {
     }
 
     private synchronized void awaitUnblocked(Link link) throws InterruptedException {
-        while (blocked.contains(link)) {
+        while (blockedLinks.contains(link)) {
             wait();
         }
     }
@@ -195,7 +195,7 @@ final class PeerNetwork implements AutoCloseable {
     private Optional<String> sourceMember(Socket accepted) {
         Optional<String> inode = inode(accepted.getPort(), accepted.getLocalPort());
         return inode.flatMap(found ->
-                processes.entrySet().stream()
+                pidsByMember.entrySet().stream()
                         .filter(entry -> ownsSocket(entry.getValue().getAsLong(), found))
                         .map(Map.Entry::getKey)
                         .findFirst());
@@ -203,14 +203,14 @@ final class PeerNetwork implements AutoCloseable {
 
     /** Returns the inode of the socket with these ports, from the source's point of view. */
     private static Optional<String> inode(int localPort, int remotePort) {
-        String local = ":%04X".formatted(localPort);
-        String remote = ":%04X".formatted(remotePort);
+        String localPortSuffix = ":%04X".formatted(localPort);
+        String remotePortSuffix = ":%04X".formatted(remotePort);
         for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
             try (Stream<String> lines = Files.lines(Path.of(table))) {
                 Optional<String> found =
                         lines.map(line -> line.trim().split("\\s+"))
-                                .filter(columns -> columns[1].endsWith(local))
-                                .filter(columns -> columns[2].endsWith(remote))
+                                .filter(columns -> columns[1].endsWith(localPortSuffix))
+                                .filter(columns -> columns[2].endsWith(remotePortSuffix))
                                 .map(columns -> columns[9])
                                 .findFirst();
                 if (found.isPresent()) {
@@ -223,9 +223,9 @@ final class PeerNetwork implements AutoCloseable {
         return Optional.empty();
     }
 
-    private static boolean ownsSocket(long process, String inode) {
+    private static boolean ownsSocket(long pid, String inode) {
         String linkTarget = "socket:[" + inode + "]";
-        Path directory = Path.of("/proc", Long.toString(process), "fd");
+        Path directory = Path.of("/proc", Long.toString(pid), "fd");
         try (Stream<Path> files = Files.list(directory)) {
             return files.anyMatch(file -> {
                 try {

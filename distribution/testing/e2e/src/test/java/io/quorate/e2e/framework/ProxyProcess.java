@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 /** A {@code grpc-proxy start} process of either server binary, on its own port. */
 public final class ProxyProcess implements AutoCloseable {
     private static final String READY_MESSAGE = "started gRPC proxy";
-    private static final long START_SECONDS = 60;
+    private static final long START_TIMEOUT_SECONDS = 60;
 
     private final String endpoint = "127.0.0.1:" + Member.freePort();
     private final Process process;
@@ -46,7 +46,7 @@ public final class ProxyProcess implements AutoCloseable {
         }
         Thread.ofVirtual().start(this::readOutput);
         try {
-            ready.orTimeout(START_SECONDS, TimeUnit.SECONDS).join();
+            ready.orTimeout(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         } catch (CompletionException e) {
             close();
             throw new AssertionError("the proxy did not start:\n" + log, e);

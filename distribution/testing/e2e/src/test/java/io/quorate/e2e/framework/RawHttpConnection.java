@@ -23,7 +23,7 @@ public final class RawHttpConnection implements AutoCloseable {
     private final InputStream in;
     private boolean headRequest;
     private Head head;
-    private long remaining;
+    private long remainingBodyBytes;
 
     /**
      * The status and headers of a response.
@@ -44,7 +44,7 @@ public final class RawHttpConnection implements AutoCloseable {
     }
 
     /**
-     * Sends a request; call {@link #head} next.
+     * Sends a request; call {@link #readHead} next.
      *
      * @param headers header lines, each ending in CRLF; {@code Content-Length} is added
      */
@@ -72,7 +72,7 @@ public final class RawHttpConnection implements AutoCloseable {
                     line.substring(colon + 1).strip());
         }
         head = new Head(status, received);
-        remaining =
+        remainingBodyBytes =
                 headRequest || status == 204
                         ? 0
                         : Long.parseLong(received.getOrDefault("content-length", "0"));
@@ -89,8 +89,8 @@ public final class RawHttpConnection implements AutoCloseable {
             readLine();
             return chunk;
         }
-        String rest = readString((int) remaining);
-        remaining = 0;
+        String rest = readString((int) remainingBodyBytes);
+        remainingBodyBytes = 0;
         return rest;
     }
 

@@ -35,22 +35,22 @@ final class ConnectionLimitIT {
         Member member = members.start("limited", wrapper);
         assertTrue(member.log().contains("file descriptor limit is low"), member::diagnostics);
 
-        List<RawHttpConnection> open = new ArrayList<>();
+        List<RawHttpConnection> connections = new ArrayList<>();
         try {
-            while (open.size() < CONNECTION_LIMIT) {
-                open.add(new RawHttpConnection(member.clientPort()));
-                put(open.getLast());
+            while (connections.size() < CONNECTION_LIMIT) {
+                connections.add(new RawHttpConnection(member.clientPort()));
+                put(connections.getLast());
             }
-            RawHttpConnection waiting = new RawHttpConnection(member.clientPort());
-            open.add(waiting);
-            waiting.send("GET", "/version", "", "");
-            for (int i = 0; i < 20; i++) put(open.get(i));
+            RawHttpConnection queuedConnection = new RawHttpConnection(member.clientPort());
+            connections.add(queuedConnection);
+            queuedConnection.send("GET", "/version", "", "");
+            for (int i = 0; i < 20; i++) put(connections.get(i));
             assertEquals(1, acceptQueueLength(member.clientPort()));
 
-            open.getFirst().close();
-            assertEquals(200, waiting.readHead().status());
+            connections.getFirst().close();
+            assertEquals(200, queuedConnection.readHead().status());
         } finally {
-            for (RawHttpConnection connection : open) connection.close();
+            for (RawHttpConnection connection : connections) connection.close();
         }
     }
 

@@ -43,26 +43,26 @@ final class ConsoleIT {
     /** The long variant uses a million keys. */
     private static final int KEYS = Integer.getInteger("quorate.console.keys", 1500);
 
-    private static final String SEARCH = "input[type=search]";
+    private static final String SEARCH_INPUT = "input[type=search]";
     private static final String SECRET = "not-for-support";
     private static final String LONG_ELECTION_TIMEOUT = "--election-timeout=5000";
 
     private static Member member;
     private static JsonClient jsonClient;
     private static Browser browser;
-    private static Path audit;
+    private static Path auditLog;
 
     @BeforeAll
     static void start() {
         browser = new Browser(MEMBERS.newDirectory("downloads"));
-        audit = MEMBERS.newDirectory("audit").resolve("audit.log");
+        auditLog = MEMBERS.newDirectory("audit").resolve("audit.log");
         member =
                 MEMBERS.start(
                         "console",
                         Binaries.quorate(),
                         LONG_ELECTION_TIMEOUT,
                         "--bcrypt-cost=4",
-                        "--audit-log=" + audit,
+                        "--audit-log=" + auditLog,
                         "--initial-cluster-token=" + SECRET,
                         "--discovery-password=" + SECRET);
         jsonClient = new JsonClient(member);
@@ -162,9 +162,9 @@ final class ConsoleIT {
         browser.press(Keys.DOWN, Keys.ENTER).awaitText(".value", "vvv");
         browser.click("Show more").awaitText(".tree", "sensor-0000100");
 
-        browser.type(SEARCH, "SOR-%07d".formatted(KEYS - 1));
+        browser.type(SEARCH_INPUT, "SOR-%07d".formatted(KEYS - 1));
         searchUntilComplete("1 result in");
-        browser.type(SEARCH, "example.org");
+        browser.type(SEARCH_INPUT, "example.org");
         searchUntilComplete("0 results in");
         browser.click("Keys and values");
         searchUntilComplete("relay=smtp.Example.org");
@@ -276,7 +276,7 @@ final class ConsoleIT {
                 .awaitText("11 changes")
                 .awaitText("delete /jobs/0003")
                 .screenshot("watch");
-        browser.type(SEARCH, "FAILED")
+        browser.type(SEARCH_INPUT, "FAILED")
                 .awaitCondition(
                         "the filter is applied", () -> !browser.text("tbody").contains("running"))
                 .awaitText("tbody", "/jobs/0004");
@@ -406,7 +406,7 @@ final class ConsoleIT {
     }
 
     private static boolean isAudited(String... fragments) {
-        try (Stream<String> lines = Files.lines(audit)) {
+        try (Stream<String> lines = Files.lines(auditLog)) {
             return lines.anyMatch(line -> Stream.of(fragments).allMatch(line::contains));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -467,7 +467,7 @@ final class ConsoleIT {
                 .awaitText("Healthy")
                 .awaitText("m2 follower");
 
-        long points = points() + (Browser.TAKE_SCREENSHOTS ? 25 : 1);
+        long minPointCount = chartPointCount() + (Browser.TAKE_SCREENSHOTS ? 25 : 1);
         browser.awaitCondition(
                 "the charts update",
                 () -> {
@@ -475,7 +475,7 @@ final class ConsoleIT {
                         jsonClient.put("/jobs/0001", jsonClient.get("/jobs/0002").orElseThrow());
                     }
                     // The readings are puts, reads, watchers and three latencies.
-                    return points() >= points
+                    return chartPointCount() >= minPointCount
                             && browser.text(".chart-value")
                                     .matches("([1-9]\\S*/s ){2}0( \\S+ ms){3}");
                 });
@@ -493,7 +493,7 @@ final class ConsoleIT {
         open("keys=/jobs/0100").awaitText(".value", "vvv");
     }
 
-    private static long points() {
+    private static long chartPointCount() {
         return (Long) browser.eval("+document.querySelector('.chart').dataset.points");
     }
 
@@ -513,7 +513,9 @@ final class ConsoleIT {
                             + browser.eval(largestContentfulPaint));
         }
         browser.open("about:blank");
-        time("list the root of the key tree", () -> jsonClient.call("/console/ask/children", "{}"));
+        printLatencies(
+                "list the root of the key tree",
+                () -> jsonClient.call("/console/ask/children", "{}"));
         for (int searchers : new int[] {3, 0, 3, 0, 3}) {
             AtomicBoolean done = new AtomicBoolean();
             List<Future<?>> searches = new ArrayList<>();
@@ -522,7 +524,7 @@ final class ConsoleIT {
                     searches.add(threads.submit(() -> search(done)));
                 }
                 try {
-                    time(
+                    printLatencies(
                             "put during " + searchers + " concurrent searches",
                             () -> jsonClient.put("/app/timed", "v"));
                 } finally {
@@ -546,7 +548,7 @@ final class ConsoleIT {
         }
     }
 
-    private static void time(String label, Runnable call) {
+    private static void printLatencies(String label, Runnable call) {
         long[] nanos = new long[2000];
         for (int i = 0; i < nanos.length; i++) {
             long start = System.nanoTime();

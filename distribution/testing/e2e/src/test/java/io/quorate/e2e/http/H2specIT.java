@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 /** Runs the HTTP/2 conformance suite h2spec, in strict mode, against a member's client port. */
 @Timeout(300)
 final class H2specIT {
-    private static final int CASES = 146;
-    private static final Pattern FAILED = Pattern.compile("(?m)^ *\\S+ \\d+: (.*)\\n *-> ");
+    private static final int TEST_CASE_COUNT = 146;
+    private static final Pattern FAILED_CASE = Pattern.compile("(?m)^ *\\S+ \\d+: (.*)\\n *-> ");
 
     /**
      * An endpoint that reads the whole request before it responds. One that responds early resets
@@ -40,9 +40,9 @@ final class H2specIT {
     @RegisterExtension final Members members = Members.perTest();
 
     /**
-     * The one difference: without TLS, only the preface identifies HTTP/2 on a port that also
-     * serves HTTP/1.1 (RFC 9113 §3.3). Other bytes get "400 Bad Request" before the connection is
-     * closed, and §3.4 allows omitting GOAWAY. h2spec fails on parsing that response as a frame.
+     * One case is expected to fail: without TLS, only the preface identifies HTTP/2 on a port that
+     * also serves HTTP/1.1 (RFC 9113 §3.3). Other bytes get "400 Bad Request" before the connection
+     * is closed, and §3.4 allows omitting GOAWAY. h2spec fails on parsing that response as a frame.
      */
     @Test
     void plaintextPortConforms() {
@@ -67,7 +67,7 @@ final class H2specIT {
     }
 
     private static void assertFailures(
-            Set<String> allowed, Path h2spec, Member member, String... flags) {
+            Set<String> expectedFailures, Path h2spec, Member member, String... flags) {
         List<String> command = new ArrayList<>(List.of(h2spec.toString(), "--strict"));
         command.addAll(List.of("--port=" + member.clientPort(), "--path=" + PATH, "--timeout=10"));
         command.addAll(List.of(flags));
@@ -75,11 +75,18 @@ final class H2specIT {
         String out = result.stdout();
         String report = out.substring(Math.max(0, out.indexOf("Failures:"))) + result.stderr();
         Set<String> failed =
-                FAILED.matcher(report).results().map(m -> m.group(1)).collect(Collectors.toSet());
-        assertEquals(allowed, failed, report);
+                FAILED_CASE
+                        .matcher(report)
+                        .results()
+                        .map(m -> m.group(1))
+                        .collect(Collectors.toSet());
+        assertEquals(expectedFailures, failed, report);
         String summary =
                 "%d tests, %d passed, 0 skipped, %d failed"
-                        .formatted(CASES, CASES - allowed.size(), allowed.size());
+                        .formatted(
+                                TEST_CASE_COUNT,
+                                TEST_CASE_COUNT - expectedFailures.size(),
+                                expectedFailures.size());
         assertTrue(report.contains(summary), report);
         assertTrue(member.isAlive(), member::diagnostics);
         assertFalse(member.log().contains("Exception"), member::diagnostics);

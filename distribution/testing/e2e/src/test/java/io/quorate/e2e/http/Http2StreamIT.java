@@ -83,7 +83,7 @@ final class Http2StreamIT {
     @Test
     @Tag("GS-05")
     void largeResponsesShareFlowControlWindow() throws Exception {
-        long before = member.residentBytes();
+        long rssBefore = member.residentBytes();
         for (int round = 0; round < 5; round++) {
             List<ListenableFuture<RangeResponse>> calls = new ArrayList<>();
             for (int i = 0; i < 40; i++) calls.add(get(LARGE_KEY));
@@ -91,7 +91,7 @@ final class Http2StreamIT {
                 assertEquals(LARGE_BYTES, await(call).getKvs(0).getValue().size());
             }
         }
-        assertMemoryBounded(before);
+        assertMemoryBounded(rssBefore);
     }
 
     @Test
@@ -117,18 +117,18 @@ final class Http2StreamIT {
     @Test
     @Tag("T7")
     void slowReadersDoNotBlockOtherClients() throws Exception {
-        long before = member.residentBytes();
-        List<SlowReader> slow = new ArrayList<>();
-        try (EtcdClient other = new EtcdClient(member)) {
-            for (int i = 0; i < 100; i++) slow.add(new SlowReader(client));
+        long rssBefore = member.residentBytes();
+        List<SlowReader> slowReaders = new ArrayList<>();
+        try (EtcdClient otherClient = new EtcdClient(member)) {
+            for (int i = 0; i < 100; i++) slowReaders.add(new SlowReader(client));
             for (int i = 0; i < 200; i++) {
                 RangeRequest small = RangeRequest.newBuilder().setKey(SMALL_KEY).build();
-                assertEquals(1, await(other.kv.range(small)).getCount());
+                assertEquals(1, await(otherClient.kv.range(small)).getCount());
             }
-            assertMemoryBounded(before);
+            assertMemoryBounded(rssBefore);
         }
-        for (SlowReader reader : slow) reader.read();
-        for (SlowReader reader : slow) {
+        for (SlowReader reader : slowReaders) reader.read();
+        for (SlowReader reader : slowReaders) {
             assertEquals(LARGE_BYTES, reader.response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
         }
     }
@@ -138,50 +138,53 @@ final class Http2StreamIT {
     @Tag("KV-24")
     @Tag("T29")
     void canceledCallsDoNotAffectOtherCalls() throws Exception {
-        long before = member.residentBytes();
-        AtomicInteger unexpected = new AtomicInteger();
+        long rssBefore = member.residentBytes();
+        AtomicInteger unexpectedFailures = new AtomicInteger();
         // Stay below the rate that the server treats as an attack.
         for (int round = 0; round < 8; round++) {
-            List<ListenableFuture<RangeResponse>> kept = new ArrayList<>();
+            List<ListenableFuture<RangeResponse>> uncanceledCalls = new ArrayList<>();
             for (int i = 0; i < 200; i++) {
-                if (i % 10 == 0) kept.add(get(SMALL_KEY));
-                startAndCancel(i % 2 == 0 ? LARGE_KEY : SMALL_KEY, unexpected);
+                if (i % 10 == 0) uncanceledCalls.add(get(SMALL_KEY));
+                startAndCancel(i % 2 == 0 ? LARGE_KEY : SMALL_KEY, unexpectedFailures);
             }
-            for (var call : kept) assertEquals(1, await(call).getCount());
+            for (var call : uncanceledCalls) assertEquals(1, await(call).getCount());
         }
-        assertEquals(0, unexpected.get(), "calls that failed for a reason other than cancellation");
-        assertMemoryBounded(before);
+        assertEquals(
+                0,
+                unexpectedFailures.get(),
+                "calls that failed for a reason other than cancellation");
+        assertMemoryBounded(rssBefore);
     }
 
     /** The server may disconnect a client that only cancels calls, but must keep serving others. */
     @Test
     @Tag("T29")
     void resetFloodDoesNotAffectOtherConnections() throws Exception {
-        long before = member.residentBytes();
+        long rssBefore = member.residentBytes();
         AtomicInteger ignored = new AtomicInteger();
-        try (EtcdClient other = new EtcdClient(member)) {
+        try (EtcdClient otherClient = new EtcdClient(member)) {
             for (int round = 0; round < 50; round++) {
                 for (int i = 0; i < 200; i++) startAndCancel(LARGE_KEY, ignored);
                 RangeRequest small = RangeRequest.newBuilder().setKey(SMALL_KEY).build();
-                assertEquals(1, await(other.kv.range(small)).getCount());
+                assertEquals(1, await(otherClient.kv.range(small)).getCount());
             }
         }
-        assertMemoryBounded(before);
+        assertMemoryBounded(rssBefore);
     }
 
-    private void startAndCancel(ByteString key, AtomicInteger unexpected) {
+    private void startAndCancel(ByteString key, AtomicInteger unexpectedFailures) {
         ListenableFuture<RangeResponse> call = get(key);
-        call.addListener(() -> countUnexpectedFailure(call, unexpected), Runnable::run);
+        call.addListener(() -> countUnexpectedFailure(call, unexpectedFailures), Runnable::run);
         call.cancel(true);
     }
 
     private static void countUnexpectedFailure(
-            ListenableFuture<RangeResponse> call, AtomicInteger unexpected) {
+            ListenableFuture<RangeResponse> call, AtomicInteger unexpectedFailures) {
         if (call.isCancelled()) return;
         try {
             call.get();
         } catch (Exception e) {
-            unexpected.incrementAndGet();
+            unexpectedFailures.incrementAndGet();
         }
     }
 
@@ -201,8 +204,8 @@ final class Http2StreamIT {
         }
     }
 
-    private void assertMemoryBounded(long before) {
-        long growth = member.residentBytes() - before;
+    private void assertMemoryBounded(long rssBefore) {
+        long growth = member.residentBytes() - rssBefore;
         assertTrue(
                 growth < MAX_RSS_GROWTH_BYTES,
                 () -> "resident memory grew by " + (growth >> 20) + " MiB" + member.diagnostics());

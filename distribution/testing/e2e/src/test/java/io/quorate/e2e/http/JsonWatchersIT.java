@@ -83,7 +83,7 @@ final class JsonWatchersIT {
             if (line.contains("\"created\":true")) created.complete(null);
             Matcher value = VALUE.matcher(line);
             while (value.find()) {
-                if (!text(value.group(1)).equals(Integer.toString(next++))) {
+                if (!decodeBase64(value.group(1)).equals(Integer.toString(next++))) {
                     onError(new AssertionError("expected " + (next - 1) + " in " + line));
                 }
             }
@@ -143,16 +143,22 @@ final class JsonWatchersIT {
                 // timeout.
                 await(subscriber.created);
             }
-            long before = member.residentBytes();
-            List<Long> millis = put(http1, member, token, puts);
+            long rssBefore = member.residentBytes();
+            List<Long> latenciesMillis = putAtFixedRate(http1, member, token, puts);
             for (SequenceSubscriber subscriber : subscribers) await(subscriber.completed);
-            long growth = member.residentBytes() - before;
+            long growth = member.residentBytes() - rssBefore;
             System.out.printf(
                     "%d puts with %d HTTPS watches: median %d ms, max %d ms, RSS growth %d MiB%n",
-                    puts, WATCHERS, millis.get(millis.size() / 2), millis.getLast(), growth >> 20);
+                    puts,
+                    WATCHERS,
+                    latenciesMillis.get(latenciesMillis.size() / 2),
+                    latenciesMillis.getLast(),
+                    growth >> 20);
             assertTrue(growth < MAX_RSS_GROWTH_BYTES, member::diagnostics);
             if (SECONDS >= LONG_SECONDS) {
-                assertTrue(millis.getLast() <= MAX_PUT_MILLIS, millis.getLast() + " ms");
+                assertTrue(
+                        latenciesMillis.getLast() <= MAX_PUT_MILLIS,
+                        latenciesMillis.getLast() + " ms");
             }
         } finally {
             // close() would wait for the watches to end.
@@ -202,10 +208,10 @@ final class JsonWatchersIT {
      * Puts numbers at a fixed rate and returns the sorted latencies in milliseconds, measured from
      * the scheduled time. The first quarter is JIT warm-up and is omitted.
      */
-    private static List<Long> put(HttpClient client, Member member, String token, int puts)
-            throws Exception {
+    private static List<Long> putAtFixedRate(
+            HttpClient client, Member member, String token, int puts) throws Exception {
         long start = System.nanoTime();
-        List<Long> millis = new ArrayList<>();
+        List<Long> latenciesMillis = new ArrayList<>();
         for (int i = 0; i < puts; i++) {
             long due = start + i * TimeUnit.SECONDS.toNanos(1) / PUTS_PER_SECOND;
             while (System.nanoTime() < due) LockSupport.parkNanos(due - System.nanoTime());
@@ -214,17 +220,17 @@ final class JsonWatchersIT {
                             .formatted(base64("w/" + i % 10), base64(Integer.toString(i)));
             call(client, member, "/v3/kv/put", put, token);
             long latency = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - due);
-            if (i >= puts / 4) millis.add(latency);
+            if (i >= puts / 4) latenciesMillis.add(latency);
         }
-        Collections.sort(millis);
-        return millis;
+        Collections.sort(latenciesMillis);
+        return latenciesMillis;
     }
 
     private static String base64(String text) {
         return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static String text(String base64) {
+    private static String decodeBase64(String base64) {
         return new String(Base64.getDecoder().decode(base64), StandardCharsets.UTF_8);
     }
 
@@ -244,38 +250,38 @@ final class JsonWatchersIT {
                 members.create("ours", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", "-Xmx320m");
         member.start();
         String large = "{\"key\":\"dy8x\",\"value\":\"" + "A".repeat(LARGE_BYTES) + "\"}";
-        long before = member.residentBytes();
-        List<Socket> stalled = new ArrayList<>();
+        long rssBefore = member.residentBytes();
+        List<Socket> stalledSockets = new ArrayList<>();
         try (HttpClient client = HttpClient.newHttpClient()) {
             for (int i = 0; i < STALLED_CLIENTS; i++) {
                 Socket socket = new Socket("127.0.0.1", member.clientPort());
-                stalled.add(socket);
+                stalledSockets.add(socket);
                 String requests =
                         i % 2 == 0
-                                ? post("/v3/watch", WATCH)
-                                : post("/v3/kv/range", "{\"key\":\"dy8x\"}").repeat(50);
+                                ? rawPostRequest("/v3/watch", WATCH)
+                                : rawPostRequest("/v3/kv/range", "{\"key\":\"dy8x\"}").repeat(50);
                 socket.getOutputStream().write(requests.getBytes(StandardCharsets.US_ASCII));
             }
-            Cluster.await(() -> watchers(member) == STALLED_CLIENTS / 2, member::diagnostics);
+            Cluster.await(() -> watcherCount(member) == STALLED_CLIENTS / 2, member::diagnostics);
             for (int i = 0; i < 20; i++) {
                 assertEquals(200, status(client, member, "/v3/kv/put", large));
                 assertEquals(200, status(client, member, "/v3/kv/range", "{\"key\":\"dy8x\"}"));
             }
-            long growth = member.residentBytes() - before;
+            long growth = member.residentBytes() - rssBefore;
             assertTrue(
                     growth < MAX_RSS_GROWTH_BYTES,
                     () -> "RSS grew by " + (growth >> 20) + " MiB" + member.diagnostics());
-            for (Socket socket : stalled) {
+            for (Socket socket : stalledSockets) {
                 // Close with a TCP reset, as after a host failure.
                 socket.setSoLinger(true, 0);
                 socket.close();
             }
-            Cluster.await(() -> watchers(member) == 0, member::diagnostics);
+            Cluster.await(() -> watcherCount(member) == 0, member::diagnostics);
             assertEquals(200, status(client, member, "/v3/kv/range", "{\"key\":\"dy8x\"}"));
         }
     }
 
-    private static double watchers(Member member) {
+    private static double watcherCount(Member member) {
         return member.metric("etcd_debugging_mvcc_watcher_total");
     }
 
@@ -289,7 +295,7 @@ final class JsonWatchersIT {
         return client.send(request, BodyHandlers.discarding()).statusCode();
     }
 
-    private static String post(String path, String body) {
+    private static String rawPostRequest(String path, String body) {
         return "POST %s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s"
                 .formatted(path, body.length(), body);
     }

@@ -143,10 +143,10 @@ final class MetricsIT {
             lintOutputs.put(
                     server.getKey() + " probes", lint(promtool, get(metricsAddress, "/metrics")));
         }
-        Set<String> known = lintOutputs.get("real").lines().collect(Collectors.toSet());
+        Set<String> etcdProblems = lintOutputs.get("real").lines().collect(Collectors.toSet());
         for (String metrics : List.of("ours", "ours probes")) {
             Set<String> problems = new TreeSet<>(lintOutputs.get(metrics).lines().toList());
-            problems.removeAll(known);
+            problems.removeAll(etcdProblems);
             assertEquals(Set.of(), problems, metrics);
         }
     }
@@ -155,9 +155,9 @@ final class MetricsIT {
     private static String lint(Path promtool, String metrics) {
         Exec.Result check =
                 Exec.run(List.of(promtool.toString(), "check", "metrics"), Map.of(), metrics);
-        boolean silent = check.stderr().isEmpty();
+        boolean hasNoProblems = check.stderr().isEmpty();
         // Exit code 3 means lint problems; 1 would mean a parse error.
-        assertEquals(silent ? 0 : 3, check.exitCode(), check.stderr());
+        assertEquals(hasNoProblems ? 0 : 3, check.exitCode(), check.stderr());
         assertEquals("", check.stdout());
         return check.stderr();
     }
@@ -224,12 +224,13 @@ final class MetricsIT {
         try (EtcdClient client = new EtcdClient(member)) {
             // Polls, because the database may grow between the two reads.
             Cluster.await(
-                    () -> size(client) == sizeFromMetrics(metricsAddress), member::diagnostics);
-            assertTrue(size(client) > 0);
+                    () -> sizeFromStatus(client) == sizeFromMetrics(metricsAddress),
+                    member::diagnostics);
+            assertTrue(sizeFromStatus(client) > 0);
         }
     }
 
-    private static long size(EtcdClient client) {
+    private static long sizeFromStatus(EtcdClient client) {
         return MaintenanceGrpc.newBlockingStub(client.channel)
                 .status(StatusRequest.getDefaultInstance())
                 .getDbSize();

@@ -31,10 +31,11 @@ final class PrometheusText {
     /**
      * A metric family.
      *
-     * @param labels the label names of its samples, excluding {@code le}
+     * @param parseLabels the label names of its samples, excluding {@code le}
      * @param bounds the bucket bounds as text, in order of appearance
      */
-    record Family(String name, String help, String type, Set<String> labels, List<String> bounds) {}
+    record Family(
+            String name, String help, String type, Set<String> parseLabels, List<String> bounds) {}
 
     private PrometheusText() {}
 
@@ -71,19 +72,19 @@ final class PrometheusText {
                 check(parsed.families.put(parts[0], family) == null, "duplicate family: " + line);
             } else {
                 check(family != null, "sample without a TYPE: " + line);
-                sample(family, line, seen, histograms);
+                parseSample(family, line, seen, histograms);
             }
         }
         histograms.forEach((series, histogram) -> histogram.check(series));
         return parsed;
     }
 
-    private static void sample(
+    private static void parseSample(
             Family family, String line, Set<String> seen, Map<String, Histogram> histograms) {
         Matcher sample = SAMPLE.matcher(line);
         check(sample.matches(), "not a sample: " + line);
         String name = sample.group(1);
-        Map<String, String> labels = labels(sample.group(2), line);
+        Map<String, String> labels = parseLabels(sample.group(2), line);
         check(seen.add(name + labels), "duplicate sample: " + line);
         double value =
                 switch (sample.group(3)) {
@@ -113,10 +114,10 @@ final class PrometheusText {
                     name.equals(family.name),
                     "sample does not belong to " + family.name + ": " + line);
         }
-        family.labels.addAll(labels.keySet());
+        family.parseLabels.addAll(labels.keySet());
     }
 
-    private static Map<String, String> labels(String text, String line) {
+    private static Map<String, String> parseLabels(String text, String line) {
         Map<String, String> labels = new TreeMap<>();
         if (text == null) return labels;
         Matcher label = LABEL.matcher(text);

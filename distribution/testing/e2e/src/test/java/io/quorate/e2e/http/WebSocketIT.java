@@ -37,15 +37,15 @@ final class WebSocketIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private static final class Messages implements WebSocket.Listener {
-        private final LinkedBlockingQueue<String> arrived = new LinkedBlockingQueue<>();
+    private static final class MessageListener implements WebSocket.Listener {
+        private final LinkedBlockingQueue<String> receivedMessages = new LinkedBlockingQueue<>();
         private final StringBuilder message = new StringBuilder();
 
         @Override
         public CompletionStage<?> onText(WebSocket socket, CharSequence data, boolean last) {
             message.append(data);
             if (last) {
-                arrived.add(message.toString());
+                receivedMessages.add(message.toString());
                 message.setLength(0);
             }
             socket.request(1);
@@ -53,7 +53,7 @@ final class WebSocketIT {
         }
 
         String next() throws InterruptedException {
-            String next = arrived.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            String next = receivedMessages.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             return VARIABLE_TEXT.matcher(String.valueOf(next)).replaceAll("");
         }
     }
@@ -61,13 +61,16 @@ final class WebSocketIT {
     @Test
     @Tag("GW-13")
     void watchWithTokenInSubprotocolMatchesEtcd() throws Exception {
-        List<List<String>> seen = new ArrayList<>();
+        List<List<String>> transcript = new ArrayList<>();
         for (Path server : List.of(Binaries.etcd37(), Binaries.quorate())) {
-            seen.add(runWatch(members.start("member", server)));
+            transcript.add(runWatch(members.start("member", server)));
         }
-        assertEquals(seen.getFirst(), seen.getLast());
-        assertTrue(seen.getLast().get(1).contains("\"value\":\"YmFy\""), seen::toString);
-        assertTrue(seen.getLast().getLast().contains("user name is empty"), seen::toString);
+        assertEquals(transcript.getFirst(), transcript.getLast());
+        assertTrue(
+                transcript.getLast().get(1).contains("\"value\":\"YmFy\""), transcript::toString);
+        assertTrue(
+                transcript.getLast().getLast().contains("user name is empty"),
+                transcript::toString);
     }
 
     private static List<String> runWatch(Member member) throws Exception {
@@ -79,42 +82,42 @@ final class WebSocketIT {
         String token =
                 post(member, "auth/authenticate", root)
                         .replaceAll("(?s).*\"token\": ?\"([^\"]*)\".*", "$1");
-        List<String> seen = new ArrayList<>();
+        List<String> transcript = new ArrayList<>();
         HttpClient browser = HttpClient.newHttpClient();
         try {
-            Messages messages = new Messages();
+            MessageListener messages = new MessageListener();
             WebSocket socket = open(browser, member, messages, "Bearer", token);
             assertEquals("Bearer", socket.getSubprotocol());
             socket.sendText(CREATE, true).join();
-            seen.add(messages.next());
+            transcript.add(messages.next());
             post(member, "kv/put", "{\"key\":\"Zm9v\",\"value\":\"YmFy\"}", token);
-            seen.add(messages.next());
+            transcript.add(messages.next());
             // A message may be fragmented, and one socket may carry several requests.
             socket.sendText("{\"create_request\":", false).join();
             socket.sendText("{\"key\":\"YmFy\"}}", true).join();
-            seen.add(messages.next());
-            Messages anonymousMessages = new Messages();
+            transcript.add(messages.next());
+            MessageListener anonymousMessages = new MessageListener();
             WebSocket anonymous = open(browser, member, anonymousMessages);
             anonymous.sendText(CREATE, true).join();
-            seen.add(anonymousMessages.next());
+            transcript.add(anonymousMessages.next());
         } finally {
             browser.shutdownNow();
         }
-        return seen;
+        return transcript;
     }
 
     private static WebSocket open(
-            HttpClient browser, Member member, Messages messages, String... protocols) {
+            HttpClient browser, Member member, MessageListener messages, String... protocols) {
         WebSocket.Builder socket = browser.newWebSocketBuilder();
         if (protocols.length > 0) socket.subprotocols(protocols[0], protocols[1]);
         URI url = URI.create("ws://" + member.endpoint() + "/v3/watch");
         return socket.buildAsync(url, messages).join();
     }
 
-    private static String post(Member member, String call, String body, String... token) {
+    private static String post(Member member, String path, String body, String... token) {
         List<String> command = new ArrayList<>(List.of("curl", "-s", "-d", body));
         for (String value : token) command.addAll(List.of("-H", "Authorization: " + value));
-        command.add("http://" + member.endpoint() + "/v3/" + call);
+        command.add("http://" + member.endpoint() + "/v3/" + path);
         return Exec.run(command, Map.of(), "").stdout();
     }
 }

@@ -73,12 +73,12 @@ final class DiskBoundIT {
                         "--snapshot-count=" + SNAPSHOT_COUNT,
                         "--snapshot-catchup-entries=" + SNAPSHOT_COUNT);
         List<Long> sizes = new ArrayList<>();
-        long[] written = new long[KEYS];
+        long[] writeCounts = new long[KEYS];
         List<EtcdClient> clients = new ArrayList<>();
         try {
             for (int i = 0; i < CLIENTS; i++) clients.add(new EtcdClient(member));
             for (int round = 0; round < ROUNDS; round++) {
-                overwrite(clients, PUTS / ROUNDS, seed, written);
+                overwrite(clients, PUTS / ROUNDS, seed, writeCounts);
                 compact(clients.getFirst());
                 sizes.add(directorySize(member.dataDir()) >> 20);
                 awaitWithinBound(member, () -> "MiB after each round: " + sizes);
@@ -90,7 +90,7 @@ final class DiskBoundIT {
         member.kill();
         member.start();
         try (EtcdClient client = new EtcdClient(member)) {
-            verify(client, seed, written);
+            verify(client, seed, writeCounts);
         }
         long bytes = directorySize(member.dataDir());
         System.out.println("disk bound test: MiB after the restart: " + (bytes >> 20));
@@ -107,14 +107,20 @@ final class DiskBoundIT {
     }
 
     /** Each key has one writer, so its last acknowledged value is its current value. */
-    private static void overwrite(List<EtcdClient> clients, int puts, long seed, long[] written)
+    private static void overwrite(List<EtcdClient> clients, int puts, long seed, long[] writeCounts)
             throws Exception {
         AtomicInteger remaining = new AtomicInteger(puts);
         List<CompletableFuture<Void>> completions = new ArrayList<>();
         for (int key = 0; key < KEYS; key++) {
             CompletableFuture<Void> completion = new CompletableFuture<>();
             completions.add(completion);
-            putNext(clients.get(key % clients.size()), key, seed, written, remaining, completion);
+            putNext(
+                    clients.get(key % clients.size()),
+                    key,
+                    seed,
+                    writeCounts,
+                    remaining,
+                    completion);
         }
         CompletableFuture.allOf(completions.toArray(CompletableFuture<?>[]::new))
                 .get(120, TimeUnit.SECONDS);
@@ -124,7 +130,7 @@ final class DiskBoundIT {
             EtcdClient client,
             int key,
             long seed,
-            long[] written,
+            long[] writeCounts,
             AtomicInteger remaining,
             CompletableFuture<Void> completion) {
         if (remaining.getAndDecrement() <= 0) {
@@ -134,15 +140,15 @@ final class DiskBoundIT {
         PutRequest put =
                 PutRequest.newBuilder()
                         .setKey(key(key))
-                        .setValue(value(seed, key, written[key] + 1))
+                        .setValue(value(seed, key, writeCounts[key] + 1))
                         .build();
         Futures.addCallback(
                 client.kv.withWaitForReady().put(put),
                 new FutureCallback<PutResponse>() {
                     @Override
                     public void onSuccess(PutResponse response) {
-                        written[key]++;
-                        putNext(client, key, seed, written, remaining, completion);
+                        writeCounts[key]++;
+                        putNext(client, key, seed, writeCounts, remaining, completion);
                     }
 
                     @Override
@@ -165,7 +171,7 @@ final class DiskBoundIT {
                                 .build());
     }
 
-    private static void verify(EtcdClient client, long seed, long[] written) {
+    private static void verify(EtcdClient client, long seed, long[] writeCounts) {
         RangeResponse all =
                 client.kvBlocking
                         .withDeadlineAfter(60, TimeUnit.SECONDS)
@@ -180,9 +186,9 @@ final class DiskBoundIT {
         for (int key = 0; key < KEYS; key++) {
             KeyValue kv = all.getKvs(key);
             assertEquals(key(key), kv.getKey());
-            assertEquals(written[key], kv.getVersion(), "version of key " + key);
-            assertEquals(value(seed, key, written[key]), kv.getValue(), "value of key " + key);
-            total += written[key];
+            assertEquals(writeCounts[key], kv.getVersion(), "version of key " + key);
+            assertEquals(value(seed, key, writeCounts[key]), kv.getValue(), "value of key " + key);
+            total += writeCounts[key];
         }
         assertEquals(1 + total, all.getHeader().getRevision());
     }

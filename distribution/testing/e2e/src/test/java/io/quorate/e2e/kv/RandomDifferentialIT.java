@@ -48,7 +48,7 @@ final class RandomDifferentialIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private final Deque<String> recent = new ArrayDeque<>();
+    private final Deque<String> recentExchanges = new ArrayDeque<>();
 
     /**
      * Response counts by request type and status, which reveal a run that consisted mostly of
@@ -57,7 +57,7 @@ final class RandomDifferentialIT {
     private final Map<String, Integer> outcomeCounts = new TreeMap<>();
 
     private long seed;
-    private int completed;
+    private int completedCount;
 
     @Test
     @Tag("KV-01")
@@ -141,14 +141,14 @@ final class RandomDifferentialIT {
         compare(true);
     }
 
-    private void compare(boolean leases) throws Exception {
+    private void compare(boolean useLeases) throws Exception {
         seed = Long.getLong("seed", System.nanoTime());
         System.out.println("random differential: -Dseed=" + seed + " -Doperations=" + OPERATIONS);
         Member quorate = members.start("ours", Binaries.quorate());
         Member etcd = members.start("real", reference());
         try (EtcdClient quorateClient = new EtcdClient(quorate);
                 EtcdClient etcdClient = new EtcdClient(etcd)) {
-            compare(quorateClient, etcdClient, leases);
+            compare(quorateClient, etcdClient, useLeases);
         }
     }
 
@@ -157,14 +157,14 @@ final class RandomDifferentialIT {
         return override.isEmpty() ? Binaries.etcd37() : java.nio.file.Path.of(override);
     }
 
-    private void compare(EtcdClient quorate, EtcdClient etcd, boolean leases) throws Exception {
+    private void compare(EtcdClient quorate, EtcdClient etcd, boolean useLeases) throws Exception {
         Watcher quorateWatcher = new Watcher();
         Watcher etcdWatcher = new Watcher();
-        if (leases) {
+        if (useLeases) {
             quorateWatcher.start(quorate);
             etcdWatcher.start(etcd);
         }
-        OperationGenerator generator = new OperationGenerator(seed, leases);
+        OperationGenerator generator = new OperationGenerator(seed, useLeases);
         List<ApiOperation> batch = new ArrayList<>();
         for (int i = 0; i < OPERATIONS; i++) {
             ApiOperation next = generator.next();
@@ -177,14 +177,14 @@ final class RandomDifferentialIT {
             }
             run(quorate, etcd, generator, batch);
             batch.clear();
-            if (completed / CHECKPOINT_EVERY != (completed - 1) / CHECKPOINT_EVERY) {
-                checkpoint(quorate, etcd, generator);
+            if (completedCount / CHECKPOINT_EVERY != (completedCount - 1) / CHECKPOINT_EVERY) {
+                compareKeySpace(quorate, etcd, generator);
             }
         }
         run(quorate, etcd, generator, batch);
-        checkpoint(quorate, etcd, generator);
-        if (leases) {
-            PutRequest last = PutRequest.newBuilder().setKey(Watcher.LAST).build();
+        compareKeySpace(quorate, etcd, generator);
+        if (useLeases) {
+            PutRequest last = PutRequest.newBuilder().setKey(Watcher.LAST_KEY).build();
             run(quorate, etcd, generator, List.of(new ApiOperation.Put(last)));
             assertSameEvents(quorateWatcher.events(), etcdWatcher.events());
         }
@@ -209,15 +209,16 @@ final class RandomDifferentialIT {
                     CanonicalResponse.await(fromEtcd.get(i), "etcd", operation);
             CanonicalResponse actual =
                     CanonicalResponse.await(fromQuorate.get(i), "Quorate", operation);
-            remember(operation, expected);
+            recordExchange(operation, expected);
             if (!actual.equals(expected)) failOnMismatch(expected, actual);
             generator.observe(operation, expected);
-            completed++;
+            completedCount++;
         }
     }
 
     /** Compares the whole key space and its hash, at the current and at earlier revisions. */
-    private void checkpoint(EtcdClient quorate, EtcdClient etcd, OperationGenerator generator) {
+    private void compareKeySpace(
+            EtcdClient quorate, EtcdClient etcd, OperationGenerator generator) {
         List<ApiOperation> reads = new ArrayList<>();
         for (int i = 0; i < CHECKPOINT_READS; i++) {
             long revision = i == 0 ? 0 : generator.hashableRevision();
@@ -233,21 +234,21 @@ final class RandomDifferentialIT {
                     new ApiOperation.HashKv(
                             HashKVRequest.newBuilder().setRevision(revision).build()));
         }
-        int before = completed;
+        int before = completedCount;
         run(quorate, etcd, generator, reads);
-        completed = before;
+        completedCount = before;
     }
 
-    private void remember(ApiOperation operation, CanonicalResponse response) {
+    private void recordExchange(ApiOperation operation, CanonicalResponse response) {
         String kind = operation.getClass().getSimpleName() + " " + response.code();
         outcomeCounts.merge(kind, 1, Integer::sum);
-        recent.addLast(
+        recentExchanges.addLast(
                 "%s { %s }%n    -> %s"
                         .formatted(
                                 operation.getClass().getSimpleName(),
-                                truncate(CanonicalResponse.print(operation.request())),
+                                truncate(CanonicalResponse.format(operation.request())),
                                 truncate(response.toString())));
-        if (recent.size() > HISTORY_SIZE) recent.removeFirst();
+        if (recentExchanges.size() > HISTORY_SIZE) recentExchanges.removeFirst();
     }
 
     private void failOnMismatch(CanonicalResponse expected, CanonicalResponse actual) {
@@ -255,7 +256,7 @@ final class RandomDifferentialIT {
                 "the response to the last of these requests differs; replay with -Dseed=%d%n%s%nexpected: %s%nactual:   %s"
                         .formatted(
                                 seed,
-                                String.join(System.lineSeparator(), recent),
+                                String.join(System.lineSeparator(), recentExchanges),
                                 truncate(expected.toString()),
                                 truncate(actual.toString())));
     }
@@ -279,7 +280,7 @@ final class RandomDifferentialIT {
     /** Watches the whole key space from revision 1. */
     private static final class Watcher implements StreamObserver<WatchResponse> {
         /** The key whose event ends the watch. No generated request uses it. */
-        static final ByteString LAST = ByteString.copyFromUtf8("the last key");
+        static final ByteString LAST_KEY = ByteString.copyFromUtf8("the last key");
 
         private final List<String> events = new ArrayList<>();
         private final CompletableFuture<List<String>> result = new CompletableFuture<>();
@@ -306,11 +307,11 @@ final class RandomDifferentialIT {
         public void onNext(WatchResponse response) {
             if (response.getCanceled()) {
                 result.completeExceptionally(
-                        new AssertionError("canceled: " + CanonicalResponse.print(response)));
+                        new AssertionError("canceled: " + CanonicalResponse.format(response)));
             }
             for (var event : response.getEventsList()) {
-                events.add(CanonicalResponse.print(event));
-                if (event.getKv().getKey().equals(LAST)) result.complete(events);
+                events.add(CanonicalResponse.format(event));
+                if (event.getKv().getKey().equals(LAST_KEY)) result.complete(events);
             }
         }
 

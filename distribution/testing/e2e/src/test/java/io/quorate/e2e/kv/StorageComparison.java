@@ -23,7 +23,7 @@ import java.util.List;
 public final class StorageComparison {
     private static final int OPERATIONS = Integer.getInteger("pair.operations", 400);
     private static final int CHECKPOINTS = 2;
-    private static final int HASHES = 5;
+    private static final int HASHES_PER_CHECKPOINT = 5;
 
     private final long seed = Long.getLong("seed", System.nanoTime());
     private String referenceName;
@@ -52,7 +52,7 @@ public final class StorageComparison {
         referenceName = name;
         expected = actual;
         long hashes = expected.stream().filter(Exchange::isCheckpoint).count();
-        assertEquals(CHECKPOINTS * HASHES, hashes);
+        assertEquals(CHECKPOINTS * HASHES_PER_CHECKPOINT, hashes);
         assertTrue(
                 expected.stream().filter(exchange -> exchange.response.ok()).count()
                         > OPERATIONS / 2);
@@ -73,7 +73,7 @@ public final class StorageComparison {
                     member.start();
                     client = new EtcdClient(member);
                 }
-                for (int i = 0; i < HASHES; i++) {
+                for (int i = 0; i < HASHES_PER_CHECKPOINT; i++) {
                     long revision = i == 0 ? 0 : generator.hashableRevision();
                     HashKVRequest hash = HashKVRequest.newBuilder().setRevision(revision).build();
                     exchanges.add(call(client, new ApiOperation.HashKv(hash), generator, true));
@@ -105,7 +105,7 @@ public final class StorageComparison {
                             .formatted(
                                     i,
                                     seed,
-                                    CanonicalResponse.print(actual.get(i).operation.request()),
+                                    CanonicalResponse.format(actual.get(i).operation.request()),
                                     referenceName,
                                     expected.get(i).response,
                                     name,

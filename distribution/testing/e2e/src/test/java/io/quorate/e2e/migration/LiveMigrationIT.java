@@ -103,22 +103,25 @@ final class LiveMigrationIT {
      * implementation.
      */
     private void replaceAllWith(Path program) {
-        List<Member> old = cluster.members();
-        replace(old.get(0), program, newMember -> cluster.transferLeadership(old.get(2)));
-        replace(old.get(1), program, this::verifyAsLeader);
-        replace(old.get(2), program, newMember -> {});
+        List<Member> oldMembers = cluster.members();
+        replace(
+                oldMembers.get(0),
+                program,
+                newMember -> cluster.transferLeadership(oldMembers.get(2)));
+        replace(oldMembers.get(1), program, this::verifyAsLeader);
+        replace(oldMembers.get(2), program, newMember -> {});
     }
 
-    private void replace(Member leaving, Path program, Consumer<Member> whenPromoted) {
+    private void replace(Member oldMember, Path program, Consumer<Member> whenPromoted) {
         List<Member> followers = new ArrayList<>(cluster.members());
         followers.remove(cluster.leader());
         Member newMember = cluster.join(program);
         assertTrue(newMember.log().contains("receiving database snapshot"));
         cluster.promote(newMember, followers.getLast());
-        load.useMembers(cluster.members().stream().filter(member -> member != leaving).toList());
+        load.useMembers(cluster.members().stream().filter(member -> member != oldMember).toList());
         whenPromoted.accept(newMember);
-        cluster.remove(leaving);
-        verifyCluster(newMember.name() + " replaces " + leaving.name());
+        cluster.remove(oldMember);
+        verifyCluster(newMember.name() + " replaces " + oldMember.name());
     }
 
     /** Verifies that every member serves leases and that all have the same hash, then compacts. */
@@ -128,9 +131,10 @@ final class LiveMigrationIT {
         Map<String, Integer> hashes = new TreeMap<>();
         for (Member member : cluster.members()) {
             Client client = cluster.client(member);
-            assertTrue(retry(() -> client.leases().keepAliveOnce(load.lease())).getTTL() > 0);
+            assertTrue(retry(() -> client.leases().keepAliveOnce(load.leaseId())).getTTL() > 0);
             assertEquals(
-                    1, retry(() -> client.leases().timeToLive(load.lease(), true)).getKeysCount());
+                    1,
+                    retry(() -> client.leases().timeToLive(load.leaseId(), true)).getKeysCount());
             hashes.put(member.name(), retry(() -> client.maintenance().hashKv(revision)).getHash());
         }
         assertEquals(1, Set.copyOf(hashes.values()).size(), step + ": " + hashes);
@@ -147,7 +151,7 @@ final class LiveMigrationIT {
             retry(() -> cluster.client(member).kv().get("any"));
         }
         System.out.printf(
-                "%-20s led by %-9s %s%n", step, cluster.leader().name(), load.latencies());
+                "%-20s led by %-9s %s%n", step, cluster.leader().name(), load.latencySummary());
     }
 
     /**

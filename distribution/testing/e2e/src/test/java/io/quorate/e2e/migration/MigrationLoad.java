@@ -51,10 +51,10 @@ final class MigrationLoad implements AutoCloseable {
     private final LeaseKeepAlive lease;
     private final List<Thread> workers = new ArrayList<>();
     private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
-    private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
-    private final Map<String, Long> watched = new ConcurrentHashMap<>();
+    private final Map<String, Long> acknowledgedRevisions = new ConcurrentHashMap<>();
+    private final Map<String, Long> watchedRevisions = new ConcurrentHashMap<>();
     private final BlockingQueue<Long> putNanos = new LinkedBlockingQueue<>();
-    private final AtomicLong keys = new AtomicLong();
+    private final AtomicLong keyCounter = new AtomicLong();
     private final AtomicLong failedPuts = new AtomicLong();
     private final AtomicLong lockAcquisitions = new AtomicLong();
     private final AtomicBoolean locked = new AtomicBoolean();
@@ -79,8 +79,8 @@ final class MigrationLoad implements AutoCloseable {
                                 .setStartRevision(watchedRevision + 1)
                                 .build());
         start(this::consumeWatch);
-        for (int i = 0; i < WRITERS; i++) repeat(this::write);
-        for (int i = 0; i < 2; i++) repeat(this::writeUnderLock);
+        for (int i = 0; i < WRITERS; i++) startWorker(this::write);
+        for (int i = 0; i < 2; i++) startWorker(this::writeUnderLock);
     }
 
     void useMembers(List<Member> members) {
@@ -88,7 +88,7 @@ final class MigrationLoad implements AutoCloseable {
     }
 
     /** Returns the lease that is kept alive, which has one key. */
-    long lease() {
+    long leaseId() {
         return lease.id();
     }
 
@@ -99,13 +99,14 @@ final class MigrationLoad implements AutoCloseable {
 
     /** Waits until this many more puts have been watched and the lock has been acquired again. */
     void awaitProgress(int puts) {
-        long target = watched.size() + puts;
+        long target = watchedRevisions.size() + puts;
         long acquisitionsBefore = lockAcquisitions.get();
-        await(() -> watched.size() >= target && lockAcquisitions.get() > acquisitionsBefore);
+        await(() ->
+                watchedRevisions.size() >= target && lockAcquisitions.get() > acquisitionsBefore);
     }
 
     /** Summarizes the latencies of the puts since the last call, including failed ones. */
-    String latencies() {
+    String latencySummary() {
         List<Long> nanos = new ArrayList<>();
         putNanos.drainTo(nanos);
         if (nanos.isEmpty()) return "no puts";
@@ -123,29 +124,30 @@ final class MigrationLoad implements AutoCloseable {
     void stopAndVerify() {
         stopped = true;
         await(() -> workers.stream().noneMatch(Thread::isAlive));
-        long last = Collections.max(acknowledged.values());
+        long last = Collections.max(acknowledgedRevisions.values());
         await(() -> watchedRevision >= last);
-        Map<String, Long> stored =
+        Map<String, Long> storedRevisions =
                 retry(() -> client.kv().prefix(PREFIX)).stream()
                         .collect(
                                 Collectors.toMap(
                                         kv -> kv.getKey().toStringUtf8(),
                                         KeyValue::getModRevision));
-        acknowledged.forEach((key, revision) -> {
-            assertEquals(revision, stored.get(key), "the stored revision of " + key);
-            assertEquals(revision, watched.get(key), "the watched revision of " + key);
+        acknowledgedRevisions.forEach((key, revision) -> {
+            assertEquals(revision, storedRevisions.get(key), "the stored revision of " + key);
+            assertEquals(revision, watchedRevisions.get(key), "the watched revision of " + key);
         });
         assertFalse(lease.completion().isDone(), () -> "the lease was lost: " + lease.completion());
         System.out.printf(
                 "%d puts acknowledged, %d lock acquisitions, watched up to revision %d%n",
-                acknowledged.size(), lockAcquisitions.get(), watchedRevision);
+                acknowledgedRevisions.size(), lockAcquisitions.get(), watchedRevision);
     }
 
     private void write() {
-        String key = PREFIX + "put/" + keys.incrementAndGet();
+        String key = PREFIX + "put/" + keyCounter.incrementAndGet();
         long start = System.nanoTime();
         try {
-            acknowledged.put(key, client.kv().put(key, "v".repeat(256)).getHeader().getRevision());
+            acknowledgedRevisions.put(
+                    key, client.kv().put(key, "v".repeat(256)).getHeader().getRevision());
         } catch (StatusRuntimeException e) {
             failedPuts.incrementAndGet();
             System.out.println("put " + key + ": " + e.getMessage());
@@ -181,7 +183,7 @@ final class MigrationLoad implements AutoCloseable {
                 assertEquals(
                         watchedRevision + 1, kv.getModRevision(), "the next revision of the watch");
                 String key = kv.getKey().toStringUtf8();
-                if (key.startsWith(PREFIX + "put/")) watched.put(key, kv.getModRevision());
+                if (key.startsWith(PREFIX + "put/")) watchedRevisions.put(key, kv.getModRevision());
                 watchedRevision = kv.getModRevision();
             }
         }
@@ -194,7 +196,7 @@ final class MigrationLoad implements AutoCloseable {
         if (!failures.isEmpty()) throw new AssertionError(failures.peek());
     }
 
-    private void repeat(Runnable step) {
+    private void startWorker(Runnable step) {
         workers.add(
                 start(() -> {
                     while (!stopped) {

@@ -34,7 +34,7 @@ final class MixedCluster implements AutoCloseable {
     private final Function<Path, List<String>> flags;
     private final Map<Member, Client> clients = new LinkedHashMap<>();
     private final Map<Member, Long> ids = new HashMap<>();
-    private int created;
+    private int createdCount;
 
     /**
      * Creates an empty cluster.
@@ -85,8 +85,8 @@ final class MixedCluster implements AutoCloseable {
             if (findInMemberList(client(via), learner).orElseThrow().getIsLearner()) {
                 // The leader validates the token, and does not know tokens issued before its
                 // snapshot.
-                try (Client reauthenticated = Client.connect(client(via).config())) {
-                    reauthenticated.cluster().promote(ids.get(learner));
+                try (Client freshClient = Client.connect(client(via).config())) {
+                    freshClient.cluster().promote(ids.get(learner));
                 }
             }
             return learner;
@@ -151,7 +151,7 @@ final class MixedCluster implements AutoCloseable {
 
     private Member create(Path program) {
         boolean isQuorate = program.equals(Binaries.quorate());
-        String name = (isQuorate ? "quorate" : "etcd") + ++created;
+        String name = (isQuorate ? "quorate" : "etcd") + ++createdCount;
         Member member =
                 processes
                         .create(name, program, flags.apply(program).toArray(String[]::new))

@@ -75,12 +75,12 @@ final class MixedClusterSoakIT {
 
         assertCatchesUpBySnapshot(quorateNode, etcdNode);
         assertCatchesUpBySnapshot(etcdNode, quorateNode);
-        round(Fault.PARTITION, quorateNode);
-        round(Fault.PAUSE, etcdNode);
+        runRound(Fault.PARTITION, quorateNode);
+        runRound(Fault.PAUSE, etcdNode);
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         while (System.nanoTime() - deadline < 0) {
             transferLeadership(pick(cluster.nodes()));
-            round(pick(List.of(Fault.values())), pick(cluster.nodes()));
+            runRound(pick(List.of(Fault.values())), pick(cluster.nodes()));
         }
 
         assertMigrationCheckReportsOnlyAlarm(etcdNode);
@@ -122,17 +122,18 @@ final class MixedClusterSoakIT {
 
     /** One round suffices unless leadership changes during it. */
     private void assertCatchesUpBySnapshot(Node victim, Node leader) {
-        String from = Long.toHexString(id(leader));
-        Pattern received = Pattern.compile("received (and saved )?database snapshot.*" + from);
+        String leaderId = Long.toHexString(id(leader));
+        Pattern snapshotReceivedPattern =
+                Pattern.compile("received (and saved )?database snapshot.*" + leaderId);
         for (int attempt = 0; attempt < 10; attempt++) {
             transferLeadership(leader);
-            round(Fault.KILL, victim);
-            if (received.matcher(victim.process().log()).find()) return;
+            runRound(Fault.KILL, victim);
+            if (snapshotReceivedPattern.matcher(victim.process().log()).find()) return;
         }
         throw new AssertionError(victim.name + " got no snapshot from " + leader.name);
     }
 
-    private void round(Fault fault, Node victim) {
+    private void runRound(Fault fault, Node victim) {
         rounds++;
         var responses = new AtomicLong();
         var stopped = new AtomicBoolean();
@@ -149,11 +150,11 @@ final class MixedClusterSoakIT {
                                             threads))
                             .toList();
             try {
-                await(responses, REQUESTS / 4);
+                awaitResponses(responses, REQUESTS / 4);
                 Runnable heal = inject(fault, victim);
-                await(responses, REQUESTS);
+                awaitResponses(responses, REQUESTS);
                 heal.run();
-                await(responses, REQUESTS / 4);
+                awaitResponses(responses, REQUESTS / 4);
             } finally {
                 stopped.set(true);
             }
@@ -180,7 +181,7 @@ final class MixedClusterSoakIT {
         };
     }
 
-    private void await(AtomicLong responses, int count) {
+    private void awaitResponses(AtomicLong responses, int count) {
         long target = responses.get() + count;
         // There is no overall timeout, so a slow machine passes as long as responses keep arriving.
         while (responses.get() < target) {
@@ -196,7 +197,7 @@ final class MixedClusterSoakIT {
         Map<String, String> states = new TreeMap<>();
         Cluster.await(
                 () ->
-                        test(() -> {
+                        evaluate(() -> {
                             states.clear();
                             loads.forEach((node, load) -> states.put(node.name, stateOf(load)));
                             return Set.copyOf(states.values()).size() == 1;
@@ -227,14 +228,15 @@ final class MixedClusterSoakIT {
     private void assertMigrationCheckReportsOnlyAlarm(Node node) {
         eventually(() -> {
             loads.get(node).alarm(AlarmRequest.AlarmAction.DEACTIVATE);
-            Exec.Result clean = checkMigration(node);
-            return clean.exitCode() == 0
-                    && clean.stdout().contains("all members have the same keys");
+            Exec.Result resultWithoutAlarm = checkMigration(node);
+            return resultWithoutAlarm.exitCode() == 0
+                    && resultWithoutAlarm.stdout().contains("all members have the same keys");
         });
         eventually(() -> !loads.get(node).alarm(AlarmRequest.AlarmAction.ACTIVATE).isEmpty());
-        Exec.Result alarmed = checkMigration(node);
-        assertEquals(1, alarmed.exitCode(), alarmed::toString);
-        assertTrue(alarmed.stdout().contains("NOSPACE is active"), alarmed::toString);
+        Exec.Result resultWithAlarm = checkMigration(node);
+        assertEquals(1, resultWithAlarm.exitCode(), resultWithAlarm::toString);
+        assertTrue(
+                resultWithAlarm.stdout().contains("NOSPACE is active"), resultWithAlarm::toString);
     }
 
     private static Exec.Result checkMigration(Node node) {
@@ -257,7 +259,7 @@ final class MixedClusterSoakIT {
         eventually(() ->
                 loads.values().stream()
                         .anyMatch(load ->
-                                test(() -> load.root.maintenance().moveLeader(id) != null)));
+                                evaluate(() -> load.root.maintenance().moveLeader(id) != null)));
     }
 
     private long id(Node node) {
@@ -270,10 +272,10 @@ final class MixedClusterSoakIT {
     }
 
     private void eventually(BooleanSupplier condition) {
-        Cluster.await(() -> test(condition), () -> ": seed " + SEED + ", round " + rounds);
+        Cluster.await(() -> evaluate(condition), () -> ": seed " + SEED + ", round " + rounds);
     }
 
-    private boolean test(BooleanSupplier condition) {
+    private boolean evaluate(BooleanSupplier condition) {
         for (Node node : cluster.nodes()) {
             assertTrue(node.isAlive(), () -> node.name + " exited" + node.process().diagnostics());
         }

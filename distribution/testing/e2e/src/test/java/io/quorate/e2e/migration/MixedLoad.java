@@ -71,24 +71,26 @@ final class MixedLoad implements AutoCloseable {
     /** Creates both users and enables auth. */
     static void enableAuth(Client client) {
         for (String name : List.of(ROOT, USER)) {
-            ensure(
+            ensureApplied(
                     client,
                     AuthGrpc.getUserAddMethod(),
                     AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build());
-            ensure(
+            ensureApplied(
                     client,
                     AuthGrpc.getRoleAddMethod(),
                     AuthRoleAddRequest.newBuilder().setName(name).build());
-            ensure(
+            ensureApplied(
                     client,
                     AuthGrpc.getUserGrantRoleMethod(),
                     AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
         }
-        ensure(client, AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+        ensureApplied(
+                client, AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
     }
 
     /** Retries until there is a response. A rejection means that an earlier attempt was applied. */
-    private static <Q> void ensure(Client client, MethodDescriptor<Q, ?> method, Q request) {
+    private static <ReqT> void ensureApplied(
+            Client client, MethodDescriptor<ReqT, ?> method, ReqT request) {
         Cluster.await(
                 () -> {
                     try {
@@ -112,7 +114,7 @@ final class MixedLoad implements AutoCloseable {
     /** Sends one request, and returns false if its outcome is unknown. */
     boolean step() {
         try {
-            if (random.nextInt(12) == 0) administer();
+            if (random.nextInt(12) == 0) sendAdminRequest();
             else write(random.nextInt(4) == 0 ? user : root);
             succeeded++;
         } catch (StatusRuntimeException e) {
@@ -163,7 +165,7 @@ final class MixedLoad implements AutoCloseable {
         return builder.build();
     }
 
-    private void administer() {
+    private void sendAdminRequest() {
         ByteString key = ByteString.copyFromUtf8(random.nextBoolean() ? "\0" : "a");
         ByteString end = ByteString.copyFromUtf8(random.nextBoolean() ? "\0" : "b");
         String guest = "guest" + random.nextInt(3);
@@ -239,7 +241,7 @@ final class MixedLoad implements AutoCloseable {
                 .getAlarmsList();
     }
 
-    private <Q, S> S call(MethodDescriptor<Q, S> method, Q request) {
+    private <ReqT, RespT> RespT call(MethodDescriptor<ReqT, RespT> method, ReqT request) {
         return root.call(method, request, RetryPolicy.NON_IDEMPOTENT);
     }
 

@@ -221,7 +221,7 @@ class SnapshotIT {
     @Tag("UT-08")
     @Tag("UT-09")
     void helpAndUsageErrorsMatchEtcdutl() {
-        for (String line :
+        for (String commandLine :
                 List.of(
                         "",
                         "help",
@@ -251,10 +251,10 @@ class SnapshotIT {
                         "snapshot restore",
                         "snapshot restore a --bump-revision 5",
                         "snapshot restore a --mark-compacted")) {
-            List<String> args = line.isEmpty() ? List.of() : List.of(line.split(" "));
+            List<String> args = commandLine.isEmpty() ? List.of() : List.of(commandLine.split(" "));
             Exec.Result etcd = withoutExtensions(run(Binaries.etcdutl37(), args));
             Exec.Result quorate = withoutExtensions(run(Binaries.quorateEtcdutl(), args));
-            assertEquals(etcd, quorate, "etcdutl " + line);
+            assertEquals(etcd, quorate, "etcdutl " + commandLine);
         }
     }
 
@@ -340,8 +340,8 @@ class SnapshotIT {
     private static String keyCount(Member member) {
         String count = etcdctl(member, "get", "", "--prefix", "--count-only", "-w", "fields");
         return count.lines()
-                .filter(line -> line.startsWith("\"Count\" : "))
-                .map(line -> line.substring("\"Count\" : ".length()))
+                .filter(commandLine -> commandLine.startsWith("\"Count\" : "))
+                .map(commandLine -> commandLine.substring("\"Count\" : ".length()))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError(count));
     }
@@ -372,11 +372,11 @@ class SnapshotIT {
                             .setValue(ByteString.copyFrom(value))
                             .build();
             boolean done = false;
-            while (!done) done = put(client, put);
+            while (!done) done = tryPut(client, put);
         }
     }
 
-    private static boolean put(EtcdClient client, PutRequest put) {
+    private static boolean tryPut(EtcdClient client, PutRequest put) {
         try {
             return client.kvBlocking.put(put).hasHeader();
         } catch (StatusRuntimeException e) {
@@ -415,12 +415,14 @@ class SnapshotIT {
     }
 
     private static String etcdctl(Member member, String... args) {
-        List<String> line = new ArrayList<>(List.of("--endpoints", member.endpoint()));
-        line.add("--command-timeout=600s");
-        line.addAll(List.of(args));
-        Exec.Result result = run(Binaries.etcdctl37(), line);
+        List<String> commandLine = new ArrayList<>(List.of("--endpoints", member.endpoint()));
+        commandLine.add("--command-timeout=600s");
+        commandLine.addAll(List.of(args));
+        Exec.Result result = run(Binaries.etcdctl37(), commandLine);
         assertEquals(
-                0, result.exitCode(), () -> line + ": " + result.stderr() + member.diagnostics());
+                0,
+                result.exitCode(),
+                () -> commandLine + ": " + result.stderr() + member.diagnostics());
         return result.stdout();
     }
 
@@ -438,13 +440,13 @@ class SnapshotIT {
     private static Exec.Result tryRestore(
             Path tool, Path file, Member member, String... extraFlags) {
         String peer = "http://127.0.0.1:" + member.peerPort();
-        List<String> line = new ArrayList<>();
-        line.addAll(List.of("snapshot", "restore", file.toString()));
-        line.addAll(List.of("--data-dir", member.dataDir().toString(), "--name", "m1"));
-        line.addAll(List.of("--initial-cluster", "m1=" + peer));
-        line.addAll(List.of("--initial-advertise-peer-urls", peer));
-        line.addAll(List.of(extraFlags));
-        return run(tool, line);
+        List<String> commandLine = new ArrayList<>();
+        commandLine.addAll(List.of("snapshot", "restore", file.toString()));
+        commandLine.addAll(List.of("--data-dir", member.dataDir().toString(), "--name", "m1"));
+        commandLine.addAll(List.of("--initial-cluster", "m1=" + peer));
+        commandLine.addAll(List.of("--initial-advertise-peer-urls", peer));
+        commandLine.addAll(List.of(extraFlags));
+        return run(tool, commandLine);
     }
 
     private static Exec.Result run(Path tool, List<String> args) {

@@ -31,23 +31,23 @@ final class V2MigrationIT {
     private static final Pattern COMMAND =
             Pattern.compile("\\\\\"(etcdutl snapshot restore [^\\\\]*)\\\\\"");
 
-    @RegisterExtension static final Members ETCD = Members.perClass();
+    @RegisterExtension static final Members CLASS_MEMBERS = Members.perClass();
     @RegisterExtension final Members members = Members.perTest();
 
     private static Member etcd;
 
-    private Member running;
+    private Member runningMember;
 
     @BeforeAll
     static void createEtcdDataDirectory() {
-        etcd = ETCD.start("etcd", Binaries.etcd34(), "--enable-v2");
-        v2(etcd, "set", "/message", "Hello");
-        v2(etcd, "set", "/dir/a", "1");
-        v3(etcd, "put", "greeting", "hello");
+        etcd = CLASS_MEMBERS.start("etcd", Binaries.etcd34(), "--enable-v2");
+        etcdctlV2(etcd, "set", "/message", "Hello");
+        etcdctlV2(etcd, "set", "/dir/a", "1");
+        etcdctlV3(etcd, "put", "greeting", "hello");
         etcd.stop();
     }
 
-    private static String v2(Member member, String... args) {
+    private static String etcdctlV2(Member member, String... args) {
         List<String> withTimeouts =
                 new ArrayList<>(List.of("--timeout=60s", "--total-timeout=60s"));
         withTimeouts.addAll(List.of(args));
@@ -55,7 +55,7 @@ final class V2MigrationIT {
         return etcdctl(Map.of("ETCDCTL_API", "2"), url, withTimeouts.toArray(new String[0]));
     }
 
-    private static String v3(Member member, String... args) {
+    private static String etcdctlV3(Member member, String... args) {
         return etcdctl(Map.of(), member.endpoint(), args);
     }
 
@@ -76,8 +76,8 @@ final class V2MigrationIT {
     }
 
     private static void assertHasV2AndV3Keys(Member member) {
-        assertEquals("Hello", v2(member, "get", "/message"));
-        assertEquals("hello", v3(member, "get", "greeting", "--print-value-only"));
+        assertEquals("Hello", etcdctlV2(member, "get", "/message"));
+        assertEquals("hello", etcdctlV3(member, "get", "greeting", "--print-value-only"));
     }
 
     @Test
@@ -91,7 +91,7 @@ final class V2MigrationIT {
         sh(command.group(1));
         member.addFlags("--data-dir", etcd.dataDir() + ".new").start();
         assertHasV2AndV3Keys(member);
-        String memberList = v3(member, "member", "list");
+        String memberList = etcdctlV3(member, "member", "list");
         assertTrue(memberList.contains(", m1, " + member.peerUrl() + ", "), memberList);
     }
 
@@ -113,28 +113,28 @@ final class V2MigrationIT {
         assertEquals(3, blocks.size());
 
         runBlock(blocks.get(0));
-        assertHasV2AndV3Keys(running);
-        assertEquals("", v3(running, "get", "/message"));
+        assertHasV2AndV3Keys(runningMember);
+        assertEquals("", etcdctlV3(runningMember, "get", "/message"));
 
         runBlock(blocks.get(1));
-        assertHasV2AndV3Keys(running);
-        assertEquals("/message\nHello", v3(running, "get", "/message"));
-        assertEquals("/dir/a\n1", v3(running, "get", "/dir", "--prefix"));
+        assertHasV2AndV3Keys(runningMember);
+        assertEquals("/message\nHello", etcdctlV3(runningMember, "get", "/message"));
+        assertEquals("/dir/a\n1", etcdctlV3(runningMember, "get", "/dir", "--prefix"));
 
         runBlock(blocks.get(2));
-        assertEquals("Hello", v2(running, "get", "/message"));
-        assertEquals("", v3(running, "get", "greeting"));
+        assertEquals("Hello", etcdctlV2(runningMember, "get", "/message"));
+        assertEquals("", etcdctlV3(runningMember, "get", "greeting"));
     }
 
     /** Runs a code block of the guide, but starts and stops servers through the test framework. */
     private void runBlock(String block) {
         for (String line : block.lines().toList()) {
             if (line.startsWith("systemctl stop")) {
-                if (running != null) running.stop();
+                if (runningMember != null) runningMember.stop();
             } else if (line.startsWith("etcd --data-dir ")) {
                 Path dataDir = Path.of(line.split(" +")[2]);
-                running = members.createIn(dataDir.getParent(), "new", Binaries.quorate());
-                running.start();
+                runningMember = members.createIn(dataDir.getParent(), "new", Binaries.quorate());
+                runningMember.start();
             } else {
                 sh(line);
             }

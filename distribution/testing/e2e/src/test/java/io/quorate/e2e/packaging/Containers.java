@@ -43,7 +43,7 @@ final class Containers implements AutoCloseable {
     private final Path root;
     private final Object config;
     private final Path directory;
-    private final Map<String, Long> networks = new HashMap<>();
+    private final Map<String, Long> namespacePids = new HashMap<>();
     private final List<Process> processes = new ArrayList<>();
 
     /**
@@ -60,10 +60,14 @@ final class Containers implements AutoCloseable {
         ReleaseArtifacts.sh(directory, "nsenter -t $1 -n ip link add net up type bridge", bridge);
         List<String> hosts = new ArrayList<>(List.of("127.0.0.1 localhost"));
         for (String name : names) {
-            networks.put(name, newNetworkNamespace());
+            namespacePids.put(name, newNetworkNamespace());
             ReleaseArtifacts.sh(
-                    directory, CONNECT_SCRIPT, bridge, networks.get(name), networks.size());
-            hosts.add("10.0.0." + networks.size() + " " + name);
+                    directory,
+                    CONNECT_SCRIPT,
+                    bridge,
+                    namespacePids.get(name),
+                    namespacePids.size());
+            hosts.add("10.0.0." + namespacePids.size() + " " + name);
         }
         Files.write(directory.resolve("hosts"), hosts);
     }
@@ -86,7 +90,7 @@ final class Containers implements AutoCloseable {
         List<String> args =
                 split(
                         "nsenter -n -t "
-                                + networks.get(name)
+                                + namespacePids.get(name)
                                 + " unshare --mount --pid --kill-child sh -ec");
         args.addAll(
                 List.of(

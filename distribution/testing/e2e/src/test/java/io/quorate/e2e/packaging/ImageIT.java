@@ -151,12 +151,12 @@ class ImageIT {
         // Otherwise each membership change must wait until all members have been connected for 5 s.
         variables.add("ETCD_STRICT_RECONFIG_CHECK=false");
         try (Containers containers = containers("a", "b", "c")) {
-            List<Containers.Container> running = new ArrayList<>();
+            List<Containers.Container> runningContainers = new ArrayList<>();
             for (String name : List.of("a", "b", "c")) {
                 Object service = ReleaseArtifacts.get(file, "services", name);
                 String mountPoint =
                         ReleaseArtifacts.strings(service, "volumes").getFirst().split(":")[1];
-                running.add(
+                runningContainers.add(
                         containers.run(
                                 name,
                                 mountPoint,
@@ -164,21 +164,24 @@ class ImageIT {
                                 Containers.split(
                                         (String) ReleaseArtifacts.get(service, "command"))));
             }
-            running.forEach(Containers.Container::awaitReady);
-            assertEquals("OK\n", running.getFirst().exec("etcdctl", "put", "foo", "bar"));
+            runningContainers.forEach(Containers.Container::awaitReady);
+            assertEquals("OK\n", runningContainers.getFirst().exec("etcdctl", "put", "foo", "bar"));
             assertEquals(
                     "foo\nbar\n",
-                    running.getLast().exec("etcdctl", "--endpoints=b:2379", "get", "foo"));
+                    runningContainers
+                            .getLast()
+                            .exec("etcdctl", "--endpoints=b:2379", "get", "foo"));
             assertEquals(
                     3,
-                    running.getLast()
+                    runningContainers
+                            .getLast()
                             .exec("etcdctl", "member", "list")
                             .lines()
                             .filter(line -> line.contains(", started, "))
                             .count());
 
             String command = (String) ReleaseArtifacts.get(file, "services", "c", "command");
-            removeAndAdd(running.getFirst(), running.getLast(), "c");
+            replaceMember(runningContainers.getFirst(), runningContainers.getLast(), "c");
             containers.removeVolume("c");
             variables.add("ETCD_INITIAL_CLUSTER_STATE=existing");
             var replacement =
@@ -187,8 +190,8 @@ class ImageIT {
         }
     }
 
-    private static void removeAndAdd(
-            Containers.Container survivor, Containers.Container leaving, String name)
+    private static void replaceMember(
+            Containers.Container survivor, Containers.Container oldContainer, String name)
             throws InterruptedException {
         String id =
                 survivor.exec("etcdctl", "member", "list")
@@ -198,7 +201,7 @@ class ImageIT {
                         .orElseThrow()
                         .split(",")[0];
         // A graceful stop transfers leadership if necessary.
-        assertEquals(0, leaving.stop());
+        assertEquals(0, oldContainer.stop());
         assertTrue(
                 survivor.exec("etcdctl", "member", "remove", id)
                         .contains(" removed from cluster "));

@@ -72,9 +72,10 @@ class PluginsIT {
     @Test
     void clusterRunsOnInstalledTransportPlugin() throws IOException {
         Path directory = members.newDirectory("plugins");
-        Exec.Result installed = plugins(directory, "install", HAZELCAST.toString());
-        assertEquals(0, installed.exitCode(), installed::stderr);
-        assertTrue(installed.stdout().startsWith("installed hazelcast "), installed::stdout);
+        Exec.Result installResult = plugins(directory, "install", HAZELCAST.toString());
+        assertEquals(0, installResult.exitCode(), installResult::stderr);
+        assertTrue(
+                installResult.stdout().startsWith("installed hazelcast "), installResult::stdout);
         assertEquals(List.of("hazelcast"), installedEntries(directory));
         List<String> addresses = new ArrayList<>();
         for (int i = 0; i < 3; i++) addresses.add("127.0.0.1:" + Member.freePort());
@@ -90,7 +91,7 @@ class PluginsIT {
         }
         cluster.start();
         cluster.put("by", "Hazelcast");
-        cluster.leader().kill();
+        cluster.awaitLeader().kill();
         cluster.put("again", "yes");
         cluster.awaitSameHash();
     }
@@ -111,9 +112,9 @@ class PluginsIT {
         Files.writeString(
                 Files.createDirectories(directory.resolve(".coming/plugin")).resolve("half.jar"),
                 "half");
-        Exec.Result installed =
+        Exec.Result installResult =
                 plugins(directory, "install", "--sha256=" + checksum, jar.toString());
-        assertEquals(0, installed.exitCode(), installed::stderr);
+        assertEquals(0, installResult.exitCode(), installResult::stderr);
         assertEquals(List.of("acme"), installedEntries(directory));
         assertRejected("remove acme", plugins(directory, "install", jar.toString()));
         String json = plugins(directory, "-w", "json").stdout();
@@ -128,20 +129,20 @@ class PluginsIT {
     @Test
     void modifiedSignedJarIsRejected() throws IOException {
         Path directory = members.newDirectory("plugins");
-        Path built = members.newDirectory("built");
+        Path buildDirectory = members.newDirectory("built");
         String jar =
-                StartupErrorIT.buildPluginWithMissingNativeLibrary(built.resolve("acme"))
+                StartupErrorIT.buildPluginWithMissingNativeLibrary(buildDirectory.resolve("acme"))
                         .toString();
-        String store = built.resolve("keys.p12").toString();
+        String store = buildDirectory.resolve("keys.p12").toString();
         runJdkTool(
                 "keytool -genkeypair -keyalg EC -alias acme -dname CN=Acme -storepass secret",
                 "-keystore",
                 store);
         runJdkTool("jarsigner -storepass secret", "-keystore", store, jar, "acme");
-        Exec.Result installed = plugins(directory, "install", jar);
-        assertTrue(installed.stdout().endsWith("signed by CN=Acme\n"), installed::toString);
-        Path added = Files.writeString(built.resolve("added.txt"), "by somebody else");
-        String builtPath = built.toString();
+        Exec.Result installResult = plugins(directory, "install", jar);
+        assertTrue(installResult.stdout().endsWith("signed by CN=Acme\n"), installResult::toString);
+        Path added = Files.writeString(buildDirectory.resolve("added.txt"), "by somebody else");
+        String builtPath = buildDirectory.toString();
         StartupErrorIT.runJdkTool(
                 "jar", "--update", "--file", jar, "-C", builtPath, added.getFileName().toString());
         assertRejected(
@@ -166,25 +167,25 @@ class PluginsIT {
                 StartupErrorIT.buildPluginWithMissingNativeLibrary(
                         members.newDirectory("built").resolve("acme"));
         byte[] content = Files.readAllBytes(jar);
-        HttpServer web =
+        HttpServer httpServer =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
-        serve(web, "/acme.jar", content);
-        serve(web, "/acme.jar.sha256", (sha256(jar) + "  acme.jar\n").getBytes());
-        web.start();
+        serve(httpServer, "/acme.jar", content);
+        serve(httpServer, "/acme.jar.sha256", (sha256(jar) + "  acme.jar\n").getBytes());
+        httpServer.start();
         try {
-            String url = "http://127.0.0.1:" + web.getAddress().getPort();
+            String url = "http://127.0.0.1:" + httpServer.getAddress().getPort();
             assertRejected("pass --sha256", plugins(directory, "install", url + "/acme.jar"));
             assertRejected(
                     "checksum mismatch",
                     plugins(directory, "install", "--sha256=00", url + "/acme.jar"));
             assertEquals(List.of(), installedEntries(directory));
-            Exec.Result installed =
+            Exec.Result installResult =
                     plugins(directory, "install", "--sha256=" + sha256(jar), url + "/acme.jar");
-            assertEquals(0, installed.exitCode(), installed::stderr);
+            assertEquals(0, installResult.exitCode(), installResult::stderr);
             assertEquals(List.of("acme"), installedEntries(directory));
         } finally {
-            web.stop(0);
+            httpServer.stop(0);
         }
     }
 
@@ -200,76 +201,86 @@ class PluginsIT {
         String file = "/com/acme/acme/1/acme-1.jar";
         Files.writeString(Path.of(repository + file + ".sha256"), sha256(jar));
 
-        Path keys = members.newDirectory("keys").resolve("keys.p12");
+        Path keyStore = members.newDirectory("keys").resolve("keys.p12");
         runJdkTool(
                 "keytool -genkeypair -keyalg EC -alias web -dname CN=web -ext san=ip:127.0.0.1"
                         + " -storepass secret",
                 "-keystore",
-                keys.toString());
+                keyStore.toString());
         var loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        HttpServer plain =
+        HttpServer httpServer =
                 SimpleFileServer.createFileServer(
                         loopback, repository, SimpleFileServer.OutputLevel.NONE);
-        HttpsServer secure = HttpsServer.create(loopback, 0);
-        secure.setHttpsConfigurator(new HttpsConfigurator(serverContext(keys)));
-        String http = "http://127.0.0.1:" + plain.getAddress().getPort();
-        String https = "https://127.0.0.1:" + secure.getAddress().getPort();
-        secure.createContext("/", SimpleFileServer.createFileHandler(repository));
-        secure.createContext(
+        HttpsServer httpsServer = HttpsServer.create(loopback, 0);
+        httpsServer.setHttpsConfigurator(new HttpsConfigurator(serverContext(keyStore)));
+        String httpUrl = "http://127.0.0.1:" + httpServer.getAddress().getPort();
+        String httpsUrl = "https://127.0.0.1:" + httpsServer.getAddress().getPort();
+        httpsServer.createContext("/", SimpleFileServer.createFileHandler(repository));
+        httpsServer.createContext(
                 "/moved",
-                call -> {
-                    String path = call.getRequestURI().getPath().substring("/moved".length());
-                    call.getResponseHeaders().add("Location", http + path);
-                    call.sendResponseHeaders(302, -1);
-                    call.close();
+                exchange -> {
+                    String path = exchange.getRequestURI().getPath().substring("/moved".length());
+                    exchange.getResponseHeaders().add("Location", httpUrl + path);
+                    exchange.sendResponseHeaders(302, -1);
+                    exchange.close();
                 });
-        plain.start();
-        secure.start();
+        httpServer.start();
+        httpsServer.start();
         try {
-            String acme = "com.acme:acme:1";
+            String coordinates = "com.acme:acme:1";
             String mainChecksum = "--sha256=" + sha256(jar);
             String allChecksums = mainChecksum + "," + sha256(helper);
             Path cache = members.newDirectory("cache");
-            assertRejected("pass --sha256", install(keys, cache, "--repository=" + http, acme));
+            assertRejected(
+                    "pass --sha256",
+                    install(keyStore, cache, "--repository=" + httpUrl, coordinates));
             assertRejected(
                     "helper-1.jar has SHA-256",
-                    install(keys, cache, "--repository=" + http, mainChecksum, acme));
-            assertRejected("pass --sha256", install(keys, cache, "--repository=" + http, acme));
+                    install(keyStore, cache, "--repository=" + httpUrl, mainChecksum, coordinates));
+            assertRejected(
+                    "pass --sha256",
+                    install(keyStore, cache, "--repository=" + httpUrl, coordinates));
             assertRejected(
                     "requires --sha256",
-                    install(keys, cache, "--repository=" + https + "/moved", acme));
+                    install(keyStore, cache, "--repository=" + httpsUrl + "/moved", coordinates));
             assertRejected(
-                    "redirects to plain HTTP", install(keys, cache, https + "/moved" + file));
-            for (Exec.Result installed :
+                    "redirects to plain HTTP",
+                    install(keyStore, cache, httpsUrl + "/moved" + file));
+            for (Exec.Result installResult :
                     List.of(
-                            install(keys, cache, "--repository=" + http, allChecksums, acme),
-                            install(keys, cache, "--repository=" + https, acme),
-                            install(keys, cache, https + file),
-                            install(keys, cache, mainChecksum, https + "/moved" + file))) {
-                assertEquals(0, installed.exitCode(), installed::stderr);
+                            install(
+                                    keyStore,
+                                    cache,
+                                    "--repository=" + httpUrl,
+                                    allChecksums,
+                                    coordinates),
+                            install(keyStore, cache, "--repository=" + httpsUrl, coordinates),
+                            install(keyStore, cache, httpsUrl + file),
+                            install(keyStore, cache, mainChecksum, httpsUrl + "/moved" + file))) {
+                assertEquals(0, installResult.exitCode(), installResult::stderr);
             }
         } finally {
-            plain.stop(0);
-            secure.stop(0);
+            httpServer.stop(0);
+            httpsServer.stop(0);
         }
     }
 
     /** Installs into a new directory, trusting the given key store. */
-    private Exec.Result install(Path keys, Path cache, String... args) {
+    private Exec.Result install(Path keyStore, Path cache, String... args) {
         List<String> command =
                 new ArrayList<>(List.of(Binaries.quorate().toString(), "plugins", "install"));
         command.add("--plugins-dir=" + members.newDirectory("plugins"));
         command.addAll(List.of(args));
         String options =
                 "-Dmaven.repo.local=%s -Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=secret"
-                        .formatted(cache, keys);
+                        .formatted(cache, keyStore);
         return Exec.run(command, Map.of("QUORATE_JAVA_OPTS", options), "");
     }
 
-    private static SSLContext serverContext(Path keys) throws Exception {
+    private static SSLContext serverContext(Path keyStore) throws Exception {
         char[] password = "secret".toCharArray();
         KeyManagerFactory managers = KeyManagerFactory.getInstance("PKIX");
-        managers.init(KeyStore.getInstance(keys.toFile(), password), password);
+        managers.init(KeyStore.getInstance(keyStore.toFile(), password), password);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(managers.getKeyManagers(), null, null);
         return context;
@@ -286,7 +297,8 @@ class PluginsIT {
         publish(repository, "acme", jar, "helper");
         publish(repository, "helper", Binaries.home().resolve("LICENSE"), "");
         Path cache = members.newDirectory("cache");
-        Map<String, String> local = Map.of("QUORATE_JAVA_OPTS", "-Dmaven.repo.local=" + cache);
+        Map<String, String> environment =
+                Map.of("QUORATE_JAVA_OPTS", "-Dmaven.repo.local=" + cache);
         List<String> install =
                 List.of(
                         Binaries.quorate().toString(),
@@ -295,20 +307,20 @@ class PluginsIT {
                         "--plugins-dir=" + directory,
                         "--repository=" + repository.toUri(),
                         "com.acme:acme:1");
-        Exec.Result broken = Exec.run(install, local, "");
+        Exec.Result failedInstall = Exec.run(install, environment, "");
         // The published file is not a jar, which the trial load detects.
-        assertRejected("helper-1.jar", broken);
+        assertRejected("helper-1.jar", failedInstall);
         assertFalse(Files.exists(directory.resolve("acme")));
         publish(repository, "helper", jarWithoutClasses(), "logging");
         // A library that the server already has.
         publish(repository, "logging", serverLibrary("slf4j-api"), "");
         Path emptyCache = members.newDirectory("cache");
-        Exec.Result installed =
+        Exec.Result installResult =
                 Exec.run(
                         install,
                         Map.of("QUORATE_JAVA_OPTS", "-Dmaven.repo.local=" + emptyCache),
                         "");
-        assertEquals(0, installed.exitCode(), installed::stderr);
+        assertEquals(0, installResult.exitCode(), installResult::stderr);
         assertEquals(
                 List.of("SHA256SUMS", "acme-1.jar", "helper-1.jar"),
                 installedEntries(directory.resolve("acme")));
@@ -357,14 +369,15 @@ class PluginsIT {
         }
     }
 
-    private static void serve(HttpServer web, String path, byte[] content) {
-        web.createContext(
+    private static void serve(HttpServer httpServer, String path, byte[] content) {
+        httpServer.createContext(
                 path,
-                call -> {
-                    boolean matches = call.getRequestURI().getPath().equals(path);
-                    call.sendResponseHeaders(matches ? 200 : 404, matches ? content.length : -1);
-                    if (matches) call.getResponseBody().write(content);
-                    call.close();
+                exchange -> {
+                    boolean matches = exchange.getRequestURI().getPath().equals(path);
+                    exchange.sendResponseHeaders(
+                            matches ? 200 : 404, matches ? content.length : -1);
+                    if (matches) exchange.getResponseBody().write(content);
+                    exchange.close();
                 });
     }
 

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 /** The start scripts: side effects of a start, and independence from the caller's environment. */
 final class StartScriptIT {
     /** Each of these variables alone stops a JVM that reads it, or changes its output. */
-    private static final Map<String, String> HOSTILE =
+    private static final Map<String, String> INTERFERING_ENVIRONMENT =
             Map.of(
                     "JAVA_TOOL_OPTIONS", "-XX:+UseParallelGC -Xmx8m",
                     "JDK_JAVA_OPTIONS", "-javaagent:/missing/agent.jar",
@@ -51,7 +51,7 @@ final class StartScriptIT {
     void firstStartOpensOnlyConfiguredPortsAndStartsNoOtherProcess() throws Exception {
         Path home = members.newDirectory("fresh").resolve("quorate");
         shell("cp -r \"$1\" \"$2\" && rm -f \"$2\"/lib/*.aot*", Map.of(), Binaries.home(), home);
-        List<Path> installed = files(home);
+        List<Path> installedFiles = files(home);
         // Every descendant inherits the marker, including one that detaches from its parent.
         String marker = UUID.randomUUID().toString();
         Map<String, String> environment = Map.of("MARKER", marker, "QUORATE_AOT", "");
@@ -69,13 +69,13 @@ final class StartScriptIT {
         assertEquals(Set.of(member.clientPort(), member.peerPort()), listeningPorts(member.pid()));
         member.kill();
         assertEquals(List.of(), processesWith(marker));
-        assertEquals(installed, files(home));
+        assertEquals(installedFiles, files(home));
     }
 
     @Test
     void programsIgnoreLocaleAndJvmVariables() throws Exception {
         Member member = members.create("hostile", Binaries.quorate());
-        HOSTILE.forEach(member::withEnv);
+        INTERFERING_ENVIRONMENT.forEach(member::withEnv);
         member.start();
         // The shell builds the non-ASCII text, so the test does not depend on its own locale.
         String script =
@@ -99,7 +99,7 @@ final class StartScriptIT {
         String output =
                 shell(
                         script,
-                        HOSTILE,
+                        INTERFERING_ENVIRONMENT,
                         Binaries.home(),
                         member.endpoint(),
                         members.newDirectory("work"));
@@ -122,10 +122,14 @@ final class StartScriptIT {
                 "$1"/bin/etcdctl --endpoints "$2" lock name -- sh -c "$show"
                 """;
 
-        String[] views = shell(script, HOSTILE, Binaries.home(), member.endpoint()).split("---\n");
+        String[] environments =
+                shell(script, INTERFERING_ENVIRONMENT, Binaries.home(), member.endpoint())
+                        .split("---\n");
 
-        assertTrue(views[0].contains("JAVA_TOOL_OPTIONS=-XX:+UseParallelGC -Xmx8m\n"), views[0]);
-        assertEquals(views[0], views[1]);
+        assertTrue(
+                environments[0].contains("JAVA_TOOL_OPTIONS=-XX:+UseParallelGC -Xmx8m\n"),
+                environments[0]);
+        assertEquals(environments[0], environments[1]);
     }
 
     @ParameterizedTest

@@ -38,13 +38,13 @@ import java.util.stream.Stream;
  *
  * <p>Quorate's artifacts go into a private Maven repository that links to the user's for everything
  * else, so nothing is downloaded twice and nothing is installed there. {@code
- * -Dvendor.kit=RocksReopenTest} runs a single TCK class.
+ * -Dvendor.tck=RocksReopenTest} runs a single TCK class.
  */
 @Tag("packaging")
 class VendorGuideIT {
     static final Pattern COMMANDS =
             Pattern.compile("^```sh\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
-    private static final List<String> INSTALLED =
+    private static final List<String> INSTALLED_MODULES =
             List.of(
                     "api/internal/common",
                     "spi/plugin",
@@ -57,7 +57,7 @@ class VendorGuideIT {
                     "spi/transport",
                     "spi/transport-tck",
                     "transports/common");
-    private static final String TCK_TESTS = System.getProperty("vendor.kit", "*");
+    private static final String TCK_TESTS = System.getProperty("vendor.tck", "*");
     private static final long TIMEOUT_SECONDS = Long.getLong("vendor.seconds", 1800);
     private static final String VERSION = System.getProperty("quorate.version", "");
     private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
@@ -85,7 +85,9 @@ class VendorGuideIT {
         assertTrue(output.contains("unpacked/plugins/rocks/"), output);
         assertFalse(output.contains("WARNING: A restricted method"), output);
         Path project = directory.resolve("rocks-plugin");
-        if (TCK_TESTS.equals("*")) assertEquals(tckTestClasses(project), reports(project));
+        if (TCK_TESTS.equals("*")) {
+            assertEquals(tckTestClasses(project), reportedTestClasses(project));
+        }
         assertVendorBranding(project, output);
         Path executable = project.resolve("unpacked/bin/etcd");
         assertBehavesLikeFileBackend(executable);
@@ -140,7 +142,7 @@ class VendorGuideIT {
         return names(project.resolve("src/test/java/com/example/rocks"), "", ".java");
     }
 
-    private static Set<String> reports(Path project) throws IOException {
+    private static Set<String> reportedTestClasses(Path project) throws IOException {
         return names(project.resolve("target/surefire-reports"), "TEST-com.example.rocks.", ".xml");
     }
 
@@ -168,7 +170,8 @@ class VendorGuideIT {
         String client = "http://127.0.0.1:" + Member.freePort();
         String peer = "http://127.0.0.1:" + Member.freePort();
         Path maven = Path.of(System.getProperty("maven.home", ""), "bin");
-        String repository = "-Dmaven.repo.local=" + repository(directory.resolve("repository"));
+        String repository =
+                "-Dmaven.repo.local=" + createRepository(directory.resolve("repository"));
         return Map.ofEntries(
                 Map.entry("SOURCES", SOURCES.toString()),
                 Map.entry("TARBALL", tarball().toString()),
@@ -192,14 +195,14 @@ class VendorGuideIT {
     }
 
     /** Creates a Maven repository with Quorate's artifacts and links to all others. */
-    private static Path repository(Path repository) throws IOException {
+    private static Path createRepository(Path repository) throws IOException {
         Path userRepository = Path.of(System.getProperty("maven.repository", ""));
         linkEntries(userRepository, repository, "io");
         linkEntries(userRepository.resolve("io"), repository.resolve("io"), "quorate");
         install(repository, SOURCES.resolve("pom.xml"), "quorate");
         Path bom = SOURCES.resolve("distribution/bom/target/pom.xml");
         install(repository, bom, "quorate-distribution-bom");
-        for (String module : INSTALLED) {
+        for (String module : INSTALLED_MODULES) {
             // Artifact IDs are quorate-TOP-LEAF; grouping directories are left out.
             String artifact = "quorate-" + module.replaceAll("/(.*/)?", "-");
             install(repository, SOURCES.resolve(module).resolve("pom.xml"), artifact);

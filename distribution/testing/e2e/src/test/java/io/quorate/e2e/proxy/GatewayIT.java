@@ -35,7 +35,7 @@ final class GatewayIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    /** Measure with the AOT cache in place. */
+    /** Records the AOT cache, so that the measurements reflect a start with the cache in place. */
     @BeforeAll
     static void recordAotCache() {
         List<String> gateway = List.of(Binaries.quorate().toString(), "gateway");

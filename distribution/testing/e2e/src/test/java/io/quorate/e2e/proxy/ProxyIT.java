@@ -62,15 +62,15 @@ final class ProxyIT {
     @Tag("SD-47")
     @Tag("SD-51")
     void quorateProxyWorksInFrontOfEtcd() {
-        session(Binaries.quorate(), Binaries.etcd37());
+        verifyBasicCommands(Binaries.quorate(), Binaries.etcd37());
     }
 
     @Test
     void etcdProxyWorksInFrontOfQuorate() {
-        session(Binaries.etcd37(), Binaries.quorate());
+        verifyBasicCommands(Binaries.etcd37(), Binaries.quorate());
     }
 
-    private void session(Path proxyBinary, Path serverBinary) {
+    private void verifyBasicCommands(Path proxyBinary, Path serverBinary) {
         Member member = members.start("m1", serverBinary);
         try (ProxyProcess proxy =
                 new ProxyProcess(
@@ -106,12 +106,12 @@ final class ProxyIT {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issue("server");
         certificates.issue("client", "O=clients");
-        String[] server = {
+        String[] serverTlsFlags = {
             "--cert-file=" + certificates.certificate("server"),
             "--key-file=" + certificates.key("server"),
             "--trusted-ca-file=" + certificates.ca()
         };
-        Member member = members.create("m1", Binaries.quorate(), server).withTls();
+        Member member = members.create("m1", Binaries.quorate(), serverTlsFlags).withTls();
         member.addFlags("--client-cert-auth", "--peer-auto-tls").start();
         List<String> flags =
                 new ArrayList<>(
@@ -121,32 +121,39 @@ final class ProxyIT {
                                 "--key=" + certificates.key("client"),
                                 "--resolver-prefix=___grpc_proxy_endpoint",
                                 "--resolver-ttl=60"));
-        try (ProxyProcess plain = new ProxyProcess(Binaries.quorate(), member.endpoint(), flags)) {
+        try (ProxyProcess plaintextProxy =
+                new ProxyProcess(Binaries.quorate(), member.endpoint(), flags)) {
             // A plaintext client can reach the member only through the proxy.
             String memberAddress = member.endpoint().replace("https://", "");
             assertNotEquals(
                     0, run(memberAddress, "endpoint", "status", "--command-timeout=2s").exitCode());
             assertTrue(
-                    etcdctl(plain.endpoint(), "endpoint", "status").startsWith(plain.endpoint()));
+                    etcdctl(plaintextProxy.endpoint(), "endpoint", "status")
+                            .startsWith(plaintextProxy.endpoint()));
             // With --cluster, etcdctl checks the endpoints in the member list, which names the
             // proxy.
-            String healthy = run(plain.endpoint(), "endpoint", "health", "--cluster").stdout();
-            assertTrue(healthy.startsWith(plain.endpoint() + " is healthy"), healthy);
+            String healthOutput =
+                    run(plaintextProxy.endpoint(), "endpoint", "health", "--cluster").stdout();
+            assertTrue(
+                    healthOutput.startsWith(plaintextProxy.endpoint() + " is healthy"),
+                    healthOutput);
 
             String metricsUrl = "https://127.0.0.1:" + Member.freePort();
-            flags.addAll(List.of(server));
+            flags.addAll(List.of(serverTlsFlags));
             flags.add("--metrics-addr=" + metricsUrl);
-            try (ProxyProcess secure =
+            try (ProxyProcess tlsProxy =
                     new ProxyProcess(Binaries.quorate(), member.endpoint(), flags)) {
                 String[] list = {"member", "list"};
                 Cluster.await(
-                        () -> etcdctl(plain.endpoint(), list).lines().count() == 2,
+                        () -> etcdctl(plaintextProxy.endpoint(), list).lines().count() == 2,
                         () -> ": two proxies in the member list");
-                String listed = etcdctl(plain.endpoint(), list);
-                for (ProxyProcess proxy : List.of(plain, secure)) {
-                    assertTrue(listed.contains(", , " + proxy.endpoint() + ", false\n"), listed);
+                String memberList = etcdctl(plaintextProxy.endpoint(), list);
+                for (ProxyProcess proxy : List.of(plaintextProxy, tlsProxy)) {
+                    assertTrue(
+                            memberList.contains(", , " + proxy.endpoint() + ", false\n"),
+                            memberList);
                 }
-                assertTrue(listed.startsWith("0, started, "), listed);
+                assertTrue(memberList.startsWith("0, started, "), memberList);
                 assertTrue(
                         httpsGet(certificates, metricsUrl + "/metrics")
                                 .contains("\netcd_server_has_leader 1"));
@@ -211,14 +218,14 @@ final class ProxyIT {
                         new FaultInjectingCluster(members, "tcp", List.of("file", "file", "file"));
                 ProxyProcess proxy =
                         new ProxyProcess(Binaries.quorate(), endpoints(cluster), List.of())) {
-            List<RegisterClient> registers = new ArrayList<>();
+            List<RegisterClient> registerClients = new ArrayList<>();
             List<Thread> workers = new ArrayList<>();
             for (int i = 1; i <= 4; i++) {
                 clients.add(proxy.client(REQUEST_TIMEOUT));
-                RegisterClient register =
+                RegisterClient registerClient =
                         new RegisterClient(i, clients.getLast(), new Random(SEED + i));
-                registers.add(register);
-                workers.add(Thread.ofVirtual().start(() -> work(register)));
+                registerClients.add(registerClient);
+                workers.add(Thread.ofVirtual().start(() -> runUntilStopped(registerClient)));
             }
             Map<WatchClient, Thread> watches = new HashMap<>();
             for (int i = 0; i < 3; i++) {
@@ -232,7 +239,7 @@ final class ProxyIT {
                 worker.join();
             }
             putLastKey(clients.getFirst());
-            verify(registers);
+            verify(registerClients);
             verify(watches);
         } finally {
             stopSignal.countDown();
@@ -246,14 +253,14 @@ final class ProxyIT {
                 .collect(Collectors.joining(","));
     }
 
-    private void work(RegisterClient register) {
+    private void runUntilStopped(RegisterClient registerClient) {
         Random delays = new Random();
-        while (!await(delays.nextInt(12))) {
-            register.runOperation();
+        while (!sleepUnlessStopped(delays.nextInt(12))) {
+            registerClient.runOperation();
         }
     }
 
-    private boolean await(long millis) {
+    private boolean sleepUnlessStopped(long millis) {
         try {
             return stopSignal.await(millis, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -264,13 +271,13 @@ final class ProxyIT {
     private void killMembers(FaultInjectingCluster cluster) {
         Random random = new Random(SEED);
         for (int i = 0; i < KILLS; i++) {
-            await(500 + random.nextInt(1000));
+            sleepUnlessStopped(500 + random.nextInt(1000));
             List<FaultInjectingCluster.Node> nodes = cluster.nodes();
             FaultInjectingCluster.Node randomNode = nodes.get(random.nextInt(nodes.size()));
             FaultInjectingCluster.Node victim =
                     i == 0 ? cluster.leader().orElse(randomNode) : randomNode;
             victim.kill();
-            await(random.nextInt(1000));
+            sleepUnlessStopped(random.nextInt(1000));
             victim.start();
             Cluster.await(() -> victim.status().isPresent(), () -> " after a kill; seed " + SEED);
         }
@@ -290,10 +297,11 @@ final class ProxyIT {
         }
     }
 
-    private static void verify(List<RegisterClient> registers) {
+    private static void verify(List<RegisterClient> registerClients) {
         Map<String, List<Operation<Input, Output>>> histories = new HashMap<>();
-        for (RegisterClient register : registers) {
-            register.histories()
+        for (RegisterClient registerClient : registerClients) {
+            registerClient
+                    .histories()
                     .forEach((key, history) ->
                             histories.computeIfAbsent(key, k -> new ArrayList<>()).addAll(history));
         }

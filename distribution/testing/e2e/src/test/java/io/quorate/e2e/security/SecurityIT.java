@@ -64,7 +64,8 @@ import java.util.stream.Stream;
 @Timeout(300)
 final class SecurityIT {
     private static final int TIMEOUT_SECONDS = 60;
-    private static final String OLD_REVISION = "etcdserver: revision of auth store is old";
+    private static final String OLD_AUTH_REVISION_ERROR =
+            "etcdserver: revision of auth store is old";
     private static final String PUT = "{\"key\":\"eA==\",\"value\":\"eA==\"}";
     private static final String TXN = "{\"success\":[{\"request_put\":" + PUT + "}]}";
 
@@ -83,7 +84,7 @@ final class SecurityIT {
                     .toList();
 
     /** RPCs that need no credentials and ignore a token. */
-    private static final Set<String> EXEMPT =
+    private static final Set<String> UNAUTHENTICATED_RPCS =
             Set.of(
                     "etcdserverpb.Auth/Authenticate",
                     "grpc.health.v1.Health/Check",
@@ -113,37 +114,39 @@ final class SecurityIT {
                         .map(MethodDescriptor::getFullMethodName)
                         .collect(Collectors.toCollection(TreeSet::new)));
         enableAuth(member);
-        String root = login(member, "root", "pw");
-        addAdmin(member, "changed", root);
-        addAdmin(member, "recreated", root);
-        String changed = login(member, "changed", "pw");
-        String recreated = login(member, "recreated", "pw");
-        List<ManagedChannel> channels = List.of(channel(member.endpoint()), proxy(member));
+        String rootToken = login(member, "root", "pw");
+        addAdmin(member, "changed", rootToken);
+        addAdmin(member, "recreated", rootToken);
+        String changedUserToken = login(member, "changed", "pw");
+        String recreatedUserToken = login(member, "recreated", "pw");
+        List<ManagedChannel> channels = List.of(channel(member.endpoint()), proxyChannel(member));
         List<Rpc<?, ?>> watches = new ArrayList<>();
         for (ManagedChannel channel : channels) {
-            watches.add(new Rpc<>(channel, WatchGrpc.getWatchMethod(), "token", changed));
+            watches.add(new Rpc<>(channel, WatchGrpc.getWatchMethod(), "token", changedUserToken));
             assertEquals("OK", watches.getLast().send());
         }
 
-        ok(member, "auth/user/changepw", account("changed", "new"), root);
-        ok(member, "auth/user/delete", "{\"name\":\"recreated\"}", root);
-        addAdmin(member, "recreated", root);
+        postExpectingOk(member, "auth/user/changepw", credentialsJson("changed", "new"), rootToken);
+        postExpectingOk(member, "auth/user/delete", "{\"name\":\"recreated\"}", rootToken);
+        addAdmin(member, "recreated", rootToken);
 
-        for (Rpc<?, ?> watch : watches) assertContains(OLD_REVISION, watch.send(), "open stream");
-        for (String token : List.of(changed, recreated)) {
+        for (Rpc<?, ?> watch : watches) {
+            assertContains(OLD_AUTH_REVISION_ERROR, watch.send(), "open stream");
+        }
+        for (String token : List.of(changedUserToken, recreatedUserToken)) {
             for (ManagedChannel channel : channels) {
                 for (MethodDescriptor<?, ?> method : RPCS) {
                     String name = method.getFullMethodName();
                     String result = new Rpc<>(channel, method, "token", token).send();
                     assertEquals(
-                            !EXEMPT.contains(name),
-                            result.contains(OLD_REVISION),
+                            !UNAUTHENTICATED_RPCS.contains(name),
+                            result.contains(OLD_AUTH_REVISION_ERROR),
                             name + ": " + result);
                 }
             }
             String authorization = "Authorization: " + token;
             for (String path : List.of("auth/user/list", "lease/grant", "maintenance/snapshot")) {
-                assertContains(OLD_REVISION, v3(member, path, "{}", token), path);
+                assertContains(OLD_AUTH_REVISION_ERROR, postV3(member, path, "{}", token), path);
             }
             for (String path : List.of("ask/support", "v3/maintenance/defragment")) {
                 String response =
@@ -154,18 +157,25 @@ final class SecurityIT {
                                 authorization,
                                 "X-Quorate-Console: 1",
                                 "Origin: http://" + member.endpoint());
-                assertContains(OLD_REVISION, response, path);
+                assertContains(OLD_AUTH_REVISION_ERROR, response, path);
             }
-            assertContains(OLD_REVISION, webSocket(member, "auth/user/list", token), "WebSocket");
+            assertContains(
+                    OLD_AUTH_REVISION_ERROR,
+                    webSocket(member, "auth/user/list", token),
+                    "WebSocket");
             assertStatus(401, http(member.clientPort(), "GET /v2/members", "", authorization));
             assertStatus(
                     500, http(member.peerPort(), "POST /members/promote/1", "", authorization));
         }
-        String fresh = login(member, "changed", "new");
-        ok(member, "kv/put", PUT, fresh);
+        String freshToken = login(member, "changed", "new");
+        postExpectingOk(member, "kv/put", PUT, freshToken);
         assertStatus(
                 404,
-                http(member.peerPort(), "POST /members/promote/1", "", "Authorization: " + fresh));
+                http(
+                        member.peerPort(),
+                        "POST /members/promote/1",
+                        "",
+                        "Authorization: " + freshToken));
     }
 
     @Test
@@ -175,7 +185,7 @@ final class SecurityIT {
         for (String name : names) {
             cluster.withMember(name, "--bcrypt-cost=4", "--election-timeout=3000");
         }
-        Member leader = cluster.start().leader();
+        Member leader = cluster.start().awaitLeader();
         Member follower =
                 names.stream()
                         .map(cluster::member)
@@ -183,44 +193,47 @@ final class SecurityIT {
                         .findFirst()
                         .orElseThrow();
         enableAuth(leader);
-        String old = login(leader, "root", "pw");
-        for (String name : names) ok(cluster.member(name), "kv/range", "{\"key\":\"eA==\"}", old);
+        String oldToken = login(leader, "root", "pw");
+        for (String name : names) {
+            postExpectingOk(cluster.member(name), "kv/range", "{\"key\":\"eA==\"}", oldToken);
+        }
 
         // The follower receives the request before it can learn of the password change.
         follower.pause();
-        ok(leader, "auth/user/changepw", account("root", "new"), old);
-        try (Socket late =
+        postExpectingOk(leader, "auth/user/changepw", credentialsJson("root", "new"), oldToken);
+        try (Socket lateRequestSocket =
                 send(
                         follower.clientPort(),
                         "POST /v3/auth/user/add",
-                        account("late", "pw"),
-                        "Authorization: " + old)) {
+                        credentialsJson("late", "pw"),
+                        "Authorization: " + oldToken)) {
             follower.resume();
-            assertFalse(response(late).startsWith("HTTP/1.1 200"));
+            assertFalse(readResponse(lateRequestSocket).startsWith("HTTP/1.1 200"));
         }
-        String replayed = login(leader, "root", "new");
-        assertFalse(ok(leader, "auth/user/list", "{}", replayed).contains("late"));
+        String replayedToken = login(leader, "root", "new");
+        assertFalse(
+                postExpectingOk(leader, "auth/user/list", "{}", replayedToken).contains("late"));
 
         follower.kill();
-        String missed = login(leader, "root", "new");
+        String missedToken = login(leader, "root", "new");
         follower.start();
-        for (String token : List.of(old, replayed, missed)) {
-            assertContains("invalid auth token", v3(follower, "kv/put", PUT, token), token);
+        for (String token : List.of(oldToken, replayedToken, missedToken)) {
+            assertContains("invalid auth token", postV3(follower, "kv/put", PUT, token), token);
         }
-        String fresh = login(leader, "root", "new");
-        for (String name : names) ok(cluster.member(name), "kv/put", PUT, fresh);
+        String freshToken = login(leader, "root", "new");
+        for (String name : names) postExpectingOk(cluster.member(name), "kv/put", PUT, freshToken);
     }
 
     @Test
     void unlistedOriginsChangeNothingAndEndpointsShowNoSecrets() throws Exception {
         String secret = "sesame";
-        int metrics = Member.freePort();
+        int metricsPort = Member.freePort();
         Member member =
                 members.create(
                                 "m",
                                 Binaries.quorate(),
                                 "--discovery-service-path=/discovery",
-                                "--listen-metrics-urls=http://127.0.0.1:" + metrics,
+                                "--listen-metrics-urls=http://127.0.0.1:" + metricsPort,
                                 "--log-level=debug",
                                 "--discovery-password",
                                 secret,
@@ -236,8 +249,8 @@ final class SecurityIT {
         for (String origin : List.of("http://other.example", "null", "http://127.0.0.1:1", "*")) {
             assertForbidden(member, "Origin: " + origin);
         }
-        String rebound = "other.example:" + port;
-        assertForbidden(member, "Origin: http://" + rebound, "Host: " + rebound);
+        String rebindingHost = "other.example:" + port;
+        assertForbidden(member, "Origin: http://" + rebindingHost, "Host: " + rebindingHost);
         assertStatus(403, http(port, "GET /discovery/new", "", "Sec-Fetch-Site: cross-site"));
         assertStatus(
                 403,
@@ -247,20 +260,27 @@ final class SecurityIT {
                         "",
                         "User-Agent: Mozilla/5.0",
                         "Accept-Language: en"));
-        for (ManagedChannel channel : List.of(channel(member.endpoint()), proxy(member))) {
+        for (ManagedChannel channel : List.of(channel(member.endpoint()), proxyChannel(member))) {
             for (MethodDescriptor<?, ?> method : RPCS) {
                 String result = new Rpc<>(channel, method, "origin", "http://other.example").send();
                 assertContains("this origin", result, method.getFullMethodName());
             }
         }
-        assertStatus(404, http(metrics, "POST /v3/kv/put", PUT, "Origin: null"));
+        assertStatus(404, http(metricsPort, "POST /v3/kv/put", PUT, "Origin: null"));
         assertStatus(200, http(port, "GET /health", "", "Origin: http://other.example"));
         assertEquals(before, stateOf(member));
 
-        String own = "Origin: http://" + member.endpoint();
+        String sameOriginHeader = "Origin: http://" + member.endpoint();
         assertStatus(200, http(port, "POST /v3/kv/put", PUT));
-        assertStatus(200, http(port, "POST /v3/kv/put", PUT, own));
-        assertStatus(200, http(port, "POST /console/v3/kv/txn", TXN, own, "X-Quorate-Console: 1"));
+        assertStatus(200, http(port, "POST /v3/kv/put", PUT, sameOriginHeader));
+        assertStatus(
+                200,
+                http(
+                        port,
+                        "POST /console/v3/kv/txn",
+                        TXN,
+                        sameOriginHeader,
+                        "X-Quorate-Console: 1"));
         assertStatus(200, http(port, "GET /discovery/new", ""));
         assertNotEquals(before, stateOf(member));
 
@@ -270,14 +290,14 @@ final class SecurityIT {
                 List.of(
                         vars,
                         http(port, "GET /metrics", ""),
-                        http(metrics, "GET /metrics", ""),
+                        http(metricsPort, "GET /metrics", ""),
                         http(port, "GET /v2/members", ""),
                         http(member.peerPort(), "GET /members", ""),
                         http(
                                 port,
                                 "POST /console/ask/support",
                                 "{}",
-                                own,
+                                sameOriginHeader,
                                 "X-Quorate-Console: 1"))) {
             assertStatus(200, response);
             assertFalse(
@@ -296,11 +316,11 @@ final class SecurityIT {
                         "--cors=https://ui.example:443",
                         "--host-whitelist=127.0.0.1,db.example");
         int port = member.clientPort();
-        String listed = "Origin: https://ui.example";
-        String response = http(port, "POST /v3/kv/put", PUT, listed);
+        String allowedOriginHeader = "Origin: https://ui.example";
+        String response = http(port, "POST /v3/kv/put", PUT, allowedOriginHeader);
         assertStatus(200, response);
         assertContains("Access-Control-Allow-Origin: https://ui.example\r\n", response, "CORS");
-        assertStatus(201, http(port, "PUT /v2/keys/a?value=1", "", listed));
+        assertStatus(201, http(port, "PUT /v2/keys/a?value=1", "", allowedOriginHeader));
         assertEquals(
                 "OK",
                 new Rpc<>(
@@ -322,7 +342,13 @@ final class SecurityIT {
             assertStatus(403, http(port, "POST /v3/kv/put", PUT, "Origin: " + similar));
         }
         assertStatus(
-                403, http(port, "POST /console/v3/kv/txn", TXN, listed, "X-Quorate-Console: 1"));
+                403,
+                http(
+                        port,
+                        "POST /console/v3/kv/txn",
+                        TXN,
+                        allowedOriginHeader,
+                        "X-Quorate-Console: 1"));
     }
 
     @Test
@@ -359,10 +385,10 @@ final class SecurityIT {
                             port,
                             request,
                             body,
-                            with(headers, "Content-Type: text/plain", "X-Quorate-Console: 1")));
+                            concat(headers, "Content-Type: text/plain", "X-Quorate-Console: 1")));
         }
         String[] handshake =
-                with(
+                concat(
                         headers,
                         "Connection: Upgrade",
                         "Upgrade: websocket",
@@ -376,10 +402,10 @@ final class SecurityIT {
         }
     }
 
-    /** The v3 revision and the v2 index. */
+    /** Returns the v3 revision and the v2 index. */
     private static String stateOf(Member member) throws IOException {
         String both =
-                ok(member, "kv/range", "{\"key\":\"eA==\"}", "")
+                postExpectingOk(member, "kv/range", "{\"key\":\"eA==\"}", "")
                         + http(member.clientPort(), "GET /v2/keys/", "");
         List<String> found =
                 Pattern.compile("(?i)\"revision\":\"\\d+|X-Etcd-Index: \\d+")
@@ -391,7 +417,9 @@ final class SecurityIT {
         return found.toString();
     }
 
-    /** A member has metrics for every RPC that it serves. */
+    /**
+     * Returns the RPCs that a member serves. They are read from its metrics, which list every one.
+     */
     private static Set<String> servedRpcs(Member member) throws IOException {
         return Pattern.compile(
                         "grpc_server_started_total\\{grpc_method=\"(\\w+)\",grpc_service=\"([\\w.]+)\"")
@@ -418,7 +446,7 @@ final class SecurityIT {
     /**
      * Starts a proxy without an advertised URL, because it would otherwise serve MemberList itself.
      */
-    private ManagedChannel proxy(Member member) {
+    private ManagedChannel proxyChannel(Member member) {
         var proxy =
                 new ProxyProcess(
                         Binaries.quorate(), member.endpoint(), List.of("--advertise-client-url="));
@@ -427,12 +455,16 @@ final class SecurityIT {
     }
 
     /** An RPC of any type, with one metadata entry. */
-    private static final class Rpc<Q, A> extends ClientCall.Listener<A> {
-        private final MethodDescriptor<Q, A> method;
-        private final ClientCall<Q, A> call;
+    private static final class Rpc<ReqT, RespT> extends ClientCall.Listener<RespT> {
+        private final MethodDescriptor<ReqT, RespT> method;
+        private final ClientCall<ReqT, RespT> call;
         private final BlockingQueue<String> results = new LinkedBlockingQueue<>();
 
-        Rpc(ManagedChannel channel, MethodDescriptor<Q, A> method, String name, String value) {
+        Rpc(
+                ManagedChannel channel,
+                MethodDescriptor<ReqT, RespT> method,
+                String name,
+                String value) {
             this.method = method;
             this.call = channel.newCall(method, CallOptions.DEFAULT);
             var metadata = new Metadata();
@@ -444,14 +476,15 @@ final class SecurityIT {
         /** Sends a well-formed request; returns "OK" or why it was rejected. */
         String send() throws InterruptedException {
             var marshaller =
-                    (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
-            Message request = wellFormed(((Message) marshaller.getMessagePrototype()).toBuilder());
+                    (MethodDescriptor.PrototypeMarshaller<ReqT>) method.getRequestMarshaller();
+            Message request =
+                    fillRequiredFields(((Message) marshaller.getMessagePrototype()).toBuilder());
             call.sendMessage(marshaller.getMessageClass().cast(request));
             if (method.getType().clientSendsOneMessage()) call.halfClose();
             return String.valueOf(results.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
         }
 
-        private static Message wellFormed(Message.Builder request) {
+        private static Message fillRequiredFields(Message.Builder request) {
             for (FieldDescriptor field : request.getDescriptorForType().getFields()) {
                 switch (field.getName()) {
                     case "key", "name", "user", "role" ->
@@ -462,7 +495,8 @@ final class SecurityIT {
                                             : "x");
                     case "peerURLs" -> request.addRepeatedField(field, "http://127.0.0.1:9");
                     case "leader", "create_request", "perm" ->
-                            request.setField(field, wellFormed(request.newBuilderForField(field)));
+                            request.setField(
+                                    field, fillRequiredFields(request.newBuilderForField(field)));
                     default -> {}
                 }
             }
@@ -470,7 +504,7 @@ final class SecurityIT {
         }
 
         @Override
-        public void onMessage(A response) {
+        public void onMessage(RespT response) {
             results.add(
                     response instanceof WatchResponse watch && watch.getCanceled()
                             ? watch.getCancelReason()
@@ -486,33 +520,34 @@ final class SecurityIT {
     // ---- HTTP
 
     private static void enableAuth(Member member) throws IOException {
-        ok(member, "auth/role/add", "{\"name\":\"root\"}", "");
+        postExpectingOk(member, "auth/role/add", "{\"name\":\"root\"}", "");
         addAdmin(member, "root", "");
-        ok(member, "auth/enable", "{}", "");
+        postExpectingOk(member, "auth/enable", "{}", "");
     }
 
     private static void addAdmin(Member member, String name, String token) throws IOException {
-        ok(member, "auth/user/add", account(name, "pw"), token);
-        ok(member, "auth/user/grant", "{\"user\":\"" + name + "\",\"role\":\"root\"}", token);
+        postExpectingOk(member, "auth/user/add", credentialsJson(name, "pw"), token);
+        postExpectingOk(
+                member, "auth/user/grant", "{\"user\":\"" + name + "\",\"role\":\"root\"}", token);
     }
 
-    private static String account(String name, String password) {
+    private static String credentialsJson(String name, String password) {
         return "{\"name\":\"%s\",\"password\":\"%s\"}".formatted(name, password);
     }
 
     private static String login(Member member, String name, String password) throws IOException {
-        return ok(member, "auth/authenticate", account(name, password), "")
+        return postExpectingOk(member, "auth/authenticate", credentialsJson(name, password), "")
                 .replaceAll("(?s).*\"token\": ?\"([^\"]*)\".*", "$1");
     }
 
-    private static String ok(Member member, String path, String body, String token)
+    private static String postExpectingOk(Member member, String path, String body, String token)
             throws IOException {
-        String response = v3(member, path, body, token);
+        String response = postV3(member, path, body, token);
         assertStatus(200, response);
         return response;
     }
 
-    private static String v3(Member member, String path, String body, String token)
+    private static String postV3(Member member, String path, String body, String token)
             throws IOException {
         String[] headers =
                 token.isEmpty() ? new String[0] : new String[] {"Authorization: " + token};
@@ -556,7 +591,7 @@ final class SecurityIT {
     private static String http(int port, String request, String body, String... headers)
             throws IOException {
         try (Socket socket = send(port, request, body, headers)) {
-            return response(socket);
+            return readResponse(socket);
         }
     }
 
@@ -574,11 +609,11 @@ final class SecurityIT {
         return socket;
     }
 
-    private static String response(Socket socket) throws IOException {
+    private static String readResponse(Socket socket) throws IOException {
         return new String(socket.getInputStream().readAllBytes(), UTF_8);
     }
 
-    private static String[] with(String[] headers, String... more) {
+    private static String[] concat(String[] headers, String... more) {
         return Stream.concat(Stream.of(headers), Stream.of(more)).toArray(String[]::new);
     }
 

@@ -56,7 +56,7 @@ final class TlsIT {
         trusted.issue("client");
         Certificates untrusted = new Certificates(members.newDirectory("theirs"));
         untrusted.issue("stranger");
-        String[] flags = flags(trusted, "server", transport);
+        String[] flags = tlsFlags(trusted, "server", transport);
         Cluster cluster =
                 new Cluster(members, Binaries.quorate())
                         .withTls(
@@ -72,15 +72,15 @@ final class TlsIT {
             assertEquals("value", cluster.get(cluster.member(name), "key"));
         }
         Exec.Result status = cluster.etcdctl("endpoint", "status", "--cluster", "-w", "table");
-        assertEquals(3, count("https://127.0.0.1", status.stdout()), status::stderr);
+        assertEquals(3, countOccurrences("https://127.0.0.1", status.stdout()), status::stderr);
 
         Member a = cluster.member("a");
-        String trust = "--cacert=" + trusted.ca();
-        assertClientRejected(a, "https://", trust);
+        String caFlag = "--cacert=" + trusted.ca();
+        assertClientRejected(a, "https://", caFlag);
         assertClientRejected(
                 a,
                 "https://",
-                trust,
+                caFlag,
                 "--cert=" + untrusted.certificate("stranger"),
                 "--key=" + untrusted.key("stranger"));
         assertClientRejected(a, "https://", "--cacert=" + untrusted.ca());
@@ -93,7 +93,7 @@ final class TlsIT {
         // A member with a certificate from another CA is rejected and cannot fetch cluster
         // information.
         Member untrustedMember =
-                members.create("d", Binaries.quorate(), flags(untrusted, "stranger", transport))
+                members.create("d", Binaries.quorate(), tlsFlags(untrusted, "stranger", transport))
                         .asClusterMember()
                         .withTls();
         untrustedMember
@@ -109,19 +109,22 @@ final class TlsIT {
         a.awaitLog("rejected connection on peer endpoint");
 
         // A member without TLS is also rejected, and logs how to fix its configuration.
-        Member plain =
+        Member plaintextMember =
                 members.create("e", Binaries.quorate(), "--transport=" + transport)
                         .asClusterMember();
         String plaintextUrl = a.peerUrl().replace("https", "http");
-        plain.addFlags(
-                "--name", "e", "--initial-cluster", "a=" + plaintextUrl + ",e=" + plain.peerUrl());
+        plaintextMember.addFlags(
+                "--name",
+                "e",
+                "--initial-cluster",
+                "a=" + plaintextUrl + ",e=" + plaintextMember.peerUrl());
         CompletableFuture<String> mismatchLogged =
-                plain.whenLogged("responded with TLS; use https");
-        plain.launch();
-        plain.await(mismatchLogged);
+                plaintextMember.whenLogged("responded with TLS; use https");
+        plaintextMember.launch();
+        plaintextMember.await(mismatchLogged);
     }
 
-    /** A common mistake: a peer certificate also needs the clientAuth usage. */
+    /** Covers a common mistake: a peer certificate that lacks the clientAuth extended key usage. */
     @ParameterizedTest
     @ValueSource(strings = {"tcp", "http2"})
     @Tag("TL-20")
@@ -129,15 +132,15 @@ final class TlsIT {
         Certificates trusted = new Certificates(members.newDirectory("ours"));
         trusted.issue("good");
         trusted.issue("narrow", "CN=narrow", "serverAuth");
-        Member a = members.create("a", Binaries.quorate(), flags(trusted, "good", transport));
-        Member b = members.create("b", Binaries.quorate(), flags(trusted, "narrow", transport));
-        String cluster = "a=" + a.asClusterMember().withTls().peerUrl();
-        cluster += ",b=" + b.asClusterMember().withTls().peerUrl();
+        Member a = members.create("a", Binaries.quorate(), tlsFlags(trusted, "good", transport));
+        Member b = members.create("b", Binaries.quorate(), tlsFlags(trusted, "narrow", transport));
+        String initialCluster = "a=" + a.asClusterMember().withTls().peerUrl();
+        initialCluster += ",b=" + b.asClusterMember().withTls().peerUrl();
         CompletableFuture<String> serverLogged =
                 a.whenLogged("x509: certificate specifies an incompatible");
         CompletableFuture<String> clientLogged = b.whenLogged("rejected this member's certificate");
         for (Member member : List.of(a, b)) {
-            member.addFlags("--name", member.name(), "--initial-cluster", cluster).launch();
+            member.addFlags("--name", member.name(), "--initial-cluster", initialCluster).launch();
         }
         a.await(serverLogged);
         assertTrue(serverLogged.join().contains("CN=narrow"), serverLogged::join);
@@ -203,9 +206,9 @@ final class TlsIT {
     void certificateCommonNameAuthenticatesUser() throws Exception {
         Certificates trusted = new Certificates(members.newDirectory("ours"));
         for (String name : List.of("server", "root", "alice", "nobody")) trusted.issue(name);
-        Path audit = members.newDirectory("audit").resolve("audit.log");
-        List<String> flags = new ArrayList<>(List.of(flags(trusted, "server", "tcp")));
-        flags.add("--audit-log=" + audit);
+        Path auditFile = members.newDirectory("audit").resolve("audit.log");
+        List<String> flags = new ArrayList<>(List.of(tlsFlags(trusted, "server", "tcp")));
+        flags.add("--audit-log=" + auditFile);
         Cluster cluster =
                 new Cluster(members, Binaries.quorate())
                         .withTls()
@@ -252,7 +255,7 @@ final class TlsIT {
                 "third",
                 "--user=root:wrong");
         member.stop();
-        String auditLog = Files.readString(audit);
+        String auditLog = Files.readString(auditFile);
         assertTrue(auditLog.contains("\"user\":\"alice\",\"certificate\":\"alice\""), auditLog);
         // The password takes precedence, but the certificate is still audited.
         assertTrue(auditLog.contains("\"user\":\"root\",\"certificate\":\"alice\""), auditLog);
@@ -288,11 +291,11 @@ final class TlsIT {
             Cluster cluster,
             Member member,
             String... args) {
-        List<String> all = new ArrayList<>(List.of(args));
-        all.add("--cacert=" + certificates.ca());
-        all.add("--cert=" + certificates.certificate(name));
-        all.add("--key=" + certificates.key(name));
-        return cluster.etcdctlAt(member, all.toArray(String[]::new));
+        List<String> allArgs = new ArrayList<>(List.of(args));
+        allArgs.add("--cacert=" + certificates.ca());
+        allArgs.add("--cert=" + certificates.certificate(name));
+        allArgs.add("--key=" + certificates.key(name));
+        return cluster.etcdctlAt(member, allArgs.toArray(String[]::new));
     }
 
     /**
@@ -324,23 +327,23 @@ final class TlsIT {
             transcripts.add(transcript);
             String root = "{\"name\":\"root\",\"password\":\"pw\"}";
             String put = "{\"key\":\"aw==\"}";
-            transcript.add(json("alice", certificates, member, "kv/put", put));
-            json("alice", certificates, member, "auth/user/add", root);
-            json("alice", certificates, member, "auth/role/add", "{\"name\":\"root\"}");
-            json(
+            transcript.add(postJson("alice", certificates, member, "kv/put", put));
+            postJson("alice", certificates, member, "auth/user/add", root);
+            postJson("alice", certificates, member, "auth/role/add", "{\"name\":\"root\"}");
+            postJson(
                     "alice",
                     certificates,
                     member,
                     "auth/user/grant",
                     "{\"user\":\"root\",\"role\":\"root\"}");
-            transcript.add(json("alice", certificates, member, "auth/enable", "{}"));
-            transcript.add(json("alice", certificates, member, "auth/authenticate", root));
-            transcript.add(json("nameless", certificates, member, "kv/put", put));
+            transcript.add(postJson("alice", certificates, member, "auth/enable", "{}"));
+            transcript.add(postJson("alice", certificates, member, "auth/authenticate", root));
+            transcript.add(postJson("nameless", certificates, member, "kv/put", put));
             String token =
-                    json("nameless", certificates, member, "auth/authenticate", root)
+                    postJson("nameless", certificates, member, "auth/authenticate", root)
                             .replaceAll("(?s).*\"token\": ?\"([^\"]*)\".*", "$1");
             transcript.add(
-                    json(
+                    postJson(
                             "nameless",
                             certificates,
                             member,
@@ -357,11 +360,11 @@ final class TlsIT {
                 transcripts::toString);
     }
 
-    private static String json(
+    private static String postJson(
             String name,
             Certificates certificates,
             Member member,
-            String call,
+            String path,
             String body,
             String... headers) {
         List<String> command = new ArrayList<>(List.of("curl", "-s", "-d", body));
@@ -369,11 +372,11 @@ final class TlsIT {
         command.addAll(
                 List.of("--cert", certificates.certificate(name), "--key", certificates.key(name)));
         for (String header : headers) command.addAll(List.of("-H", header));
-        command.add(member.endpoint() + "/v3/" + call);
+        command.add(member.endpoint() + "/v3/" + path);
         return Exec.run(command, Map.of(), "").stdout();
     }
 
-    private static String[] flags(Certificates authority, String name, String transport) {
+    private static String[] tlsFlags(Certificates authority, String name, String transport) {
         String certificate = authority.certificate(name);
         return new String[] {
             "--transport=" + transport,
@@ -401,8 +404,8 @@ final class TlsIT {
         assertEquals("", result.stdout());
     }
 
-    private static int count(String text, String in) {
-        Matcher matcher = Pattern.compile(Pattern.quote(text)).matcher(in);
+    private static int countOccurrences(String substring, String text) {
+        Matcher matcher = Pattern.compile(Pattern.quote(substring)).matcher(text);
         int count = 0;
         while (matcher.find()) count++;
         return count;
@@ -437,11 +440,13 @@ final class TlsIT {
                         "key");
         assertEquals("key\nvalue\n", Exec.run(get, Map.of(), "").stdout());
         Path fixtures = a.dataDir().resolve("fixtures/client");
-        byte[] generated = Files.readAllBytes(fixtures.resolve("cert.pem"));
+        byte[] generatedCertificate = Files.readAllBytes(fixtures.resolve("cert.pem"));
         a.stop();
         a.start();
-        assertTrue(Arrays.equals(generated, Files.readAllBytes(fixtures.resolve("cert.pem"))));
-        List<String> trusting =
+        assertTrue(
+                Arrays.equals(
+                        generatedCertificate, Files.readAllBytes(fixtures.resolve("cert.pem"))));
+        List<String> getCommand =
                 List.of(
                         Binaries.etcdctl37().toString(),
                         "--endpoints=" + a.endpoint(),
@@ -450,7 +455,7 @@ final class TlsIT {
                         "get",
                         "key",
                         "--print-value-only");
-        assertEquals("value", Exec.run(trusting, Map.of(), "").stdout().strip());
+        assertEquals("value", Exec.run(getCommand, Map.of(), "").stdout().strip());
         Certificates renewed = new Certificates(members.newDirectory("renewed"));
         renewed.issue("server");
         Files.copy(
@@ -461,9 +466,9 @@ final class TlsIT {
                 Path.of(renewed.key("server")),
                 fixtures.resolve("key.pem"),
                 StandardCopyOption.REPLACE_EXISTING);
-        List<String> withNewTrust = new ArrayList<>(trusting);
-        withNewTrust.set(2, "--cacert=" + renewed.ca());
-        Exec.Result result = Exec.run(withNewTrust, Map.of(), "");
+        List<String> getWithNewCa = new ArrayList<>(getCommand);
+        getWithNewCa.set(2, "--cacert=" + renewed.ca());
+        Exec.Result result = Exec.run(getWithNewCa, Map.of(), "");
         assertEquals("value", result.stdout().strip(), () -> result.stderr() + a.diagnostics());
     }
 }

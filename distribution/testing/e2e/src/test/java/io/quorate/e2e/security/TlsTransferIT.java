@@ -24,7 +24,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** No byte is lost on a TLS client connection: not the first write, and not at a key update. */
+/**
+ * Tests that a TLS client connection loses no data, either in the client's first write or during a
+ * TLS key update.
+ */
 @Timeout(300)
 final class TlsTransferIT {
     /** About 1 MB, far above the 64 KiB that a client may send before the server's SETTINGS. */
@@ -40,7 +43,8 @@ final class TlsTransferIT {
 
     @Test
     void grpcOnlyPortTransfersLargeValuesForTheCertificateUser() throws Exception {
-        create().addFlags("--listen-client-http-urls=https://127.0.0.1:" + Member.freePort())
+        createMember()
+                .addFlags("--listen-client-http-urls=https://127.0.0.1:" + Member.freePort())
                 .start();
         assertRoundTrip();
         etcdctl("", "user", "add", "root", "--no-password");
@@ -52,25 +56,31 @@ final class TlsTransferIT {
 
     /** A reverse DNS lookup would delay every handshake; here it would log "localhost". */
     private void assertNoReverseLookup() throws IOException {
-        try (Socket plain = new Socket("127.0.0.1", member.clientPort())) {
-            plain.getOutputStream().write("GET / HTTP/1.1\r\n".getBytes(StandardCharsets.US_ASCII));
-            member.awaitLog("\"remote-addr\":\"127.0.0.1:" + plain.getLocalPort() + '"');
+        try (Socket plaintextSocket = new Socket("127.0.0.1", member.clientPort())) {
+            plaintextSocket
+                    .getOutputStream()
+                    .write("GET / HTTP/1.1\r\n".getBytes(StandardCharsets.US_ASCII));
+            member.awaitLog("\"remote-addr\":\"127.0.0.1:" + plaintextSocket.getLocalPort() + '"');
         }
     }
 
-    /** The JDK updates its keys every 128 GiB by default; this member does every 128 KiB. */
+    /**
+     * By default the JDK updates its TLS keys every 128 GiB. This test lowers the limit to 128 KiB.
+     */
     @Test
     void responsesSurviveKeyUpdates() throws Exception {
-        Path security = members.newDirectory("security").resolve("java.security");
+        Path securityFile = members.newDirectory("security").resolve("java.security");
         Files.writeString(
-                security,
+                securityFile,
                 "jdk.tls.keyLimits=AES/GCM/NoPadding KeyUpdate 2^17,"
                         + " ChaCha20-Poly1305 KeyUpdate 2^17\n");
-        create().withEnv("QUORATE_JAVA_OPTS", "-Djava.security.properties=" + security).start();
+        createMember()
+                .withEnv("QUORATE_JAVA_OPTS", "-Djava.security.properties=" + securityFile)
+                .start();
         assertRoundTrip();
     }
 
-    private Member create() throws Exception {
+    private Member createMember() throws Exception {
         certificates = new Certificates(members.newDirectory("certificates"));
         certificates.issue("root");
         member =
@@ -84,8 +94,10 @@ final class TlsTransferIT {
 
     private void assertRoundTrip() {
         etcdctl(VALUE, "put", "key");
-        String read = etcdctl("", "get", "key", "--print-value-only").strip();
-        assertTrue(VALUE.equals(read), "read " + read.length() + " of " + VALUE.length());
+        String actualValue = etcdctl("", "get", "key", "--print-value-only").strip();
+        assertTrue(
+                VALUE.equals(actualValue),
+                "read " + actualValue.length() + " of " + VALUE.length());
     }
 
     private String etcdctl(String stdin, String... arguments) {

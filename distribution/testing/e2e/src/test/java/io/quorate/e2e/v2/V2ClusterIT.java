@@ -31,9 +31,9 @@ final class V2ClusterIT {
                 new Cluster(members, Binaries.quorate()).withMember("a").withMember("b").start();
         // Retry, because the leader may change at any time.
         cluster.await(() -> {
-            String follower = cluster.otherThan(cluster.leader()).endpoint();
-            return curl(follower + "/v2/keys/q", "-d", "value=1").endsWith(" 201")
-                    && curl(follower + "/v2/stats/leader")
+            String followerUrl = cluster.otherThan(cluster.awaitLeader()).endpoint();
+            return curl(followerUrl + "/v2/keys/q", "-d", "value=1").endsWith(" 201")
+                    && curl(followerUrl + "/v2/stats/leader")
                             .equals("{\"message\":\"not current leader\"} 403");
         });
     }
@@ -52,18 +52,18 @@ final class V2ClusterIT {
                         .addFlags("--trusted-ca-file=" + certificates.ca())
                         .withTls();
         member.start();
-        String api = member.endpoint() + "/v2";
+        String baseUrl = member.endpoint() + "/v2";
         assertEquals(
                 201,
                 put(
                         certificates,
                         "root",
-                        api + "/auth/users/root",
+                        baseUrl + "/auth/users/root",
                         "{\"user\":\"root\",\"password\":\"p\"}"));
-        assertEquals(200, put(certificates, "root", api + "/auth/enable", ""));
+        assertEquals(200, put(certificates, "root", baseUrl + "/auth/enable", ""));
         for (String key : List.of("/keys/plain", "/keys/with%20escape")) {
-            assertEquals(401, put(certificates, "other", api + key, "value=1"));
-            assertEquals(201, put(certificates, "root", api + key, "value=1"));
+            assertEquals(401, put(certificates, "other", baseUrl + key, "value=1"));
+            assertEquals(201, put(certificates, "root", baseUrl + key, "value=1"));
         }
     }
 

@@ -33,10 +33,10 @@ import java.util.regex.Pattern;
 @Timeout(3600)
 final class V2DifferentialIT {
     private static final int REQUESTS = Integer.getInteger("v2.requests", 4000);
-    private static final int CHECKPOINT_EVERY = 250;
-    private static final int EXPIRY_EVERY = 2000;
+    private static final int CHECKPOINT_INTERVAL = 250;
+    private static final int EXPIRY_INTERVAL = 2000;
     private static final int HISTORY_SIZE = 12;
-    private static final Pattern CODE = Pattern.compile("\"errorCode\":(\\d+)");
+    private static final Pattern ERROR_CODE = Pattern.compile("\"errorCode\":(\\d+)");
     private static final int MAX_DIFFERENCES = Integer.getInteger("v2.differences", 5);
 
     /** Both servers advertise this URL so that they derive the same IDs. It is never dialed. */
@@ -46,7 +46,7 @@ final class V2DifferentialIT {
 
     private final long seed = Long.getLong("seed", System.nanoTime());
     private final V2RequestGenerator generator = new V2RequestGenerator(seed);
-    private final Deque<String> recent = new ArrayDeque<>();
+    private final Deque<String> recentExchanges = new ArrayDeque<>();
     private final List<String> differences = new ArrayList<>();
     private final List<WatchPair> watches = new ArrayList<>();
 
@@ -58,7 +58,7 @@ final class V2DifferentialIT {
 
     private Server etcd;
     private Server quorate;
-    private long index;
+    private long lastIndex;
 
     /** A server and a connection to it. */
     private static final class Server {
@@ -92,10 +92,14 @@ final class V2DifferentialIT {
 
     /** The same watch on both servers. */
     private record WatchPair(
-            V2Request request, String path, long waitIndex, V2Watch real, V2Watch ours) {
+            V2Request request,
+            String path,
+            long waitIndex,
+            V2Watch etcdWatch,
+            V2Watch quorateWatch) {
         void close() throws IOException {
-            real.close();
-            ours.close();
+            etcdWatch.close();
+            quorateWatch.close();
         }
     }
 
@@ -170,8 +174,8 @@ final class V2DifferentialIT {
         for (int i = 1; i <= REQUESTS; i++) {
             compare(generator.next());
             if (generator.oneIn(25)) startWatches();
-            if (i % CHECKPOINT_EVERY == 0) checkpoint(i);
-            if (i % EXPIRY_EVERY == 0) compareExpiry();
+            if (i % CHECKPOINT_INTERVAL == 0) checkpoint(i);
+            if (i % EXPIRY_INTERVAL == 0) compareExpiry();
         }
         assertNoDifferences();
         System.out.println(
@@ -202,27 +206,27 @@ final class V2DifferentialIT {
         quorate.send(request);
         V2Response expected = etcd.receive(request);
         V2Response actual = quorate.receive(request);
-        remember(request, expected.text());
+        recordExchange(request, expected.text());
         if (!actual.matches(expected)) recordDifference(expected.toString(), actual.toString());
         generator.observe(request, expected);
-        index = Math.max(index, expected.index());
+        lastIndex = Math.max(lastIndex, expected.index());
         return expected;
     }
 
-    private void remember(V2Request request, String response) {
-        Matcher code = CODE.matcher(response);
+    private void recordExchange(V2Request request, String response) {
+        Matcher code = ERROR_CODE.matcher(response);
         String kind = request.method() + " " + response.split(" ", 2)[0];
         outcomeCounts.merge(kind + (code.find() ? " " + code.group(1) : ""), 1, Integer::sum);
-        recent.addLast(truncate(request.toString()) + "\n    -> " + truncate(response));
-        if (recent.size() > HISTORY_SIZE) recent.removeFirst();
+        recentExchanges.addLast(truncate(request.toString()) + "\n    -> " + truncate(response));
+        if (recentExchanges.size() > HISTORY_SIZE) recentExchanges.removeFirst();
     }
 
     /** Collects several differences before failing, because one often explains the next. */
     private void recordDifference(String expected, String actual) {
         differences.add(
                 "%s%nexpected: %s%nactual:   %s"
-                        .formatted(String.join("\n", recent), expected, actual));
-        recent.clear();
+                        .formatted(String.join("\n", recentExchanges), expected, actual));
+        recentExchanges.clear();
         if (differences.size() == MAX_DIFFERENCES) assertNoDifferences();
     }
 
@@ -246,17 +250,19 @@ final class V2DifferentialIT {
         boolean recursive = root || generator.oneIn(2);
         String path = root ? "/" : generator.simplePath();
         // In etcd, a streaming watch that starts in the past ends after its first event.
-        long waitIndex = stream ? 0 : generator.waitIndex(index);
+        long waitIndex = stream ? 0 : generator.waitIndex(lastIndex);
         V2Request request =
                 V2Request.get(
                         path,
                         "wait=true&stream=%s&recursive=%s&waitIndex=%d"
                                 .formatted(stream, recursive, waitIndex));
-        V2Watch first = new V2Watch(etcd.member, request, endMarker(path));
-        V2Watch second = new V2Watch(quorate.member, request, endMarker(path));
-        watches.add(new WatchPair(request, path, waitIndex, first, second));
-        remember(request, first.head);
-        if (!first.head.equals(second.head)) recordDifference(first.head, second.head);
+        V2Watch etcdWatch = new V2Watch(etcd.member, request, endMarker(path));
+        V2Watch quorateWatch = new V2Watch(quorate.member, request, endMarker(path));
+        watches.add(new WatchPair(request, path, waitIndex, etcdWatch, quorateWatch));
+        recordExchange(request, etcdWatch.head);
+        if (!etcdWatch.head.equals(quorateWatch.head)) {
+            recordDifference(etcdWatch.head, quorateWatch.head);
+        }
     }
 
     private static String endMarker(String path) {
@@ -267,24 +273,26 @@ final class V2DifferentialIT {
      * Triggers every pending watch, then compares the events, the contents and the statistics of
      * both servers.
      */
-    private void checkpoint(int done) throws Exception {
+    private void checkpoint(int requestCount) throws Exception {
         for (WatchPair watch : watches) {
-            String top = watch.path.replaceAll("(?<=.)/.*", "");
-            if (!top.equals("/")) compare(V2Request.delete(top, "recursive=true"));
+            String topLevelPath = watch.path.replaceAll("(?<=.)/.*", "");
+            if (!topLevelPath.equals("/")) {
+                compare(V2Request.delete(topLevelPath, "recursive=true"));
+            }
             String key = watch.path.equals("/") ? "/last" : watch.path;
             do {
                 compare(V2Request.put(key, "value=" + endMarker(watch.path).replace("\"", "")));
-            } while (index < watch.waitIndex);
+            } while (lastIndex < watch.waitIndex);
         }
         for (WatchPair watch : watches) {
-            List<V2Response> expected = events(watch.request, watch.real);
-            List<V2Response> actual = events(watch.request, watch.ours);
+            List<V2Response> expected = events(watch.request, watch.etcdWatch);
+            List<V2Response> actual = events(watch.request, watch.quorateWatch);
             boolean same = expected.size() == actual.size();
             for (int i = 0; same && i < expected.size(); i++) {
                 same = expected.get(i).matches(actual.get(i));
             }
             if (!same) {
-                remember(watch.request, "");
+                recordExchange(watch.request, "");
                 recordDifference(expected.toString(), actual.toString());
             }
             outcomeCounts.merge("events", expected.size(), Integer::sum);
@@ -301,9 +309,9 @@ final class V2DifferentialIT {
      * Omits the per-operation counters, because etcd counts some rejected requests as successful.
      */
     private static String storeStats(Server server) throws IOException {
-        V2Request store = new V2Request("GET", "/v2/stats/store", "", "");
-        server.send(store);
-        return server.receive(store).text().replaceAll("\\{.*(?=\"expireCount\")", "");
+        V2Request request = new V2Request("GET", "/v2/stats/store", "", "");
+        server.send(request);
+        return server.receive(request).text().replaceAll("\\{.*(?=\"expireCount\")", "");
     }
 
     private static List<V2Response> events(V2Request request, V2Watch watch) throws Exception {
@@ -315,8 +323,8 @@ final class V2DifferentialIT {
         compare(V2Request.delete("/a", "recursive=true"));
         compare(V2Request.put("/a/b/c", "value=1"));
         compare(V2Request.put("/a/f", "value=1&ttl=1"));
-        compare(V2Request.get("/a", "recursive=true&wait=true&waitIndex=" + (index + 1)));
+        compare(V2Request.get("/a", "recursive=true&wait=true&waitIndex=" + (lastIndex + 1)));
         compare(V2Request.put("/a/b", "dir=true&prevExist=true&ttl=1"));
-        compare(V2Request.get("/a/b/c", "wait=true&waitIndex=" + (index + 1)));
+        compare(V2Request.get("/a/b/c", "wait=true&waitIndex=" + (lastIndex + 1)));
     }
 }

@@ -34,7 +34,7 @@ import java.util.regex.Pattern;
 @Timeout(180)
 final class V2DocumentationIT {
     private static final Path GUIDE = Path.of("../../../docs/reference/v2-api.md");
-    private static final Pattern EXAMPLES = Pattern.compile("(?ms)^```console\\n(.*?)^```$");
+    private static final Pattern CONSOLE_BLOCK = Pattern.compile("(?ms)^```console\\n(.*?)^```$");
     private static final Pattern EXAMPLE = Pattern.compile("(?m)^\\$ (.*)\\n((?:(?!\\$ ).*\\n)*)");
 
     /** Both servers advertise this URL so that they derive the same IDs. It is never dialed. */
@@ -66,11 +66,11 @@ final class V2DocumentationIT {
         Member etcd = startServer("real", Binaries.etcd34());
         Member quorate = startServer("ours", Binaries.quorate());
         List<Executable> checks = new ArrayList<>();
-        for (SessionScript.Command call : SessionScript.read(session).commands()) {
+        for (SessionScript.Command command : SessionScript.read(session).commands()) {
             // Run both concurrently, because some commands are slow.
-            var expected = CompletableFuture.supplyAsync(() -> run(etcd, call.text()));
-            Exec.Result actual = run(quorate, call.text());
-            checks.add(() -> assertEquals(expected.join(), actual, call.text()));
+            var expected = CompletableFuture.supplyAsync(() -> run(etcd, command.text()));
+            Exec.Result actual = run(quorate, command.text());
+            checks.add(() -> assertEquals(expected.join(), actual, command.text()));
             expected.join();
         }
         assertAll(checks);
@@ -82,7 +82,7 @@ final class V2DocumentationIT {
         Member member = startServer("guide", Binaries.quorate());
         String expected = "";
         List<String> responses = new ArrayList<>();
-        Matcher blocks = EXAMPLES.matcher(Files.readString(GUIDE));
+        Matcher blocks = CONSOLE_BLOCK.matcher(Files.readString(GUIDE));
         while (blocks.find()) {
             expected += blocks.group(1);
             Matcher example = EXAMPLE.matcher(blocks.group(1));
@@ -95,7 +95,7 @@ final class V2DocumentationIT {
     }
 
     private static Exec.Result run(Member member, String line) {
-        String tool = Binaries.etcdctl34().getParent().toString();
+        String etcdctlDirectory = Binaries.etcdctl34().getParent().toString();
         Map<String, String> environment =
                 Map.of(
                         "ETCDCTL_API",
@@ -103,13 +103,13 @@ final class V2DocumentationIT {
                         "ETCDCTL_ENDPOINTS",
                         "http://" + member.endpoint(),
                         "PATH",
-                        tool + ":" + System.getenv("PATH"));
-        String localized =
+                        etcdctlDirectory + ":" + System.getenv("PATH"));
+        String commandLine =
                 line.replace("127.0.0.1:2379", member.endpoint())
                         .replace("localhost:2379", member.endpoint());
         // Suppress curl's progress meter.
-        String quiet = localized.replaceFirst("^curl ", "curl -s ");
-        Exec.Result result = Exec.run(List.of("sh", "-c", quiet), environment, "");
+        String silentCommandLine = commandLine.replaceFirst("^curl ", "curl -s ");
+        Exec.Result result = Exec.run(List.of("sh", "-c", silentCommandLine), environment, "");
         return new Exec.Result(
                 result.exitCode(),
                 normalize(member, result.stdout()),

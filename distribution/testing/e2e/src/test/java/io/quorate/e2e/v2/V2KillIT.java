@@ -49,7 +49,7 @@ final class V2KillIT {
         private final String name;
         private final List<FaultInjectingCluster.Node> nodes;
         private final Map<String, Integer> lastAcknowledged = new TreeMap<>();
-        private final Set<Integer> queued = new HashSet<>();
+        private final Set<Integer> enqueuedValues = new HashSet<>();
         private int nodeIndex;
         private RawHttpConnection connection;
 
@@ -64,9 +64,9 @@ final class V2KillIT {
             for (int i = 1; !stopped; i++) {
                 String key = "/" + name + "/k" + i % KEYS;
                 if (trySend(V2Request.put(key, "value=" + i))) lastAcknowledged.put(key, i);
-                V2Request queue =
+                V2Request enqueueRequest =
                         new V2Request("POST", "/v2/keys/q" + name, V2Request.FORM, "value=" + i);
-                if (trySend(queue)) queued.add(i);
+                if (trySend(enqueueRequest)) enqueuedValues.add(i);
             }
         }
 
@@ -107,11 +107,14 @@ final class V2KillIT {
                 // A later write may have been applied without being acknowledged.
                 assertTrue(value >= entry.getValue(), entry + " is " + value);
             }
-            List<String> all = values(reader, "/q" + name);
-            assertEquals(new HashSet<>(all).size(), all.size(), "no value may be enqueued twice");
+            List<String> queueValues = values(reader, "/q" + name);
+            assertEquals(
+                    new HashSet<>(queueValues).size(),
+                    queueValues.size(),
+                    "no value may be enqueued twice");
             Set<String> missing = new HashSet<>();
-            queued.forEach(value -> missing.add(value.toString()));
-            all.forEach(missing::remove);
+            enqueuedValues.forEach(value -> missing.add(value.toString()));
+            queueValues.forEach(missing::remove);
             assertEquals(Set.of(), missing);
         }
     }
@@ -119,8 +122,8 @@ final class V2KillIT {
     @Test
     @Tag("V2-24")
     void acknowledgedWritesSurviveKillAndMemberReplacement() throws Exception {
-        List<String> storage = List.of("file", "xodus", "file");
-        try (var cluster = new FaultInjectingCluster(members, "tcp", storage)) {
+        List<String> storagePlugins = List.of("file", "xodus", "file");
+        try (var cluster = new FaultInjectingCluster(members, "tcp", storagePlugins)) {
             List<FaultInjectingCluster.Node> nodes = cluster.nodes();
             List<Writer> writers = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) writers.add(new Writer(i, nodes));
@@ -137,7 +140,8 @@ final class V2KillIT {
             stopped = true;
             for (Thread thread : threads) thread.join();
 
-            Cluster.await(() -> dumps(nodes).distinct().count() == 1, () -> ": " + report(nodes));
+            Cluster.await(
+                    () -> dumps(nodes).distinct().count() == 1, () -> ": " + formatDumps(nodes));
             try (RawHttpConnection connection = new RawHttpConnection(nodes.get(1).clientPort())) {
                 for (Writer writer : writers) writer.verify(connection);
             }
@@ -155,7 +159,7 @@ final class V2KillIT {
         return VALUE.matcher(connection.readBody()).results().map(match -> match.group(1)).toList();
     }
 
-    private static String report(List<FaultInjectingCluster.Node> nodes) {
+    private static String formatDumps(List<FaultInjectingCluster.Node> nodes) {
         return String.join("\n", dumps(nodes).toList());
     }
 

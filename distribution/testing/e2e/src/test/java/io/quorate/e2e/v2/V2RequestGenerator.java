@@ -97,10 +97,10 @@ final class V2RequestGenerator {
     }
 
     /** Returns a {@code waitIndex}: none, one in the past, or one in the future. */
-    long waitIndex(long last) {
+    long waitIndex(long lastIndex) {
         return switch (random.nextInt(4)) {
-            case 0 -> Math.max(1, last - random.nextInt(1100));
-            case 1 -> last + 1 + random.nextInt(10);
+            case 0 -> Math.max(1, lastIndex - random.nextInt(1100));
+            case 1 -> lastIndex + 1 + random.nextInt(10);
             default -> 0;
         };
     }
@@ -115,18 +115,20 @@ final class V2RequestGenerator {
 
     private V2Request request(String method, List<String> parameters) {
         String path = oneIn(30) ? pick(List.of("", "/", "/a/")) : path();
-        List<String> inQuery = new ArrayList<>();
-        List<String> inBody = new ArrayList<>();
-        boolean form = method.startsWith("P") && !oneIn(10);
+        List<String> queryParameters = new ArrayList<>();
+        List<String> bodyParameters = new ArrayList<>();
+        boolean hasFormBody = method.startsWith("P") && !oneIn(10);
         for (String parameter : parameters) {
-            boolean sendInBody = form && !oneIn(10);
-            (sendInBody ? inBody : inQuery).add(withValue(parameter, "/v2/keys" + path));
+            boolean sendInBody = hasFormBody && !oneIn(10);
+            (sendInBody ? bodyParameters : queryParameters)
+                    .add(withValue(parameter, "/v2/keys" + path));
             // Sometimes put the parameter in both the query and the body, to test precedence.
-            if (oneIn(50)) inQuery.add(withValue(parameter, ""));
+            if (oneIn(50)) queryParameters.add(withValue(parameter, ""));
         }
-        Collections.shuffle(inQuery, random);
-        String target = "/v2/keys" + path + (inQuery.isEmpty() ? "" : "?" + join(inQuery));
-        String body = join(inBody);
+        Collections.shuffle(queryParameters, random);
+        String target =
+                "/v2/keys" + path + (queryParameters.isEmpty() ? "" : "?" + join(queryParameters));
+        String body = join(bodyParameters);
         String type =
                 body.isEmpty() ? "" : oneIn(40) ? pick(UNUSUAL_CONTENT_TYPES) : V2Request.FORM;
         return new V2Request(method, target, type, body);
@@ -136,7 +138,10 @@ final class V2RequestGenerator {
         return String.join(oneIn(100) ? "&&" : "&", parameters).replace(" ", "%20");
     }
 
-    /** Appends a random value to {@code name=}. */
+    /**
+     * Appends a random value to a parameter of the form {@code name=}. Returns any other parameter
+     * unchanged.
+     */
     private String withValue(String parameter, String path) {
         if (!parameter.endsWith("=")) return parameter;
         return parameter
@@ -144,7 +149,9 @@ final class V2RequestGenerator {
                     case "value=", "prevValue=" ->
                             oneIn(12) ? pick(UNUSUAL_VALUES) : pick(List.of("1", "2", "3"));
                     case "ttl=" ->
-                            oneIn(10) ? pick(UNUSUAL_NUMBERS.subList(0, 6)) : "" + hours(random);
+                            oneIn(10)
+                                    ? pick(UNUSUAL_NUMBERS.subList(0, 6))
+                                    : "" + randomTtlSeconds(random);
                     case "prevIndex=" ->
                             oneIn(8)
                                     ? pick(UNUSUAL_NUMBERS)
@@ -154,7 +161,7 @@ final class V2RequestGenerator {
                 };
     }
 
-    private static int hours(Random random) {
+    private static int randomTtlSeconds(Random random) {
         return 3600 * (1 + random.nextInt(1000));
     }
 
@@ -166,13 +173,13 @@ final class V2RequestGenerator {
         if (oneIn(4)) parameters.add("prevExist=");
         if (oneIn(5)) parameters.add("prevValue=");
         if (oneIn(5)) parameters.add("prevIndex=");
-        if (oneIn(12)) refresh(parameters);
+        if (oneIn(12)) addRefreshParameter(parameters);
         if (oneIn(12)) parameters.add("noValueOnSuccess=");
         addIrrelevantParameters(parameters);
         return parameters;
     }
 
-    private void refresh(List<String> parameters) {
+    private void addRefreshParameter(List<String> parameters) {
         parameters.add("refresh=");
         if (!oneIn(5)) parameters.remove("value=");
         if (!oneIn(5) && !parameters.contains("ttl=")) parameters.add("ttl=");

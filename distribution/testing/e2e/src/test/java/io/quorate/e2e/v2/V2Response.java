@@ -40,7 +40,7 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
     }
 
     static V2Response of(V2Request request, String response) {
-        String text = request.isSorted() ? response : sorted(response);
+        String text = request.isSorted() ? response : sortNodes(response);
         List<Instant> expirations =
                 EXPIRATION.matcher(text).results().map(V2Response::parseExpiration).toList();
         List<Long> ttls =
@@ -79,21 +79,21 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
     }
 
     /** Sorts the child nodes by their JSON text, recursively. */
-    private static String sorted(String json) {
+    private static String sortNodes(String json) {
         int start = json.indexOf(NODES);
         if (start < 0) return json;
         int offset = start + NODES.length();
         List<String> nodes = new ArrayList<>();
         while (json.charAt(offset) != ']') {
             int end = endOfObject(json, offset);
-            nodes.add(sorted(json.substring(offset, end)));
+            nodes.add(sortNodes(json.substring(offset, end)));
             offset = json.charAt(end) == ',' ? end + 1 : end;
         }
         Collections.sort(nodes);
         return json.substring(0, start)
                 + NODES
                 + String.join(",", nodes)
-                + sorted(json.substring(offset));
+                + sortNodes(json.substring(offset));
     }
 
     private static int endOfObject(String json, int start) {

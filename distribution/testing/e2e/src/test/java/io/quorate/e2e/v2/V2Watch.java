@@ -14,7 +14,9 @@ final class V2Watch implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 30;
 
     private final RawHttpConnection connection;
-    private final CompletableFuture<List<String>> received = new CompletableFuture<>();
+    private final CompletableFuture<List<String>> eventsFuture = new CompletableFuture<>();
+
+    /** The response's status code and {@code X-Etcd-Index} header, separated by a space. */
     final String head;
 
     /**
@@ -37,15 +39,15 @@ final class V2Watch implements AutoCloseable {
                 event = connection.readChunk();
                 events.add(event);
             } while (!event.isEmpty() && !event.contains(endMarker));
-            received.complete(events);
+            eventsFuture.complete(events);
         } catch (IOException e) {
-            received.completeExceptionally(new IOException("after " + events, e));
+            eventsFuture.completeExceptionally(new IOException("after " + events, e));
         }
     }
 
     /** Waits for the watch to end and returns its events. */
     List<String> events() throws Exception {
-        return received.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return eventsFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override

@@ -62,7 +62,7 @@ final class ResumingWatcher implements Runnable {
     static final class Gate {
         private boolean open = true;
 
-        synchronized void set(boolean open) {
+        synchronized void setOpen(boolean open) {
             this.open = open;
             notifyAll();
         }
@@ -76,7 +76,7 @@ final class ResumingWatcher implements Runnable {
     private final Spec spec;
     private final Gate gate;
     private final AtomicLong nextRevision;
-    private final List<Session> segments = new ArrayList<>();
+    private final List<Session> sessions = new ArrayList<>();
     private volatile long lastRevision = Long.MAX_VALUE;
 
     ResumingWatcher(Member member, Spec spec, Gate gate) {
@@ -101,8 +101,8 @@ final class ResumingWatcher implements Runnable {
     }
 
     /** Returns the record of each stream, in order. Call it after the watcher has stopped. */
-    List<Session> segments() {
-        return segments;
+    List<Session> sessions() {
+        return sessions;
     }
 
     @Override
@@ -118,7 +118,7 @@ final class ResumingWatcher implements Runnable {
         List<Response> received = new ArrayList<>();
         long start = nextRevision.get();
         Request request = new Request(spec::covers, start, spec.puts, spec.deletes, spec.prevKv);
-        segments.add(new Session(request, received));
+        sessions.add(new Session(request, received));
         try (EtcdClient client = new EtcdClient(member)) {
             ManualFlowStream stream = new ManualFlowStream();
             client.watch.withWaitForReady().watch(stream);
@@ -171,7 +171,7 @@ final class ResumingWatcher implements Runnable {
     /** A stream whose responses are requested one at a time. */
     private static final class ManualFlowStream
             implements ClientResponseObserver<WatchRequest, WatchResponse> {
-        private final LinkedBlockingQueue<Optional<WatchResponse>> arrived =
+        private final LinkedBlockingQueue<Optional<WatchResponse>> responses =
                 new LinkedBlockingQueue<>();
         private ClientCallStreamObserver<WatchRequest> requests;
         private boolean requested;
@@ -192,7 +192,7 @@ final class ResumingWatcher implements Runnable {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
             while (true) {
                 Optional<WatchResponse> message =
-                        arrived.poll(PROGRESS_MILLIS, TimeUnit.MILLISECONDS);
+                        responses.poll(PROGRESS_MILLIS, TimeUnit.MILLISECONDS);
                 if (message != null) {
                     requested = false;
                     return message;
@@ -207,17 +207,17 @@ final class ResumingWatcher implements Runnable {
 
         @Override
         public void onNext(WatchResponse message) {
-            arrived.add(Optional.of(message));
+            responses.add(Optional.of(message));
         }
 
         @Override
         public void onError(Throwable failure) {
-            arrived.add(Optional.empty());
+            responses.add(Optional.empty());
         }
 
         @Override
         public void onCompleted() {
-            arrived.add(Optional.empty());
+            responses.add(Optional.empty());
         }
     }
 }

@@ -76,7 +76,7 @@ final class WatchDifferentialIT {
     }
 
     private static List<String> runEdgeCases(EtcdClient client) {
-        List<String> seen = new ArrayList<>();
+        List<String> transcript = new ArrayList<>();
         put(client, "a", "1");
         put(client, "a", "2");
         delete(client, "a", "");
@@ -84,21 +84,24 @@ final class WatchDifferentialIT {
         compact(client, 4);
         long revision = put(client, "b", "1");
         for (long start : new long[] {-1, 0, 1, 3, 4, 5, 6}) {
-            seen.addAll(watchHistory(client, range("a", "z").setStartRevision(start), revision));
+            transcript.addAll(
+                    watchHistory(client, range("a", "z").setStartRevision(start), revision));
         }
-        seen.addAll(watchHistory(client, key("").setStartRevision(4), revision));
-        seen.addAll(watchHistory(client, range("", "\0").setStartRevision(4), revision));
-        seen.addAll(watchHistory(client, range("b", "a"), revision));
-        seen.addAll(watchHistory(client, range("b", "b").setStartRevision(-5), revision));
-        seen.addAll(watchHistory(client, key("a").setStartRevision(4).setPrevKv(true), revision));
-        seen.addAll(watchHistory(client, key("b").setWatchId(99).setStartRevision(4), revision));
-        seen.addAll(watchFutureRevision(client, revision));
-        seen.addAll(watchIdCases(client));
-        return seen;
+        transcript.addAll(watchHistory(client, key("").setStartRevision(4), revision));
+        transcript.addAll(watchHistory(client, range("", "\0").setStartRevision(4), revision));
+        transcript.addAll(watchHistory(client, range("b", "a"), revision));
+        transcript.addAll(watchHistory(client, range("b", "b").setStartRevision(-5), revision));
+        transcript.addAll(
+                watchHistory(client, key("a").setStartRevision(4).setPrevKv(true), revision));
+        transcript.addAll(
+                watchHistory(client, key("b").setWatchId(99).setStartRevision(4), revision));
+        transcript.addAll(watchFutureRevision(client, revision));
+        transcript.addAll(runWatchIdCases(client));
+        return transcript;
     }
 
     /** Covers explicit, assigned, duplicate, canceled and unknown watch IDs. */
-    private static List<String> watchIdCases(EtcdClient client) {
+    private static List<String> runWatchIdCases(EtcdClient client) {
         try (WatchStream stream = new WatchStream(client)) {
             for (long id : new long[] {1, 0, 0, 2, 5, 0}) stream.create(key("x").setWatchId(id));
             stream.cancel(77);
@@ -107,7 +110,7 @@ final class WatchDifferentialIT {
             stream.create(key("x").setWatchId(5));
             stream.create(key("end").setWatchId(1000));
             stream.await(message -> message.getWatchId() == 1000);
-            return print(stream);
+            return format(stream);
         }
     }
 
@@ -117,18 +120,18 @@ final class WatchDifferentialIT {
             // etcd may send a progress response before it acknowledges the creation.
             stream.await(WatchResponse::getCreated);
             stream.awaitProgress(revision);
-            return print(stream);
+            return format(stream);
         }
     }
 
-    /** Starts a watch at the second write from now. */
+    /** Starts a watch at a future revision: that of the second write that follows. */
     private static List<String> watchFutureRevision(EtcdClient client, long revision) {
         try (WatchStream stream =
                 new WatchStream(client).create(key("f").setStartRevision(revision + 2))) {
             stream.await(WatchResponse::getCreated);
             put(client, "f", "early");
             stream.awaitProgress(put(client, "f", "seen"));
-            return print(stream);
+            return format(stream);
         }
     }
 
@@ -142,12 +145,13 @@ final class WatchDifferentialIT {
     @Tag("WA-26")
     void randomWatchesMatchEtcd() {
         long seed = Long.getLong("seed", new Random().nextLong());
-        List<List<String>> seen =
+        List<List<String>> transcript =
                 clients.stream().map(client -> runRandomWatches(client, seed)).toList();
-        for (int i = 0; i < seen.getFirst().size(); i++) {
-            assertEquals(seen.getFirst().get(i), seen.getLast().get(i), "-Dseed=" + seed);
+        for (int i = 0; i < transcript.getFirst().size(); i++) {
+            assertEquals(
+                    transcript.getFirst().get(i), transcript.getLast().get(i), "-Dseed=" + seed);
         }
-        assertEquals(seen.getFirst().size(), seen.getLast().size());
+        assertEquals(transcript.getFirst().size(), transcript.getLast().size());
     }
 
     /**
@@ -162,7 +166,7 @@ final class WatchDifferentialIT {
             streams.add(new WatchStream(client).create(randomWatch(random).setStartRevision(0)));
             streams.getLast().await(WatchResponse::getCreated);
         }
-        for (int i = 0; i < WRITES; i++) revision = write(client, random, revision);
+        for (int i = 0; i < WRITES; i++) revision = randomWrite(client, random, revision);
         for (WatchStream stream : streams) stream.awaitProgress(revision);
         compact(client, revision / 4);
         for (int i = 0; i < WATCHES / 2; i++) {
@@ -172,37 +176,37 @@ final class WatchDifferentialIT {
         }
         revision = put(client, "k0", "end");
         revision = put(client, "k0", "end");
-        List<String> seen = new ArrayList<>();
+        List<String> transcript = new ArrayList<>();
         for (WatchStream stream : streams.subList(WATCHES / 2, WATCHES)) {
             stream.awaitProgress(revision);
             // Compare only the events, because the last two writes may be batched with the history.
-            seen.add(stream.events().toString());
+            transcript.add(stream.events().toString());
         }
         for (WatchStream stream : streams.subList(0, WATCHES / 2)) {
             stream.awaitProgress(revision);
-            seen.add(String.join("\n", print(stream)));
+            transcript.add(String.join("\n", format(stream)));
         }
         streams.forEach(WatchStream::close);
-        return seen;
+        return transcript;
     }
 
     private static WatchCreateRequest.Builder randomWatch(Random random) {
         WatchCreateRequest.Builder request =
-                random.nextBoolean() ? key(anyKey(random)) : range("k", anyKey(random));
-        if (random.nextInt(4) == 0) request = range(anyKey(random), "\0");
+                random.nextBoolean() ? key(randomKey(random)) : range("k", randomKey(random));
+        if (random.nextInt(4) == 0) request = range(randomKey(random), "\0");
         if (random.nextInt(4) == 0) request.addFilters(FilterType.NOPUT);
         if (random.nextInt(4) == 0) request.addFilters(FilterType.NODELETE);
         return request.setPrevKv(random.nextBoolean()).setFragment(random.nextBoolean());
     }
 
-    private static String anyKey(Random random) {
+    private static String randomKey(Random random) {
         return "k" + random.nextInt(KEYS);
     }
 
-    private static long write(EtcdClient client, Random random, long revision) {
+    private static long randomWrite(EtcdClient client, Random random, long revision) {
         return switch (random.nextInt(6)) {
-            case 0 -> delete(client, anyKey(random), "");
-            case 1 -> delete(client, anyKey(random), anyKey(random));
+            case 0 -> delete(client, randomKey(random), "");
+            case 1 -> delete(client, randomKey(random), randomKey(random));
             case 2 -> {
                 TxnRequest.Builder txn = TxnRequest.newBuilder();
                 int first = random.nextInt(KEYS);
@@ -212,7 +216,7 @@ final class WatchDifferentialIT {
                 }
                 yield client.kvBlocking.txn(txn.build()).getHeader().getRevision();
             }
-            default -> put(client, anyKey(random), "v" + random.nextInt());
+            default -> put(client, randomKey(random), "v" + random.nextInt());
         };
     }
 
@@ -241,14 +245,14 @@ final class WatchDifferentialIT {
                 CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
     }
 
-    private static List<String> print(WatchStream stream) {
+    private static List<String> format(WatchStream stream) {
         return stream.received().stream()
                 .filter(message -> !WatchStream.isProgress(message))
-                .map(WatchDifferentialIT::print)
+                .map(WatchDifferentialIT::format)
                 .toList();
     }
 
-    private static String print(WatchResponse message) {
+    private static String format(WatchResponse message) {
         WatchResponse.Builder normalized = message.toBuilder();
         normalized.getHeaderBuilder().clearRaftTerm();
         return TextFormat.printer().emittingSingleLine(true).printToString(normalized);

@@ -38,13 +38,13 @@ import java.util.concurrent.atomic.AtomicLong;
 final class WatchKillIT {
     private static final int KILLS = Integer.getInteger("kills", 3);
     private static final int WATCHERS = 4;
-    private static final int WRITES_BETWEEN = 300;
+    private static final int WRITES_PER_KILL = 300;
 
     @RegisterExtension final Members members = Members.perTest();
 
     private final AtomicBoolean stopped = new AtomicBoolean();
     private final AtomicLong lastRevision = new AtomicLong(1);
-    private final Set<String> acknowledged = new HashSet<>();
+    private final Set<String> acknowledgedValues = new HashSet<>();
 
     @Test
     @Tag("T23")
@@ -53,18 +53,18 @@ final class WatchKillIT {
         long seed = Long.getLong("seed", new Random().nextLong());
         Random random = new Random(seed);
         Member member = members.start("ours", Binaries.quorate());
-        List<Resumer> watchers = new ArrayList<>();
+        List<ReconnectingWatcher> watchers = new ArrayList<>();
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < WATCHERS; i++) {
-            Resumer watcher = new Resumer(member);
+            ReconnectingWatcher watcher = new ReconnectingWatcher(member);
             watchers.add(watcher);
             threads.add(Thread.ofVirtual().start(watcher));
         }
         for (int kill = 0; kill < KILLS; kill++) {
             Thread killer = Thread.ofVirtual().unstarted(member::kill);
             try (EtcdClient client = new EtcdClient(member)) {
-                int killAt = random.nextInt(WRITES_BETWEEN);
-                for (int i = 0; i < WRITES_BETWEEN; i++) {
+                int killAt = random.nextInt(WRITES_PER_KILL);
+                for (int i = 0; i < WRITES_PER_KILL; i++) {
                     if (i == killAt) killer.start();
                     if (!write(client, kill + "/" + i)) break;
                 }
@@ -82,9 +82,9 @@ final class WatchKillIT {
             Set<String> values = new HashSet<>();
             for (Event event : history) values.add(event.getKv().getValue().toStringUtf8());
             assertTrue(
-                    values.containsAll(acknowledged),
+                    values.containsAll(acknowledgedValues),
                     "seed " + seed + ": an acknowledged write was lost");
-            for (Resumer watcher : watchers) {
+            for (ReconnectingWatcher watcher : watchers) {
                 assertEquals(history, watcher.events, "seed " + seed);
             }
         }
@@ -106,7 +106,7 @@ final class WatchKillIT {
         }
         try {
             lastRevision.set(client.kvBlocking.txn(txn.build()).getHeader().getRevision());
-            acknowledged.add(value);
+            acknowledgedValues.add(value);
             return true;
         } catch (StatusRuntimeException e) {
             return false;
@@ -122,11 +122,11 @@ final class WatchKillIT {
     }
 
     /** A watch that resumes after each kill. */
-    private final class Resumer implements Runnable {
+    private final class ReconnectingWatcher implements Runnable {
         private final Member member;
         final List<Event> events = new ArrayList<>();
 
-        Resumer(Member member) {
+        ReconnectingWatcher(Member member) {
             this.member = member;
         }
 

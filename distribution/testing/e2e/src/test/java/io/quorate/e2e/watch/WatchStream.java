@@ -22,7 +22,7 @@ final class WatchStream implements AutoCloseable {
 
     private final StreamObserver<WatchRequest> requests;
 
-    /** Guarded by this, as is the following field. */
+    /** Guarded by {@code this}, as is {@link #closeCause}. */
     private final List<WatchResponse> received = new ArrayList<>();
 
     private Throwable closeCause;
@@ -118,7 +118,7 @@ final class WatchStream implements AutoCloseable {
      */
     void awaitProgress(long revision) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        while (!reached(revision)) {
+        while (!hasReached(revision)) {
             if (isClosed()) throw new AssertionError("the stream closed", closeCause);
             if (System.nanoTime() > deadline) throw new AssertionError("no progress");
             requestProgress();
@@ -134,7 +134,7 @@ final class WatchStream implements AutoCloseable {
         }
     }
 
-    private boolean reached(long revision) {
+    private boolean hasReached(long revision) {
         return received().stream()
                 .anyMatch(message ->
                         message.getCanceled()

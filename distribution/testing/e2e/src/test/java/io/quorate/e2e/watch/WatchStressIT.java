@@ -49,12 +49,14 @@ import java.util.stream.Stream;
 
 /**
  * Tests the watch guarantees under load on a member that is killed and restarted. Many writers run
- * while some watchers keep up and others stop reading for a whole incarnation, using filters,
- * fragments, previous values, future start revisions and progress notifications.
+ * concurrently. Some watchers keep up, while others stop reading for a whole incarnation (one run
+ * of the member's process). The watchers use filters, fragments, previous values, future start
+ * revisions and progress notifications.
  *
  * <p>The reference history comes from a new watch at the end and must contain every acknowledged
- * write at its revision. {@link WatchValidator} checks each watcher against it. {@code -Dkills=N},
- * {@code -Dwrites=N} (per writer and incarnation) and {@code -Dwatchers=N} make the run longer.
+ * write at its revision. {@link WatchValidator} checks each watcher against that history. {@code
+ * -Dkills=N}, {@code -Dwrites=N} (per writer and incarnation) and {@code -Dwatchers=N} make the run
+ * longer.
  */
 @Timeout(900)
 final class WatchStressIT {
@@ -69,9 +71,9 @@ final class WatchStressIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private final Map<Long, List<Change>> acknowledged = new ConcurrentSkipListMap<>();
-    private final List<ResumingWatcher> fast = new ArrayList<>();
-    private final List<ResumingWatcher> slow = new ArrayList<>();
+    private final Map<Long, List<Change>> acknowledgedWrites = new ConcurrentSkipListMap<>();
+    private final List<ResumingWatcher> fastWatchers = new ArrayList<>();
+    private final List<ResumingWatcher> slowWatchers = new ArrayList<>();
     private final Gate slowGate = new Gate();
 
     @Test
@@ -98,7 +100,7 @@ final class WatchStressIT {
         List<Thread> threads = startWatchers(member);
         long finalRevision = 1;
         for (int incarnation = 0; incarnation <= KILLS; incarnation++) {
-            slowGate.set(false);
+            slowGate.setOpen(false);
             write(member, incarnation, random, incarnation < KILLS);
             if (incarnation < KILLS) {
                 member.kill();
@@ -106,10 +108,14 @@ final class WatchStressIT {
             }
             // Fast watchers must receive everything while the slow ones are stalled.
             long lastRevision = writeMarker(member, "life/" + incarnation);
-            for (ResumingWatcher watcher : fast) awaitNext(watcher, lastRevision, member);
-            for (ResumingWatcher watcher : slow) assertTrue(watcher.nextRevision() <= lastRevision);
+            for (ResumingWatcher watcher : fastWatchers) {
+                awaitRevision(watcher, lastRevision, member);
+            }
+            for (ResumingWatcher watcher : slowWatchers) {
+                assertTrue(watcher.nextRevision() <= lastRevision);
+            }
             finalRevision = lastRevision;
-            slowGate.set(true);
+            slowGate.setOpen(true);
         }
         for (ResumingWatcher watcher : allWatchers()) watcher.stopAfter(finalRevision);
         for (Thread thread : threads) thread.join();
@@ -118,8 +124,8 @@ final class WatchStressIT {
     }
 
     private List<Thread> startWatchers(Member member) {
-        long future = 1L + WRITERS * WRITES / 2;
-        Gate open = new Gate();
+        long futureRevision = 1L + WRITERS * WRITES / 2;
+        Gate openGate = new Gate();
         for (Spec spec :
                 List.of(
                         new Spec("all", "k", "l", 1, true, true, true, false),
@@ -128,18 +134,18 @@ final class WatchStressIT {
                         new Spec("puts", "k", "l", 1, true, false, false, false),
                         new Spec("deletes", "k", "l", 1, false, true, true, false),
                         new Spec("nothing", "n", "o", 1, true, true, false, false),
-                        new Spec("future", "k", "l", future, true, true, false, false))) {
-            fast.add(new ResumingWatcher(member, spec, open));
+                        new Spec("future", "k", "l", futureRevision, true, true, false, false))) {
+            fastWatchers.add(new ResumingWatcher(member, spec, openGate));
         }
         for (int i = 0; i < 3; i++) {
             Spec spec = new Spec("slow " + i, "k", "l", 1, true, true, i > 0, i > 1);
-            slow.add(new ResumingWatcher(member, spec, slowGate));
+            slowWatchers.add(new ResumingWatcher(member, spec, slowGate));
         }
         return allWatchers().stream().map(Thread.ofVirtual()::start).toList();
     }
 
     private List<ResumingWatcher> allWatchers() {
-        return Stream.concat(fast.stream(), slow.stream()).toList();
+        return Stream.concat(fastWatchers.stream(), slowWatchers.stream()).toList();
     }
 
     /** Runs the writers for one incarnation, optionally killing the member partway through. */
@@ -182,7 +188,8 @@ final class WatchStressIT {
         int choice = random.nextInt(10);
         if (choice < 6) {
             var response = client.kvBlocking.put(put(key, value));
-            acknowledge(response.getHeader().getRevision(), new Change(key, value + PADDING));
+            recordAcknowledged(
+                    response.getHeader().getRevision(), new Change(key, value + PADDING));
         } else if (choice < 8) {
             DeleteRangeResponse response =
                     client.kvBlocking.deleteRange(
@@ -190,21 +197,21 @@ final class WatchStressIT {
                                     .setKey(ByteString.copyFromUtf8(key))
                                     .build());
             if (response.getDeleted() > 0) {
-                acknowledge(response.getHeader().getRevision(), new Change(key, null));
+                recordAcknowledged(response.getHeader().getRevision(), new Change(key, null));
             }
         } else {
             // Two keys in one revision, one of them shared between writers, so that a split
             // revision is visible.
-            String shared = "k/shared/" + random.nextInt(KEYS);
+            String sharedKey = "k/shared/" + random.nextInt(KEYS);
             TxnRequest txn =
                     TxnRequest.newBuilder()
                             .addSuccess(RequestOp.newBuilder().setRequestPut(put(key, value)))
-                            .addSuccess(RequestOp.newBuilder().setRequestPut(put(shared, value)))
+                            .addSuccess(RequestOp.newBuilder().setRequestPut(put(sharedKey, value)))
                             .build();
-            acknowledge(
+            recordAcknowledged(
                     client.kvBlocking.txn(txn).getHeader().getRevision(),
                     new Change(key, value + PADDING),
-                    new Change(shared, value + PADDING));
+                    new Change(sharedKey, value + PADDING));
         }
     }
 
@@ -215,8 +222,8 @@ final class WatchStressIT {
                 .build();
     }
 
-    private void acknowledge(long revision, Change... changes) {
-        acknowledged.put(revision, List.of(changes));
+    private void recordAcknowledged(long revision, Change... changes) {
+        acknowledgedWrites.put(revision, List.of(changes));
     }
 
     /** Writes a marker key and returns its revision. */
@@ -224,12 +231,12 @@ final class WatchStressIT {
         try (EtcdClient client = new EtcdClient(member)) {
             var response = client.kvBlocking.withWaitForReady().put(put("k/last", value));
             long revision = response.getHeader().getRevision();
-            acknowledge(revision, new Change("k/last", value + PADDING));
+            recordAcknowledged(revision, new Change("k/last", value + PADDING));
             return revision;
         }
     }
 
-    private static void awaitNext(ResumingWatcher watcher, long revision, Member member) {
+    private static void awaitRevision(ResumingWatcher watcher, long revision, Member member) {
         Cluster.await(
                 () -> watcher.nextRevision() > revision,
                 () -> watcher.name() + " is at " + watcher.nextRevision() + member.diagnostics());
@@ -255,18 +262,18 @@ final class WatchStressIT {
     }
 
     private void verify(Map<Long, List<Change>> history, long lastRevision, long seed) {
-        acknowledged.forEach((revision, changes) ->
+        acknowledgedWrites.forEach((revision, changes) ->
                 assertEquals(
                         changes,
                         history.get(revision),
                         "an acknowledged write was lost; seed " + seed));
         System.out.printf(
                 "%d revisions, %d acknowledged, delivered to %d watchers over %d incarnations%n",
-                history.size(), acknowledged.size(), allWatchers().size(), KILLS + 1);
+                history.size(), acknowledgedWrites.size(), allWatchers().size(), KILLS + 1);
         for (ResumingWatcher watcher : allWatchers()) {
             WatchValidator validator = new WatchValidator();
             history.forEach(validator::recordWrite);
-            List<String> violations = validator.check(watcher.segments(), lastRevision);
+            List<String> violations = validator.check(watcher.sessions(), lastRevision);
             assertEquals(List.of(), violations, () -> watcher.name() + ", seed " + seed);
         }
     }
@@ -275,10 +282,10 @@ final class WatchStressIT {
     @Tag("T9")
     void deletionAtCompactRevisionIsDeliveredAfterRestart() {
         Member member = members.start("ours", Binaries.quorate());
-        long deleted;
+        long deleteRevision;
         try (EtcdClient client = new EtcdClient(member)) {
             client.kvBlocking.put(put("k", "1"));
-            deleted =
+            deleteRevision =
                     client.kvBlocking
                             .deleteRange(
                                     DeleteRangeRequest.newBuilder()
@@ -287,30 +294,33 @@ final class WatchStressIT {
                             .getHeader()
                             .getRevision();
             client.kvBlocking.compact(
-                    CompactionRequest.newBuilder().setRevision(deleted).setPhysical(true).build());
-            assertDeletionDelivered(client, deleted);
+                    CompactionRequest.newBuilder()
+                            .setRevision(deleteRevision)
+                            .setPhysical(true)
+                            .build());
+            assertDeletionDelivered(client, deleteRevision);
         }
         member.kill();
         member.start();
         try (EtcdClient client = new EtcdClient(member)) {
-            assertDeletionDelivered(client, deleted);
+            assertDeletionDelivered(client, deleteRevision);
         }
     }
 
-    private static void assertDeletionDelivered(EtcdClient client, long deleted) {
+    private static void assertDeletionDelivered(EtcdClient client, long deleteRevision) {
         try (WatchStream atCompactRevision =
-                new WatchStream(client).create(key("k").setStartRevision(deleted))) {
+                new WatchStream(client).create(key("k").setStartRevision(deleteRevision))) {
             assertTrue(atCompactRevision.await(message -> message.getEventsCount() > 0));
             Event event = atCompactRevision.events().getFirst();
             assertEquals(Event.EventType.DELETE, event.getType());
-            assertEquals(deleted, event.getKv().getModRevision());
+            assertEquals(deleteRevision, event.getKv().getModRevision());
         }
-        try (WatchStream before =
-                new WatchStream(client).create(key("k").setStartRevision(deleted - 1))) {
-            assertTrue(before.await(WatchResponse::getCanceled));
-            WatchResponse cancellation = before.received().getLast();
-            assertEquals(deleted, cancellation.getCompactRevision());
-            assertEquals(List.of(), before.events());
+        try (WatchStream beforeCompactRevision =
+                new WatchStream(client).create(key("k").setStartRevision(deleteRevision - 1))) {
+            assertTrue(beforeCompactRevision.await(WatchResponse::getCanceled));
+            WatchResponse cancellation = beforeCompactRevision.received().getLast();
+            assertEquals(deleteRevision, cancellation.getCompactRevision());
+            assertEquals(List.of(), beforeCompactRevision.events());
         }
     }
 
@@ -367,25 +377,28 @@ final class WatchStressIT {
         try (EtcdClient client = new EtcdClient(member)) {
             client.kvBlocking.put(put("k", "1"));
         }
-        abandon(member, 20);
+        abandonStreams(member, 20);
         awaitNoWatchStreams(member);
-        long files = count(member, "fd");
-        long threads = count(member, "task");
-        for (int round = 0; round < 5; round++) abandon(member, 100);
+        long initialFdCount = countProcEntries(member, "fd");
+        long initialThreadCount = countProcEntries(member, "task");
+        for (int round = 0; round < 5; round++) abandonStreams(member, 100);
         awaitNoWatchStreams(member);
         // Polls, because sockets and threads are released shortly after their streams.
-        Cluster.await(() -> count(member, "fd") <= files + 5, member::diagnostics);
-        Cluster.await(() -> count(member, "task") <= threads + 10, member::diagnostics);
+        Cluster.await(
+                () -> countProcEntries(member, "fd") <= initialFdCount + 5, member::diagnostics);
+        Cluster.await(
+                () -> countProcEntries(member, "task") <= initialThreadCount + 10,
+                member::diagnostics);
         assertFalse(member.log().contains("\"level\":\"error\""), member::diagnostics);
     }
 
     /** Opens watch streams and then closes the connections without canceling them. */
-    private static void abandon(Member member, int streamCount) throws InterruptedException {
+    private static void abandonStreams(Member member, int streamCount) throws InterruptedException {
         EtcdClient client = new EtcdClient(member);
         for (int i = 0; i < streamCount; i++) {
             new WatchStream(client).create(range("k", "l").setStartRevision(1));
         }
-        Thread unread =
+        Thread watcherThread =
                 Thread.ofVirtual()
                         .start(
                                 new ResumingWatcher(
@@ -396,8 +409,8 @@ final class WatchStressIT {
                 () -> member.metric("etcd_debugging_mvcc_watch_stream_total") >= streamCount,
                 member::diagnostics);
         client.channel.shutdownNow();
-        unread.interrupt();
-        unread.join();
+        watcherThread.interrupt();
+        watcherThread.join();
     }
 
     private static void awaitNoWatchStreams(Member member) {
@@ -406,7 +419,7 @@ final class WatchStressIT {
                 member::diagnostics);
     }
 
-    private static long count(Member member, String procDirectory) {
+    private static long countProcEntries(Member member, String procDirectory) {
         try (Stream<Path> entries =
                 Files.list(Path.of("/proc", Long.toString(member.pid()), procDirectory))) {
             return entries.count();

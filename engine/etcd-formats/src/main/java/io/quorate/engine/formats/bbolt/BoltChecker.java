@@ -18,15 +18,15 @@ final class BoltChecker {
     }
 
     void run() {
-        if (file.pages() > Integer.MAX_VALUE) {
-            throw file.corruptFile("claims to have " + file.pages() + " pages");
+        if (file.pageCount() > Integer.MAX_VALUE) {
+            throw file.corruptFile("claims to have " + file.pageCount() + " pages");
         }
         visited.set(0, 2);
         checkBuckets(file.rootPage(), 0);
         if (file.freelistPage() == BoltFormat.NO_FREELIST) return;
         checkFreelist(file.freelistPage());
         int unreachable = visited.nextClearBit(0);
-        if (unreachable < file.pages()) {
+        if (unreachable < file.pageCount()) {
             throw file.corruptFile(
                     "has page " + unreachable + ", which is neither reachable nor free");
         }
@@ -48,7 +48,7 @@ final class BoltChecker {
 
     private void checkBucket(byte[] value) {
         lastKey = null;
-        PageView root = file.root(value);
+        PageView root = file.bucketRoot(value);
         long id = BoltFormat.u64(value, 0);
         if (id != 0) checkKeys(id, 0);
         else checkLeaf(root);
@@ -61,8 +61,8 @@ final class BoltChecker {
             return;
         }
         for (int i = 0; i < page.count(); i++) {
-            byte[] first = page.key(i);
-            if (lastKey != null && Arrays.compareUnsigned(first, lastKey) <= 0) {
+            byte[] firstKey = page.key(i);
+            if (lastKey != null && Arrays.compareUnsigned(firstKey, lastKey) <= 0) {
                 throw page.corrupt("has keys out of order");
             }
             checkKeys(page.child(i), depth + 1);
@@ -85,7 +85,7 @@ final class BoltChecker {
     private PageView visit(long id, int depth) {
         if (depth > MAX_DEPTH) throw file.corruptFile("has a page cycle at page " + id);
         byte[] page = file.readPage(id);
-        markVisited(id, BoltFile.overflow(page));
+        markVisited(id, BoltFile.overflowCount(page));
         return new PageView(page, 0, file.path() + ": page " + id);
     }
 
@@ -103,7 +103,7 @@ final class BoltChecker {
         if (BoltFormat.u16(page, 8) != BoltFormat.FREELIST) {
             throw file.corruptFile("has an invalid freelist page " + id);
         }
-        markVisited(id, BoltFile.overflow(page));
+        markVisited(id, BoltFile.overflowCount(page));
         long count = BoltFormat.u16(page, 10);
         int offset = BoltFormat.HEADER_BYTES;
         if (count == BoltFormat.COUNT_OVERFLOW) {
@@ -117,7 +117,7 @@ final class BoltChecker {
     }
 
     private void markFree(long id) {
-        if (id < 2 || id >= file.pages()) {
+        if (id < 2 || id >= file.pageCount()) {
             throw file.corruptFile("has out-of-range page " + id + " on its freelist");
         }
         markVisited(id, 0);

@@ -125,7 +125,7 @@ public final class BoltCursor implements Cursor {
      * empty leaves could otherwise make a scan take exponential time.
      */
     private PageView child(PageView branch, int element) {
-        if (++pagesRead > file.pages()) {
+        if (++pagesRead > file.pageCount()) {
             throw branch.corrupt("refers to a page that was already visited");
         }
         return file.page(branch.child(element));

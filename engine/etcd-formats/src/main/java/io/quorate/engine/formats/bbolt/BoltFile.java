@@ -35,7 +35,10 @@ public final class BoltFile implements AutoCloseable {
     /** Length of the digest at the end of a snapshot. */
     public static final int DIGEST_BYTES = 32;
 
-    /** A file has a digest if its size modulo the minimum page size equals the digest length. */
+    /**
+     * A file has a digest if its size modulo this value, the minimum page size, equals the digest
+     * length.
+     */
     private static final int DIGEST_MODULUS = 512;
 
     private static final int DIGEST_BUFFER_BYTES = 1 << 20;
@@ -52,14 +55,14 @@ public final class BoltFile implements AutoCloseable {
         this.size = channel.size();
         this.hasDigest = size % DIGEST_MODULUS == DIGEST_BYTES;
         this.meta = readNewestMetaPage();
-        if (meta.pages > contentBytes() / meta.pageBytes) {
+        if (meta.pageCount > contentBytes() / meta.pageBytes) {
             throw corruptFile(
                     "is truncated: it has %d bytes, but its %d pages of %d bytes need %d"
                             .formatted(
                                     contentBytes(),
-                                    meta.pages,
+                                    meta.pageCount,
                                     meta.pageBytes,
-                                    meta.pages * meta.pageBytes));
+                                    meta.pageCount * meta.pageBytes));
         }
     }
 
@@ -85,8 +88,8 @@ public final class BoltFile implements AutoCloseable {
     }
 
     /** Returns the total size of the allocated pages in bytes. */
-    public long bytes() {
-        return meta.pages * meta.pageBytes;
+    public long sizeInBytes() {
+        return meta.pageCount * meta.pageBytes;
     }
 
     /** Returns the digest stored at the end of the file, or empty for a plain database file. */
@@ -119,9 +122,9 @@ public final class BoltFile implements AutoCloseable {
     }
 
     /** Returns the bucket names in ascending order. */
-    public List<byte[]> buckets() {
+    public List<byte[]> bucketNames() {
         List<byte[]> names = new ArrayList<>();
-        BoltCursor cursor = new BoltCursor(this, page(meta.root), true, null, null);
+        BoltCursor cursor = new BoltCursor(this, page(meta.bucketRoot), true, null, null);
         while (cursor.next()) names.add(cursor.key());
         return names;
     }
@@ -131,11 +134,11 @@ public final class BoltFile implements AutoCloseable {
      * means unbounded. A missing bucket is treated as empty.
      */
     public BoltCursor cursor(byte[] bucket, byte @Nullable [] from, byte @Nullable [] toExclusive) {
-        BoltCursor buckets = new BoltCursor(this, page(meta.root), true, bucket, null);
+        BoltCursor buckets = new BoltCursor(this, page(meta.bucketRoot), true, bucket, null);
         if (!buckets.next() || !Arrays.equals(buckets.key(), bucket)) {
             return BoltCursor.empty(this);
         }
-        return new BoltCursor(this, root(buckets.value()), false, from, toExclusive);
+        return new BoltCursor(this, bucketRoot(buckets.value()), false, from, toExclusive);
     }
 
     /**
@@ -160,19 +163,19 @@ public final class BoltFile implements AutoCloseable {
     // ---- page access for BoltCursor and BoltChecker ----
 
     long rootPage() {
-        return meta.root;
+        return meta.bucketRoot;
     }
 
     long freelistPage() {
         return meta.freelist;
     }
 
-    long pages() {
-        return meta.pages;
+    long pageCount() {
+        return meta.pageCount;
     }
 
     /** Returns the root page of a bucket. An inline bucket stores that page in its value. */
-    PageView root(byte[] bucketValue) {
+    PageView bucketRoot(byte[] bucketValue) {
         if (bucketValue.length < BUCKET_BYTES) throw corruptFile("has a bucket without a root");
         long root = BoltFormat.u64(bucketValue, 0);
         return root == 0
@@ -187,17 +190,18 @@ public final class BoltFile implements AutoCloseable {
 
     /** Reads a page together with its overflow pages. */
     byte[] readPage(long id) {
-        if (id < 2 || id >= meta.pages) {
-            throw corruptFile("refers to page " + id + ", but has only " + meta.pages + " pages");
+        if (id < 2 || id >= meta.pageCount) {
+            throw corruptFile(
+                    "refers to page " + id + ", but has only " + meta.pageCount + " pages");
         }
         byte[] page = read(id * meta.pageBytes, meta.pageBytes);
         if (BoltFormat.u64(page, 0) != id) {
             throw corruptFile(
                     "has page " + BoltFormat.u64(page, 0) + " at the position of page " + id);
         }
-        long overflow = overflow(page);
+        long overflow = overflowCount(page);
         if (overflow == 0) return page;
-        if (overflow >= meta.pages - id) {
+        if (overflow >= meta.pageCount - id) {
             throw corruptFile("has page " + id + ", which overflows past the end of the file");
         }
         long bytes = (overflow + 1) * meta.pageBytes;
@@ -213,7 +217,7 @@ public final class BoltFile implements AutoCloseable {
     }
 
     /** Returns the number of overflow pages that follow a page. */
-    static long overflow(byte[] page) {
+    static long overflowCount(byte[] page) {
         return BoltFormat.u32(page, 12) & 0xFFFF_FFFFL;
     }
 
@@ -260,7 +264,7 @@ public final class BoltFile implements AutoCloseable {
         Optional<MetaPage> newest = first;
         if (first.isPresent()) {
             Optional<MetaPage> second = readMetaPage(first.get().pageBytes);
-            if (second.isPresent() && second.get().transaction > first.get().transaction) {
+            if (second.isPresent() && second.get().transactionId > first.get().transactionId) {
                 newest = second;
             }
         }
@@ -277,7 +281,7 @@ public final class BoltFile implements AutoCloseable {
         byte[] page = read(offset + HEADER_BYTES, META_BYTES);
         if (BoltFormat.u32(page, 0) != BoltFormat.MAGIC) return Optional.empty();
         int end = META_BYTES - Long.BYTES;
-        if (BoltFormat.u64(page, end) != BoltFormat.fnv(page, 0, end)) return Optional.empty();
+        if (BoltFormat.u64(page, end) != BoltFormat.fnv1a(page, 0, end)) return Optional.empty();
         int version = BoltFormat.u32(page, 4);
         if (version != BoltFormat.VERSION) {
             throw notBoltFile("has format version " + version + ", expected " + BoltFormat.VERSION);
@@ -319,5 +323,5 @@ public final class BoltFile implements AutoCloseable {
     }
 
     private record MetaPage(
-            int pageBytes, long root, long freelist, long pages, long transaction) {}
+            int pageBytes, long bucketRoot, long freelist, long pageCount, long transactionId) {}
 }

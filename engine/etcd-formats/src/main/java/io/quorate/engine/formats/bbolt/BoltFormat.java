@@ -88,7 +88,7 @@ final class BoltFormat {
     }
 
     /** Returns the 64-bit FNV-1a hash of a byte range. */
-    static long fnv(byte[] bytes, int from, int to) {
+    static long fnv1a(byte[] bytes, int from, int to) {
         long hash = 0xcbf29ce484222325L;
         for (int i = from; i < to; i++) hash = (hash ^ bytes[i] & 0xFF) * 0x100000001b3L;
         return hash;

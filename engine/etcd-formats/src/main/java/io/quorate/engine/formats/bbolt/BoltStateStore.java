@@ -15,15 +15,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A read-only {@link StateStore} over a snapshot file, which lets code that reads a state, such as
- * the key hash, work on a file. Values are not cached.
+ * A read-only {@link StateStore} over a snapshot file, so that code written for a state store, such
+ * as the KV hash, also works on a file. Values are not cached.
  *
  * <p>Mutating methods and descending cursors throw {@link UnsupportedOperationException}.
  */
 public final class BoltStateStore implements StateStore {
-    private static final byte[] INDEX = utf8("consistent_index");
-    private static final byte[] TERM = utf8("term");
-    private static final String META = "meta";
+    private static final byte[] CONSISTENT_INDEX_KEY = utf8("consistent_index");
+    private static final byte[] TERM_KEY = utf8("term");
+    private static final String META_BUCKET = "meta";
 
     private final BoltFile file;
     private final LogPosition applied;
@@ -34,11 +34,11 @@ public final class BoltStateStore implements StateStore {
      */
     public BoltStateStore(BoltFile file) {
         this.file = file;
-        this.applied = new LogPosition(readMetaLong(INDEX), readMetaLong(TERM));
+        this.applied = new LogPosition(readMetaLong(CONSISTENT_INDEX_KEY), readMetaLong(TERM_KEY));
     }
 
     private long readMetaLong(byte[] name) {
-        return SnapshotStatus.value(file, META, name)
+        return SnapshotStatus.readValue(file, META_BUCKET, name)
                 .filter(value -> value.length == Long.BYTES)
                 .map(value -> ByteBuffer.wrap(value).getLong())
                 .orElse(0L);
@@ -81,12 +81,12 @@ public final class BoltStateStore implements StateStore {
 
     @Override
     public long sizeOnDisk() {
-        return file.bytes();
+        return file.sizeInBytes();
     }
 
     @Override
     public long sizeInUse() {
-        return file.bytes();
+        return file.sizeInBytes();
     }
 
     @Override
@@ -109,7 +109,7 @@ public final class BoltStateStore implements StateStore {
 
         @Override
         public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
-            return SnapshotStatus.value(file, keyspace.name(), key).orElse(null);
+            return SnapshotStatus.readValue(file, keyspace.name(), key).orElse(null);
         }
 
         @Override

@@ -25,15 +25,15 @@ public final class BoltWriter {
      * @throws IllegalArgumentException if a key or bucket name is empty or out of order
      */
     public static BoltWriter plan(BoltContent content) throws IOException {
-        PageSink pages = new PageSink.Counting();
-        FileLayout layout = new FileLayout(pages);
+        PageSink pageSink = new PageSink.Counting();
+        FileLayout layout = new FileLayout(pageSink);
         content.writeTo(layout);
         long root = layout.finish();
-        return new BoltWriter(content, root, pages.count());
+        return new BoltWriter(content, root, pageSink.count());
     }
 
     /** Returns the size of the file in bytes, a multiple of the page size. */
-    public long bytes() {
+    public long sizeInBytes() {
         return pages * BoltFormat.PAGE_BYTES;
     }
 
@@ -43,13 +43,13 @@ public final class BoltWriter {
      * @throws IllegalStateException if the content differs from the first pass
      */
     public void writeTo(OutputStream out) throws IOException {
-        PageSink written = new StreamingPageSink(out, root, pages);
-        FileLayout layout = new FileLayout(written);
+        PageSink pageSink = new StreamingPageSink(out, root, pages);
+        FileLayout layout = new FileLayout(pageSink);
         content.writeTo(layout);
-        if (layout.finish() != root || written.count() != pages) {
+        if (layout.finish() != root || pageSink.count() != pages) {
             throw new IllegalStateException(
                     "the content changed between passes: "
-                            + written.count()
+                            + pageSink.count()
                             + " pages instead of "
                             + pages
                             + "; read it from a single view");

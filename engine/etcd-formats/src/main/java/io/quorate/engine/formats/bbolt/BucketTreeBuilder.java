@@ -24,7 +24,7 @@ final class BucketTreeBuilder {
      */
     private static final int MIN_BRANCH_CHILDREN = 3;
 
-    private final PageSink pages;
+    private final PageSink pageSink;
     private final int flags;
     private final List<byte[]> keys = new ArrayList<>();
     private final List<byte[]> values = new ArrayList<>();
@@ -34,8 +34,8 @@ final class BucketTreeBuilder {
     /**
      * @param flags the flags of every leaf element
      */
-    BucketTreeBuilder(PageSink pages, int flags) {
-        this.pages = pages;
+    BucketTreeBuilder(PageSink pageSink, int flags) {
+        this.pageSink = pageSink;
         this.flags = flags;
     }
 
@@ -43,9 +43,9 @@ final class BucketTreeBuilder {
         checkKey(key);
         long bytes = ELEMENT_BYTES + (long) key.length + value.length;
         if (!keys.isEmpty() && leafBytes + bytes > LEAF_FILL_BYTES) {
-            byte[] last = keys.getLast();
+            byte[] lastKey = keys.getLast();
             flushLeaf();
-            checkOrder(last, key);
+            checkOrder(lastKey, key);
         } else if (!keys.isEmpty()) {
             checkOrder(keys.getLast(), key);
         }
@@ -79,12 +79,12 @@ final class BucketTreeBuilder {
     }
 
     private void flushLeaf() throws IOException {
-        byte[] first = keys.isEmpty() ? new byte[0] : keys.getFirst();
-        long id = pages.appendLeaf(keys, values, flags);
+        byte[] firstKey = keys.isEmpty() ? new byte[0] : keys.getFirst();
+        long id = pageSink.appendLeaf(keys, values, flags);
         keys.clear();
         values.clear();
         leafBytes = HEADER_BYTES;
-        add(0, first, id);
+        add(0, firstKey, id);
     }
 
     private void add(int height, byte[] firstKey, long child) throws IOException {
@@ -96,21 +96,23 @@ final class BucketTreeBuilder {
         level.add(firstKey, child);
     }
 
-    /** Emits the branch page of a level, except for its last {@code kept} children. */
-    private void flushBranch(int height, int kept) throws IOException {
+    /** Emits the branch page of a level, except for its last {@code retainedChildren} children. */
+    private void flushBranch(int height, int retainedChildren) throws IOException {
         Level level = levels.get(height);
-        int split = level.keys.size() - kept;
-        byte[] first = level.keys.getFirst();
+        int split = level.keys.size() - retainedChildren;
+        byte[] firstKey = level.keys.getFirst();
         long id =
-                pages.appendBranch(level.keys.subList(0, split), level.children.subList(0, split));
+                pageSink.appendBranch(
+                        level.keys.subList(0, split), level.children.subList(0, split));
         level.removeFirst(split);
-        add(height + 1, first, id);
+        add(height + 1, firstKey, id);
     }
 
     /**
-     * Accepts keys above bbolt's limit of 32768 bytes. That limit applies to {@code Put} only: the
-     * page format has 32-bit key sizes, and bbolt reads such keys. A store may hold them as user or
-     * role names from before names were validated, and a backup must not fail or lose them.
+     * Rejects an empty key, but accepts keys above bbolt's limit of 32768 bytes. That limit applies
+     * to {@code Put} only: the page format has 32-bit key sizes, and bbolt reads such keys. A store
+     * may contain longer user or role names that were created before names were validated, and a
+     * backup must neither fail on them nor lose them.
      */
     private static void checkKey(byte[] key) {
         if (key.length == 0) {
@@ -118,14 +120,14 @@ final class BucketTreeBuilder {
         }
     }
 
-    private static void checkOrder(byte[] last, byte[] key) {
-        if (Arrays.compareUnsigned(last, key) >= 0) {
+    private static void checkOrder(byte[] lastKey, byte[] key) {
+        if (Arrays.compareUnsigned(lastKey, key) >= 0) {
             HexFormat hex = HexFormat.of();
             throw new IllegalArgumentException(
                     "keys must be ascending, but "
                             + hex.formatHex(key)
                             + " follows "
-                            + hex.formatHex(last));
+                            + hex.formatHex(lastKey));
         }
     }
 

@@ -19,21 +19,21 @@ final class FileLayout implements BoltContent.Sink {
     /** A single-page bucket up to this size is stored inline in the root bucket. */
     private static final int MAX_INLINE_BUCKET_BYTES = PAGE_BYTES / 4;
 
-    private final PageSink pages;
-    private final BucketTreeBuilder buckets;
+    private final PageSink pageSink;
+    private final BucketTreeBuilder rootTree;
     private byte[] name = new byte[0];
     private @Nullable BucketTreeBuilder tree;
 
-    FileLayout(PageSink pages) {
-        this.pages = pages;
-        this.buckets = new BucketTreeBuilder(pages, BUCKET_LEAF_FLAG);
+    FileLayout(PageSink pageSink) {
+        this.pageSink = pageSink;
+        this.rootTree = new BucketTreeBuilder(pageSink, BUCKET_LEAF_FLAG);
     }
 
     @Override
     public void beginBucket(byte[] bucketName) throws IOException {
         endBucket();
         name = bucketName;
-        tree = new BucketTreeBuilder(pages, 0);
+        tree = new BucketTreeBuilder(pageSink, 0);
     }
 
     @Override
@@ -47,22 +47,26 @@ final class FileLayout implements BoltContent.Sink {
     /** Completes the file and returns the page ID of the root bucket. */
     long finish() throws IOException {
         endBucket();
-        return buckets.finish();
+        return rootTree.finish();
     }
 
     private void endBucket() throws IOException {
         if (tree == null) return;
-        buckets.put(name, tree.fitsIn(MAX_INLINE_BUCKET_BYTES) ? inline(tree) : reference(tree));
+        rootTree.put(
+                name,
+                tree.fitsIn(MAX_INLINE_BUCKET_BYTES)
+                        ? inlineBucketValue(tree)
+                        : referenceBucketValue(tree));
         tree = null;
     }
 
-    private static byte[] reference(BucketTreeBuilder tree) throws IOException {
+    private static byte[] referenceBucketValue(BucketTreeBuilder tree) throws IOException {
         byte[] value = new byte[BUCKET_BYTES];
         BoltFormat.u64(value, 0, tree.finish());
         return value;
     }
 
-    private static byte[] inline(BucketTreeBuilder tree) {
+    private static byte[] inlineBucketValue(BucketTreeBuilder tree) {
         List<byte[]> keys = tree.keys();
         List<byte[]> values = tree.values();
         int bytes = BUCKET_BYTES + leafBytes(keys, values);
@@ -91,19 +95,19 @@ final class FileLayout implements BoltContent.Sink {
             List<byte[]> values,
             int flags) {
         BoltFormat.writeHeader(buffer, offset, id, LEAF, keys.size(), overflow);
-        int element = offset + HEADER_BYTES;
-        int data = element + ELEMENT_BYTES * keys.size();
-        for (int i = 0; i < keys.size(); i++, element += ELEMENT_BYTES) {
+        int elementOffset = offset + HEADER_BYTES;
+        int dataOffset = elementOffset + ELEMENT_BYTES * keys.size();
+        for (int i = 0; i < keys.size(); i++, elementOffset += ELEMENT_BYTES) {
             byte[] key = keys.get(i);
             byte[] value = values.get(i);
-            BoltFormat.u32(buffer, element, flags);
-            BoltFormat.u32(buffer, element + 4, data - element);
-            BoltFormat.u32(buffer, element + 8, key.length);
-            BoltFormat.u32(buffer, element + 12, value.length);
-            System.arraycopy(key, 0, buffer, data, key.length);
-            System.arraycopy(value, 0, buffer, data + key.length, value.length);
-            data += key.length + value.length;
+            BoltFormat.u32(buffer, elementOffset, flags);
+            BoltFormat.u32(buffer, elementOffset + 4, dataOffset - elementOffset);
+            BoltFormat.u32(buffer, elementOffset + 8, key.length);
+            BoltFormat.u32(buffer, elementOffset + 12, value.length);
+            System.arraycopy(key, 0, buffer, dataOffset, key.length);
+            System.arraycopy(value, 0, buffer, dataOffset + key.length, value.length);
+            dataOffset += key.length + value.length;
         }
-        return data;
+        return dataOffset;
     }
 }

@@ -50,8 +50,8 @@ final class LiveKeyCounter {
     }
 
     /** Frees a slot with backward-shift deletion. */
-    private void deleteSlot(int freed) {
-        int hole = freed;
+    private void deleteSlot(int freedSlot) {
+        int hole = freedSlot;
         for (int slot = next(hole); !isFree(slot); slot = next(slot)) {
             int home = homeSlot(table[slot + 1]);
             boolean staysInPlace =
@@ -66,10 +66,12 @@ final class LiveKeyCounter {
     }
 
     private void grow() {
-        long[] old = table;
-        table = new long[Math.multiplyExact(old.length, 2)];
-        for (int slot = 0; slot < old.length; slot += LONGS_PER_SLOT) {
-            if ((old[slot] | old[slot + 1]) != 0) insert(old[slot], old[slot + 1]);
+        long[] oldTable = table;
+        table = new long[Math.multiplyExact(oldTable.length, 2)];
+        for (int slot = 0; slot < oldTable.length; slot += LONGS_PER_SLOT) {
+            if ((oldTable[slot] | oldTable[slot + 1]) != 0) {
+                insert(oldTable[slot], oldTable[slot + 1]);
+            }
         }
     }
 

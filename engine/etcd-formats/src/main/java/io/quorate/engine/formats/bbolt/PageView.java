@@ -52,29 +52,29 @@ final class PageView {
     }
 
     byte[] key(int i) {
-        int element = element(i);
+        int element = elementOffset(i);
         long offset = keyOffset(element);
         return slice(element, offset, keyBytes(element));
     }
 
     /** Returns the value of a leaf element. */
     byte[] value(int i) {
-        int element = element(i);
+        int element = elementOffset(i);
         return slice(element, keyOffset(element) + keyBytes(element), u32(element + 12));
     }
 
     /** Returns whether the value of a leaf element is a bucket. */
     boolean isBucket(int i) {
-        return (u32(element(i)) & BUCKET_LEAF_FLAG) != 0;
+        return (u32(elementOffset(i)) & BUCKET_LEAF_FLAG) != 0;
     }
 
     /** Returns the ID of the page that a branch element refers to. */
     long child(int i) {
-        return BoltFormat.u64(bytes, element(i) + 8);
+        return BoltFormat.u64(bytes, elementOffset(i) + 8);
     }
 
     int compareKey(int i, byte[] key) {
-        int element = element(i);
+        int element = elementOffset(i);
         long offset = keyOffset(element);
         long size = keyBytes(element);
         checkBounds(element, offset, size);
@@ -82,7 +82,7 @@ final class PageView {
         return Arrays.compareUnsigned(bytes, start, start + (int) size, key, 0, key.length);
     }
 
-    private int element(int i) {
+    private int elementOffset(int i) {
         return pageOffset + HEADER_BYTES + i * ELEMENT_BYTES;
     }
 

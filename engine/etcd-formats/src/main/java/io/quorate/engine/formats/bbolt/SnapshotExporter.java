@@ -37,7 +37,7 @@ public final class SnapshotExporter implements BoltContent {
     private static final byte[] STORAGE_VERSION = utf8("storageVersion");
     private static final byte[] TERM = utf8("term");
 
-    private static final List<Keyspace> BY_NAME =
+    private static final List<Keyspace> KEYSPACES_BY_NAME =
             Keyspaces.ALL.stream().sorted(Comparator.comparing(Keyspace::name)).toList();
 
     private static final Set<Keyspace> V2_KEYSPACES =
@@ -86,11 +86,11 @@ public final class SnapshotExporter implements BoltContent {
     @Override
     public void writeTo(Sink sink) throws IOException {
         boolean exportV2Store = includeV2Store && hasV2Data();
-        for (Keyspace keyspace : BY_NAME) {
+        for (Keyspace keyspace : KEYSPACES_BY_NAME) {
             if (!exportV2Store && V2_KEYSPACES.contains(keyspace)) continue;
             sink.beginBucket(utf8(keyspace.name()));
-            if (keyspace.equals(Keyspaces.META)) writeTo(meta(), sink);
-            else if (keyspace.equals(Keyspaces.AUTH)) writeTo(auth(), sink);
+            if (keyspace.equals(Keyspaces.META)) writeTo(metaBucket(), sink);
+            else if (keyspace.equals(Keyspaces.AUTH)) writeTo(authBucket(), sink);
             else writeTo(keyspace, sink);
         }
     }
@@ -113,7 +113,7 @@ public final class SnapshotExporter implements BoltContent {
         }
     }
 
-    private Map<byte[], byte[]> meta() {
+    private Map<byte[], byte[]> metaBucket() {
         Map<byte[], byte[]> meta = readAll(Keyspaces.META);
         meta.remove(utf8(CompatibilityMode.META_KEY));
         meta.put(CONSISTENT_INDEX, encodeLong(view.applied().index()));
@@ -123,7 +123,7 @@ public final class SnapshotExporter implements BoltContent {
         return meta;
     }
 
-    private Map<byte[], byte[]> auth() {
+    private Map<byte[], byte[]> authBucket() {
         Map<byte[], byte[]> auth = readAll(Keyspaces.AUTH);
         auth.putIfAbsent(AUTH_REVISION, encodeLong(1));
         return auth;
@@ -146,12 +146,14 @@ public final class SnapshotExporter implements BoltContent {
         }
         return utf8(
                 "{"
-                        + ids("voters", members.stream().filter(m -> !m.learner()).toList())
-                        + ids("learners", members.stream().filter(Member::learner).toList())
+                        + idsJsonField(
+                                "voters", members.stream().filter(m -> !m.learner()).toList())
+                        + idsJsonField(
+                                "learners", members.stream().filter(Member::learner).toList())
                         + "\"auto_leave\":false}");
     }
 
-    private static String ids(String name, List<Member> members) {
+    private static String idsJsonField(String name, List<Member> members) {
         if (members.isEmpty()) return "";
         return members.stream()
                 .map(Member::id)

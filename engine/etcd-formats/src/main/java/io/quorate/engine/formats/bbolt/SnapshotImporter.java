@@ -30,8 +30,8 @@ public final class SnapshotImporter {
     private static final byte[] SCHEDULED_COMPACTION = utf8("scheduledCompactRev");
 
     /**
-     * Describes the old cluster's log. These values are derived from the new cluster when they are
-     * needed.
+     * Metadata keys that describe the old cluster's log. They are not imported; their values are
+     * derived from the new cluster when needed.
      */
     private static final Set<String> EXCLUDED_META_KEYS =
             Set.of("confState", "consistent_index", "storageVersion", "term");
@@ -130,10 +130,10 @@ public final class SnapshotImporter {
      * silently.
      */
     private void rejectUnknownBuckets() {
-        Set<String> known = Set.copyOf(Keyspaces.ALL.stream().map(Keyspace::name).toList());
-        for (byte[] bucket : file.buckets()) {
+        Set<String> knownBuckets = Set.copyOf(Keyspaces.ALL.stream().map(Keyspace::name).toList());
+        for (byte[] bucket : file.bucketNames()) {
             String name = new String(bucket, StandardCharsets.UTF_8);
-            if (!known.contains(name)) {
+            if (!knownBuckets.contains(name)) {
                 throw new StorageException.IncompatibleFormatException(
                         file.path()
                                 + " has a bucket \""

@@ -33,7 +33,7 @@ public record SnapshotStatus(
         LiveKeyCounter liveKeys = new LiveKeyCounter();
         long revision = 0;
         boolean hasMetaBucket = false;
-        for (byte[] bucket : file.buckets()) {
+        for (byte[] bucket : file.bucketNames()) {
             crc.update(bucket);
             boolean isKeyBucket = Arrays.equals(bucket, utf8(Keyspaces.KEY.name()));
             hasMetaBucket |= Arrays.equals(bucket, utf8(Keyspaces.META.name()));
@@ -58,25 +58,25 @@ public record SnapshotStatus(
                 (int) crc.getValue(),
                 revision,
                 liveKeys.count(),
-                file.bytes(),
+                file.sizeInBytes(),
                 storageVersion(file));
     }
 
     private static String storageVersion(BoltFile file) {
-        return value(file, Keyspaces.META.name(), STORAGE_VERSION)
+        return readValue(file, Keyspaces.META.name(), STORAGE_VERSION)
                 .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
                 .filter(candidate -> candidate.matches("\\d+\\.\\d+\\.\\d+([-+].*)?"))
                 .orElse("");
     }
 
-    static Optional<byte[]> value(BoltFile file, String bucket, byte[] key) {
+    static Optional<byte[]> readValue(BoltFile file, String bucket, byte[] key) {
         try (BoltCursor cursor = file.cursor(utf8(bucket), key, null)) {
             boolean found = cursor.next() && Arrays.equals(cursor.key(), key);
             return found ? Optional.of(cursor.value()) : Optional.empty();
         }
     }
 
-    private static byte[] utf8(String candidate) {
-        return candidate.getBytes(StandardCharsets.UTF_8);
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -22,18 +22,19 @@ final class StreamingPageSink extends PageSink {
 
     /**
      * @param root the page ID of the root bucket
-     * @param count the total number of pages in the file
+     * @param pageCount the total number of pages in the file
      */
-    StreamingPageSink(OutputStream out, long root, long count) throws IOException {
+    StreamingPageSink(OutputStream out, long root, long pageCount) throws IOException {
         this.out = out;
-        writeMetaPage(0, root, count, 2);
-        writeMetaPage(1, root, count, 1);
+        writeMetaPage(0, root, pageCount, 2);
+        writeMetaPage(1, root, pageCount, 1);
         clear(PAGE_BYTES);
         BoltFormat.writeHeader(page, 0, 2, FREELIST, 0, 0);
         out.write(page, 0, PAGE_BYTES);
     }
 
-    private void writeMetaPage(int id, long root, long count, long transaction) throws IOException {
+    private void writeMetaPage(int id, long root, long pageCount, long transactionId)
+            throws IOException {
         clear(PAGE_BYTES);
         BoltFormat.writeHeader(page, 0, id, META, 0, 0);
         int offset = HEADER_BYTES;
@@ -42,44 +43,44 @@ final class StreamingPageSink extends PageSink {
         BoltFormat.u32(page, offset + 8, PAGE_BYTES);
         BoltFormat.u64(page, offset + 16, root);
         BoltFormat.u64(page, offset + 32, 2);
-        BoltFormat.u64(page, offset + 40, count);
-        BoltFormat.u64(page, offset + 48, transaction);
+        BoltFormat.u64(page, offset + 40, pageCount);
+        BoltFormat.u64(page, offset + 48, transactionId);
         int end = offset + META_BYTES - Long.BYTES;
-        BoltFormat.u64(page, end, BoltFormat.fnv(page, offset, end));
+        BoltFormat.u64(page, end, BoltFormat.fnv1a(page, offset, end));
         out.write(page, 0, PAGE_BYTES);
     }
 
     @Override
     void writeLeaf(long id, int pages, List<byte[]> keys, List<byte[]> values, int flags)
             throws IOException {
-        reserve(pages);
-        finish(FileLayout.writeLeaf(page, 0, id, pages - 1, keys, values, flags), pages);
+        ensureCapacity(pages);
+        padAndWrite(FileLayout.writeLeaf(page, 0, id, pages - 1, keys, values, flags), pages);
     }
 
     @Override
     void writeBranch(long id, int pages, List<byte[]> keys, List<Long> children)
             throws IOException {
-        reserve(pages);
+        ensureCapacity(pages);
         BoltFormat.writeHeader(page, 0, id, BRANCH, keys.size(), pages - 1);
-        int element = HEADER_BYTES;
-        int data = element + ELEMENT_BYTES * keys.size();
-        for (int i = 0; i < keys.size(); i++, element += ELEMENT_BYTES) {
+        int elementOffset = HEADER_BYTES;
+        int dataOffset = elementOffset + ELEMENT_BYTES * keys.size();
+        for (int i = 0; i < keys.size(); i++, elementOffset += ELEMENT_BYTES) {
             byte[] key = keys.get(i);
-            BoltFormat.u32(page, element, data - element);
-            BoltFormat.u32(page, element + 4, key.length);
-            BoltFormat.u64(page, element + 8, children.get(i));
-            System.arraycopy(key, 0, page, data, key.length);
-            data += key.length;
+            BoltFormat.u32(page, elementOffset, dataOffset - elementOffset);
+            BoltFormat.u32(page, elementOffset + 4, key.length);
+            BoltFormat.u64(page, elementOffset + 8, children.get(i));
+            System.arraycopy(key, 0, page, dataOffset, key.length);
+            dataOffset += key.length;
         }
-        finish(data, pages);
+        padAndWrite(dataOffset, pages);
     }
 
-    private void reserve(int pages) {
+    private void ensureCapacity(int pages) {
         int bytes = Math.multiplyExact(pages, PAGE_BYTES);
         if (page.length < bytes) page = new byte[bytes];
     }
 
-    private void finish(int end, int pages) throws IOException {
+    private void padAndWrite(int end, int pages) throws IOException {
         Arrays.fill(page, end, pages * PAGE_BYTES, (byte) 0);
         out.write(page, 0, pages * PAGE_BYTES);
     }

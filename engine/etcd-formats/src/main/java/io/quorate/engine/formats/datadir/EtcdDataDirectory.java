@@ -48,15 +48,18 @@ public record EtcdDataDirectory(
      */
     public static EtcdDataDirectory read(Path dataDir, OptionalLong consistentIndex)
             throws IOException {
-        Path member = dataDir.resolve("member");
-        EtcdWal wal = EtcdWal.open(member.resolve("wal"));
+        Path memberDirectory = dataDir.resolve("member");
+        EtcdWal wal = EtcdWal.open(memberDirectory.resolve("wal"));
         requireNotRunning(wal.lastFile());
         List<String> warnings = new ArrayList<>();
         Optional<V2SnapshotFiles.V2SnapshotFile> snapshot =
-                V2SnapshotFiles.newest(member.resolve("snap"), wal.snapshots(), warnings::add);
+                V2SnapshotFiles.newest(
+                        memberDirectory.resolve("snap"),
+                        wal.readSnapshotPositions(),
+                        warnings::add);
         if (snapshot.isEmpty() && !wal.startsAtIndexZero()) {
             throw new StorageException.CorruptionException(
-                    member.resolve("snap")
+                    memberDirectory.resolve("snap")
                             + " has no snapshot that matches the WAL; use the data directory"
                             + " of another member, or a backup",
                     null);
@@ -65,21 +68,21 @@ public record EtcdDataDirectory(
         V2Store v2Store = snapshot.map(found -> load(found, members)).orElseGet(V2Store::new);
         WalPosition from =
                 snapshot.map(V2SnapshotFiles.V2SnapshotFile::position).orElse(WalPosition.START);
-        V2Replayer replay = new V2Replayer(v2Store, members, consistentIndex.orElse(0));
-        long committed = wal.replay(from, replay::apply);
+        V2Replayer replayer = new V2Replayer(v2Store, members, consistentIndex.orElse(0));
+        long commitIndex = wal.replay(from, replayer::apply);
         if (consistentIndex.isEmpty() && members.supportsV3()) {
             throw new StorageException.CorruptionException(
-                    member.resolve("snap").resolve("db")
+                    memberDirectory.resolve("snap").resolve("db")
                             + " is missing, and with it the v3 keys; restore the file, or use"
                             + " the data directory of another member",
                     null);
         }
-        if (replay.lastIndex() > committed) {
+        if (replayer.lastIndex() > commitIndex) {
             warnings.add(
                     "the last %d WAL entries are not marked as committed; they were applied anyway"
-                            .formatted(replay.lastIndex() - committed));
+                            .formatted(replayer.lastIndex() - commitIndex));
         }
-        return new EtcdDataDirectory(v2Store, replay.unappliedV3Requests(), warnings);
+        return new EtcdDataDirectory(v2Store, replayer.unappliedV3Requests(), warnings);
     }
 
     private static V2Store load(V2SnapshotFiles.V2SnapshotFile snapshot, V2Membership members) {

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * first entry, both as 16 hexadecimal digits.
  */
 final class EtcdWal {
-    private static final Pattern NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.wal");
+    private static final Pattern FILE_NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.wal");
 
     private final Path directory;
     private final List<Path> files;
@@ -46,20 +46,20 @@ final class EtcdWal {
      */
     static EtcdWal open(Path directory) throws IOException {
         List<Path> files = new ArrayList<>();
-        long first = 0;
-        long expected = 0;
-        for (Path file : sorted(directory)) {
-            Matcher name = NAME.matcher(file.getFileName().toString());
+        long firstIndex = 0;
+        long expectedSequence = 0;
+        for (Path file : listSorted(directory)) {
+            Matcher name = FILE_NAME.matcher(file.getFileName().toString());
             if (!name.matches()) continue;
             long sequence = Long.parseUnsignedLong(name.group(1), 16);
-            if (files.isEmpty()) first = Long.parseUnsignedLong(name.group(2), 16);
-            else if (sequence != expected) {
+            if (files.isEmpty()) firstIndex = Long.parseUnsignedLong(name.group(2), 16);
+            else if (sequence != expectedSequence) {
                 throw new StorageException.CorruptionException(
                         "%s is missing the WAL file with sequence number %016x; restore it"
-                                .formatted(directory, expected),
+                                .formatted(directory, expectedSequence),
                         null);
             }
-            expected = sequence + 1;
+            expectedSequence = sequence + 1;
             files.add(file);
         }
         if (files.isEmpty()) {
@@ -68,10 +68,10 @@ final class EtcdWal {
                             + " has no etcd write-ahead log; if the WAL is in another directory,"
                             + " create a symbolic link to it here");
         }
-        return new EtcdWal(directory, files, first);
+        return new EtcdWal(directory, files, firstIndex);
     }
 
-    private static List<Path> sorted(Path directory) throws IOException {
+    private static List<Path> listSorted(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) return List.of();
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.sorted().toList();
@@ -89,7 +89,7 @@ final class EtcdWal {
     }
 
     /** Returns the positions of the snapshots that the WAL records. Reads the whole WAL. */
-    Set<WalPosition> snapshots() throws IOException {
+    Set<WalPosition> readSnapshotPositions() throws IOException {
         Set<WalPosition> positions = new HashSet<>();
         try (EtcdWalReader reader = new EtcdWalReader(files)) {
             for (Optional<Record> next = reader.next(); next.isPresent(); next = reader.next()) {
@@ -114,7 +114,7 @@ final class EtcdWal {
     long replay(WalPosition from, Consumer<Entry> consumer) throws IOException {
         List<Entry> uncommitted = new ArrayList<>();
         long deliveredIndex = from.index();
-        long committed = from.index();
+        long commitIndex = from.index();
         try (EtcdWalReader reader = new EtcdWalReader(files)) {
             for (Optional<Record> next = reader.next(); next.isPresent(); next = reader.next()) {
                 Record record = next.get();
@@ -122,7 +122,7 @@ final class EtcdWal {
                     buffer(Entry.parseFrom(record.getData()), deliveredIndex, uncommitted, reader);
                 } else if (record.getKind() == Record.Kind.STATE) {
                     long commit = HardState.parseFrom(record.getData()).getCommit();
-                    committed = Math.max(committed, commit);
+                    commitIndex = Math.max(commitIndex, commit);
                     deliveredIndex +=
                             deliver(
                                     uncommitted,
@@ -134,7 +134,7 @@ final class EtcdWal {
             throw decodeFailure(e);
         }
         deliver(uncommitted, uncommitted.size(), consumer);
-        return committed;
+        return commitIndex;
     }
 
     private static void buffer(
@@ -149,9 +149,9 @@ final class EtcdWal {
     }
 
     private static int deliver(List<Entry> uncommitted, int count, Consumer<Entry> consumer) {
-        List<Entry> first = uncommitted.subList(0, count);
-        first.forEach(consumer);
-        first.clear();
+        List<Entry> batch = uncommitted.subList(0, count);
+        batch.forEach(consumer);
+        batch.clear();
         return count;
     }
 

@@ -115,8 +115,8 @@ final class EtcdWalReader implements AutoCloseable {
     private boolean hasZeroSector(byte[] data) {
         int from = 0;
         while (from < data.length) {
-            int used = (int) ((offset + HEADER_BYTES + from) % SECTOR_BYTES);
-            int to = Math.min(data.length, from + SECTOR_BYTES - used);
+            int offsetInSector = (int) ((offset + HEADER_BYTES + from) % SECTOR_BYTES);
+            int to = Math.min(data.length, from + SECTOR_BYTES - offsetInSector);
             if (isZero(data, from, to)) return true;
             from = to;
         }

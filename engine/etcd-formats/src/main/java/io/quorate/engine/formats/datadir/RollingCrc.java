@@ -6,11 +6,11 @@ package io.quorate.engine.formats.datadir;
  */
 final class RollingCrc {
     private static final int POLYNOMIAL = 0x82F6_3B78;
-    private static final int[] TABLE = table();
+    private static final int[] TABLE = buildTable();
 
     private int sum;
 
-    private static int[] table() {
+    private static int[] buildTable() {
         int[] table = new int[256];
         for (int i = 0; i < table.length; i++) {
             int value = i;

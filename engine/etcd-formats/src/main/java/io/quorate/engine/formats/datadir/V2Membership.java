@@ -18,17 +18,17 @@ import java.util.regex.Pattern;
  * exactly, because client requests that compare indexes would otherwise have different outcomes.
  */
 final class V2Membership {
-    private static final Pattern PATH =
+    private static final Pattern MEMBER_PATH =
             Pattern.compile("/0/(members|removed_members)/([0-9a-f]+)(/[A-Za-z]+)?");
 
     private static final String RAFT_ATTRIBUTES = "/raftAttributes";
     private static final String ATTRIBUTES = "/attributes";
 
     /** The path of the cluster version. */
-    private static final String VERSION = "/0/version";
+    private static final String VERSION_PATH = "/0/version";
 
     private final Map<Long, Member> members = new TreeMap<>(Long::compareUnsigned);
-    private final Set<Long> removed = new HashSet<>();
+    private final Set<Long> removedIds = new HashSet<>();
     private String version = "";
 
     /** A member's peer URLs, from its Raft attributes, and the name that it published. */
@@ -36,19 +36,19 @@ final class V2Membership {
 
     /** Loads a v2 node that is not client data. */
     void load(String path, String value) {
-        Matcher parts = PATH.matcher(path);
-        if (!parts.matches()) {
-            if (path.equals(VERSION)) {
+        Matcher matcher = MEMBER_PATH.matcher(path);
+        if (!matcher.matches()) {
+            if (path.equals(VERSION_PATH)) {
                 version = value;
             }
             return;
         }
-        long id = Long.parseUnsignedLong(parts.group(2), 16);
-        if (parts.group(1).startsWith("removed")) {
-            removed.add(id);
-        } else if (RAFT_ATTRIBUTES.equals(parts.group(3))) {
+        long id = Long.parseUnsignedLong(matcher.group(2), 16);
+        if (matcher.group(1).startsWith("removed")) {
+            removedIds.add(id);
+        } else if (RAFT_ATTRIBUTES.equals(matcher.group(3))) {
             members.merge(id, new Member(peerUrls(value), ""), V2Membership::merge);
-        } else if (ATTRIBUTES.equals(parts.group(3))) {
+        } else if (ATTRIBUTES.equals(matcher.group(3))) {
             members.merge(id, new Member(Set.of(), name(value)), V2Membership::merge);
         }
     }
@@ -69,12 +69,12 @@ final class V2Membership {
      * removed member are ignored.
      */
     boolean write(String path, String value) {
-        Matcher parts = PATH.matcher(path);
-        if (!parts.matches()) {
+        Matcher matcher = MEMBER_PATH.matcher(path);
+        if (!matcher.matches()) {
             load(path, value);
             return true;
         }
-        long id = Long.parseUnsignedLong(parts.group(2), 16);
+        long id = Long.parseUnsignedLong(matcher.group(2), 16);
         return members.computeIfPresent(
                         id, (memberId, old) -> new Member(old.peerUrls, name(value)))
                 != null;
@@ -93,7 +93,7 @@ final class V2Membership {
                 if (exists && isPromotion(context)) {
                     yield 1;
                 }
-                if (exists || removed.contains(id) || isUrlInUse(urls, id)) {
+                if (exists || removedIds.contains(id) || isUrlInUse(urls, id)) {
                     yield 0;
                 }
                 members.put(id, new Member(urls, ""));
@@ -104,7 +104,7 @@ final class V2Membership {
                     yield 0;
                 }
                 members.remove(id);
-                removed.add(id);
+                removedIds.add(id);
                 // One index for the deletion, and one for the entry under removed_members.
                 yield 2;
             }

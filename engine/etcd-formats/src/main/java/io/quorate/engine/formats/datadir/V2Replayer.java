@@ -74,22 +74,24 @@ final class V2Replayer {
         }
         V2Request request = V2Request.parseFrom(data);
         if (!METHODS.contains(request.getMethod().toStringUtf8())) {
-            LoggedRequest logged = LoggedRequest.parseFrom(data);
-            if (!logged.getClusterVersionSet().isEmpty()
-                    || !logged.getClusterMemberAttrSet().isEmpty()) {
+            LoggedRequest loggedRequest = LoggedRequest.parseFrom(data);
+            if (!loggedRequest.getClusterVersionSet().isEmpty()
+                    || !loggedRequest.getClusterMemberAttrSet().isEmpty()) {
                 throw new StorageException.IncompatibleFormatException(
                         "the log was written by etcd 3.5 or newer; restore a snapshot from"
                                 + " \"etcdctl snapshot save\", or restore its member/snap/db with"
                                 + " --skip-hash-check");
             }
-            if (!logged.hasV2()) {
-                boolean mutates = logged.getRange().isEmpty() && logged.getAuthenticate().isEmpty();
+            if (!loggedRequest.hasV2()) {
+                boolean mutates =
+                        loggedRequest.getRange().isEmpty()
+                                && loggedRequest.getAuthenticate().isEmpty();
                 if (mutates && lastIndex > consistentIndex) {
                     unappliedV3Requests.add(data.toByteArray());
                 }
                 return;
             }
-            request = logged.getV2();
+            request = loggedRequest.getV2();
         }
         String path = request.getPath().toStringUtf8();
         if (path.startsWith(CLUSTER_PREFIX)) {
@@ -107,9 +109,9 @@ final class V2Replayer {
 
     private void apply(V2Request request) {
         switch (request.getMethod().toStringUtf8()) {
-            case "PUT" -> store.apply(put(request), V2RecordSink.DISCARD);
-            case "POST" -> store.apply(createInOrder(request), V2RecordSink.DISCARD);
-            case "DELETE" -> store.apply(delete(request), V2RecordSink.DISCARD);
+            case "PUT" -> store.apply(toPutCommand(request), V2RecordSink.DISCARD);
+            case "POST" -> store.apply(toCreateInOrderCommand(request), V2RecordSink.DISCARD);
+            case "DELETE" -> store.apply(toDeleteCommand(request), V2RecordSink.DISCARD);
             case "SYNC" ->
                     store.apply(new V2Command.Expire(request.getTime()), V2RecordSink.DISCARD);
             default -> {
@@ -118,19 +120,19 @@ final class V2Replayer {
         }
     }
 
-    private static V2Command put(V2Request request) {
+    private static V2Command toPutCommand(V2Request request) {
         return V2Command.put(
                 request.getPath().toStringUtf8(),
                 request.getValue().toStringUtf8(),
                 request.getDir(),
                 request.hasPrevExist() ? Optional.of(request.getPrevExist()) : Optional.empty(),
-                expected(request),
+                toPrecondition(request),
                 request.getExpiration(),
                 request.getRefresh(),
                 0);
     }
 
-    private static V2Command createInOrder(V2Request request) {
+    private static V2Command toCreateInOrderCommand(V2Request request) {
         return new V2Command.Create(
                 request.getPath().toStringUtf8(),
                 request.getValue().toStringUtf8(),
@@ -140,16 +142,16 @@ final class V2Replayer {
                 0);
     }
 
-    private static V2Command delete(V2Request request) {
+    private static V2Command toDeleteCommand(V2Request request) {
         return V2Command.delete(
                 request.getPath().toStringUtf8(),
                 request.getDir(),
                 request.getRecursive(),
-                expected(request),
+                toPrecondition(request),
                 0);
     }
 
-    private static V2Command.Precondition expected(V2Request request) {
+    private static V2Command.Precondition toPrecondition(V2Request request) {
         return new V2Command.Precondition(
                 request.getPrevValue().toStringUtf8(), request.getPrevIndex());
     }

@@ -35,7 +35,7 @@ final class V2StoreJsonReader {
      * Parses all nodes.
      *
      * @param loader receives the client keys and the auth nodes
-     * @param clusterNodes receives the path and value of every other file node
+     * @param clusterNodes receives the path and value of every other non-directory node
      * @throws IllegalArgumentException if the text is not a v2 store
      */
     static void read(String text, V2StoreLoader loader, BiConsumer<String, String> clusterNodes) {
@@ -58,9 +58,9 @@ final class V2StoreJsonReader {
         boolean moreChildren;
         boolean directory;
         String value = "";
-        long created;
-        long modified;
-        long expires;
+        long createdIndex;
+        long modifiedIndex;
+        long expiryEpochNanos;
 
         OpenNode(String path, boolean moreFields) {
             this.path = path;
@@ -91,12 +91,12 @@ final class V2StoreJsonReader {
 
     private void readField(OpenNode node) {
         switch (json.name()) {
-            case "CreatedIndex" -> node.created = Long.parseLong(json.literal());
-            case "ModifiedIndex" -> node.modified = Long.parseLong(json.literal());
-            case "ExpireTime" -> node.expires = parseEpochNanos(json.string());
+            case "CreatedIndex" -> node.createdIndex = Long.parseLong(json.literal());
+            case "ModifiedIndex" -> node.modifiedIndex = Long.parseLong(json.literal());
+            case "ExpireTime" -> node.expiryEpochNanos = parseEpochNanos(json.string());
             case "Value" -> node.value = json.string();
             case "Children" -> {
-                // Null for a file node.
+                // Null unless the node is a directory.
                 node.directory = json.kind() == JsonReader.Kind.OBJECT;
                 node.inChildren = node.directory;
                 if (node.directory) node.moreChildren = json.beginObject();
@@ -124,9 +124,15 @@ final class V2StoreJsonReader {
                     path,
                     node.directory
                             ? new V2Node.Directory(
-                                    ChildMap.EMPTY, node.expires, node.modified, node.created)
+                                    ChildMap.EMPTY,
+                                    node.expiryEpochNanos,
+                                    node.modifiedIndex,
+                                    node.createdIndex)
                             : new V2Node.File(
-                                    node.value, node.expires, node.modified, node.created));
+                                    node.value,
+                                    node.expiryEpochNanos,
+                                    node.modifiedIndex,
+                                    node.createdIndex));
         }
     }
 

@@ -18,8 +18,8 @@ import java.util.TreeMap;
  * nor written.
  *
  * @param store the keys, users and roles
- * @param clusterNodes the values of the file nodes below {@code /0}, by path: the members and the
- *     cluster version
+ * @param clusterNodes the values of the keys below {@code /0}, by path: the members and the cluster
+ *     version
  */
 public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNodes) {
     private static final String CLUSTER_ROOT = "/0";
@@ -103,7 +103,9 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
         }.traverse(path, directory);
     }
 
-    /** Writes the fields of a node, up to and including the name of its {@code ChildMap} field. */
+    /**
+     * Writes the fields of a node, up to and including the name of its {@code "Children"} field.
+     */
     private static JsonWriter beginNode(String path, V2Node node, JsonWriter json) {
         String expireTime =
                 node.expires() == 0

@@ -43,7 +43,7 @@ class BoltFileTest {
                         summarize(content),
                         summarize(contentOf(boltFile)),
                         "replay with -Dseed=" + seed);
-                assertEquals(Files.size(file), boltFile.bytes());
+                assertEquals(Files.size(file), boltFile.sizeInBytes());
                 assertFalse(boltFile.digest().isPresent());
             }
         }
@@ -52,11 +52,11 @@ class BoltFileTest {
     /** User and role names are keys, and an existing store may hold names of any request size. */
     @Test
     void keysAboveBboltLimitRoundTrip() throws IOException {
-        TreeMap<byte[], byte[]> keys = map();
+        TreeMap<byte[], byte[]> keys = newSortedMap();
         for (int i = 0; i < 12; i++) {
-            keys.put(Arrays.copyOf(number(i), i == 5 ? 1_500_000 : 32_769 + i), bytes("v" + i));
+            keys.put(Arrays.copyOf(intBytes(i), i == 5 ? 1_500_000 : 32_769 + i), bytes("v" + i));
         }
-        TreeMap<byte[], TreeMap<byte[], byte[]>> content = map();
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = newSortedMap();
         content.put(bytes("authRoles"), keys);
         try (BoltFile boltFile = BoltFile.open(write(content))) {
             boltFile.check();
@@ -68,25 +68,25 @@ class BoltFileTest {
     void fileWithoutBucketsIsValid() throws IOException {
         try (BoltFile boltFile = BoltFile.open(write(new TreeMap<>()))) {
             boltFile.check();
-            assertTrue(boltFile.buckets().isEmpty());
+            assertTrue(boltFile.bucketNames().isEmpty());
             assertFalse(boltFile.cursor(bytes("none"), null, null).next());
         }
     }
 
     @Test
     void cursorRespectsBounds() throws IOException {
-        TreeMap<byte[], byte[]> keys = map();
-        for (int i = 0; i < 20_000; i += 2) keys.put(number(i), bytes("v" + i));
+        TreeMap<byte[], byte[]> keys = newSortedMap();
+        for (int i = 0; i < 20_000; i += 2) keys.put(intBytes(i), bytes("v" + i));
         TreeMap<byte[], TreeMap<byte[], byte[]>> content = new TreeMap<>(Arrays::compareUnsigned);
         content.put(bytes("a"), keys);
-        content.put(bytes("b"), map());
+        content.put(bytes("b"), newSortedMap());
         try (BoltFile boltFile = BoltFile.open(write(content))) {
             for (int from : new int[] {0, 1, 2, 3, 217, 218, 9_999, 19_998, 19_999}) {
                 try (BoltCursor cursor =
-                        boltFile.cursor(bytes("a"), number(from), number(from + 9))) {
+                        boltFile.cursor(bytes("a"), intBytes(from), intBytes(from + 9))) {
                     for (int i = from + from % 2; i < Math.min(from + 9, 20_000); i += 2) {
                         assertTrue(cursor.next());
-                        assertArrayEquals(number(i), cursor.key());
+                        assertArrayEquals(intBytes(i), cursor.key());
                         assertArrayEquals(bytes("v" + i), cursor.value());
                     }
                     assertFalse(cursor.next());
@@ -143,7 +143,9 @@ class BoltFileTest {
         BoltWriter writer =
                 BoltWriter.plan(sink -> {
                     sink.beginBucket(bytes("a"));
-                    for (int i = 0; i < 5_000 * ++passes[0]; i++) sink.put(number(i), number(i));
+                    for (int i = 0; i < 5_000 * ++passes[0]; i++) {
+                        sink.put(intBytes(i), intBytes(i));
+                    }
                 });
         assertThrows(
                 IllegalStateException.class, () -> writer.writeTo(new ByteArrayOutputStream()));
@@ -194,7 +196,7 @@ class BoltFileTest {
         Random random = new Random(seed);
         byte[] original = Files.readAllBytes(write(sampleContent()));
         Path file = directory.resolve("flipped.db");
-        int detected = 0;
+        int detectedCount = 0;
         for (int trial = 0; trial < 600; trial++) {
             byte[] bytes = original.clone();
             int page = 2 + random.nextInt(bytes.length / 4096 - 2);
@@ -205,12 +207,12 @@ class BoltFileTest {
                 contentOf(boltFile);
             } catch (StorageException.CorruptionException e) {
                 assertTrue(e.getMessage().contains("flipped.db"), e.getMessage());
-                detected++;
+                detectedCount++;
             } catch (RuntimeException e) {
                 throw new AssertionError("replay with -Dseed=" + seed, e);
             }
         }
-        assertTrue(detected > 200, "only " + detected + " bit flips were detected");
+        assertTrue(detectedCount > 200, "only " + detectedCount + " bit flips were detected");
     }
 
     private void assertOpenFails(
@@ -221,21 +223,21 @@ class BoltFileTest {
     }
 
     private static TreeMap<byte[], TreeMap<byte[], byte[]>> sampleContent() {
-        TreeMap<byte[], TreeMap<byte[], byte[]>> content = map();
-        content.put(bytes("big"), map());
-        for (int i = 0; i < 3_000; i++) content.get(bytes("big")).put(number(i), new byte[50]);
-        content.put(bytes("small"), map());
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = newSortedMap();
+        content.put(bytes("big"), newSortedMap());
+        for (int i = 0; i < 3_000; i++) content.get(bytes("big")).put(intBytes(i), new byte[50]);
+        content.put(bytes("small"), newSortedMap());
         content.get(bytes("small")).put(bytes("k"), bytes("v"));
-        content.put(bytes("wide"), map());
+        content.put(bytes("wide"), newSortedMap());
         content.get(bytes("wide")).put(bytes("k"), new byte[50_000]);
         return content;
     }
 
     private static TreeMap<byte[], TreeMap<byte[], byte[]>> randomContent(Random random) {
-        TreeMap<byte[], TreeMap<byte[], byte[]>> content = map();
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = newSortedMap();
         int buckets = random.nextInt(random.nextInt(10) == 0 ? 300 : 12);
         for (int b = 0; b < buckets; b++) {
-            TreeMap<byte[], byte[]> keys = map();
+            TreeMap<byte[], byte[]> keys = newSortedMap();
             int count = random.nextInt(1 << random.nextInt(buckets > 20 ? 6 : 13));
             int keyBytes = random.nextInt(20) == 0 ? 32768 : 1 + random.nextInt(40);
             int valueBytes = random.nextInt(1 << random.nextInt(12));
@@ -265,14 +267,14 @@ class BoltFileTest {
         try (var out = Files.newOutputStream(file)) {
             writer.writeTo(out);
         }
-        assertEquals(writer.bytes(), Files.size(file));
+        assertEquals(writer.sizeInBytes(), Files.size(file));
         return file;
     }
 
     private static TreeMap<byte[], TreeMap<byte[], byte[]>> contentOf(BoltFile file) {
-        TreeMap<byte[], TreeMap<byte[], byte[]>> content = map();
-        for (byte[] bucket : file.buckets()) {
-            TreeMap<byte[], byte[]> keys = map();
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = newSortedMap();
+        for (byte[] bucket : file.bucketNames()) {
+            TreeMap<byte[], byte[]> keys = newSortedMap();
             try (BoltCursor cursor = file.cursor(bucket, null, null)) {
                 while (cursor.next()) keys.put(cursor.key(), cursor.value());
             }
@@ -287,9 +289,9 @@ class BoltFileTest {
         for (var bucket : content.entrySet()) {
             MessageDigest sha = BoltFile.sha256();
             for (var entry : bucket.getValue().entrySet()) {
-                sha.update(number(entry.getKey().length));
+                sha.update(intBytes(entry.getKey().length));
                 sha.update(entry.getKey());
-                sha.update(number(entry.getValue().length));
+                sha.update(intBytes(entry.getValue().length));
                 sha.update(entry.getValue());
             }
             text.append(new String(bucket.getKey(), StandardCharsets.UTF_8))
@@ -302,11 +304,11 @@ class BoltFileTest {
         return text.toString();
     }
 
-    private static <V> TreeMap<byte[], V> map() {
+    private static <V> TreeMap<byte[], V> newSortedMap() {
         return new TreeMap<>(Arrays::compareUnsigned);
     }
 
-    private static byte[] number(int number) {
+    private static byte[] intBytes(int number) {
         return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
     }
 

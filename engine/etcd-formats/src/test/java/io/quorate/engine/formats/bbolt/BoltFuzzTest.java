@@ -42,12 +42,12 @@ class BoltFuzzTest {
         for (int page = 0; page < 2; page++) {
             int from = page * BoltFormat.PAGE_BYTES + BoltFormat.HEADER_BYTES;
             int to = from + BoltFormat.META_BYTES - Long.BYTES;
-            BoltFormat.u64(bytes, to, BoltFormat.fnv(bytes, from, to));
+            BoltFormat.u64(bytes, to, BoltFormat.fnv1a(bytes, from, to));
         }
         Files.write(path, bytes, StandardOpenOption.CREATE);
         try (BoltFile file = BoltFile.open(path)) {
             new BoltStateStore(file).applied();
-            for (byte[] bucket : file.buckets()) {
+            for (byte[] bucket : file.bucketNames()) {
                 try (BoltCursor cursor = file.cursor(bucket, null, null)) {
                     while (cursor.next()) cursor.value();
                 }

@@ -32,7 +32,7 @@ import java.util.OptionalLong;
 
 /** Fuzz targets for etcd's WAL, its snapshot files and the JSON of its v2 store. */
 class EtcdDataDirectoryFuzzTest {
-    private static final String STORE =
+    private static final String STORE_JSON =
             """
             {"Root":{"Children":{"0":{"Children":{"members":{"Children":{"a1":{"Children":{
             "raftAttributes":{"Value":"{\\"peerURLs\\":[\\"http://a:1\\"]}"}}}}}}},
@@ -50,12 +50,13 @@ class EtcdDataDirectoryFuzzTest {
     }
 
     static List<String> storeJsonSeeds() {
-        return List.of(STORE);
+        return List.of(STORE_JSON);
     }
 
     @Test
     void unsupportedTimeOrNodeNameIsRejected() {
-        for (String json : List.of(STORE.replace(".5+", ",5+"), STORE.replace("\"k\"", "\"k/\""))) {
+        for (String json :
+                List.of(STORE_JSON.replace(".5+", ",5+"), STORE_JSON.replace("\"k\"", "\"k/\""))) {
             assertThrows(IllegalArgumentException.class, () -> V2StoreSnapshot.parse(json));
         }
     }
@@ -90,20 +91,20 @@ class EtcdDataDirectoryFuzzTest {
     void directory(byte[] input) throws IOException {
         List<byte[]> parts = FuzzInputs.split(input);
         if (parts.size() < 2) return;
-        var files = new EtcdDirectoryBuilder(directory).snapshotFile("1.snap", parts.getFirst());
+        var builder = new EtcdDirectoryBuilder(directory).snapshotFile("1.snap", parts.getFirst());
         for (byte[] part : parts.subList(1, parts.size() - 1)) {
             if (part.length == 0) continue;
             Record.Kind kind = Record.Kind.forNumber(1 + Math.floorMod(part[0] - 1, 5));
-            files.record(kind, Arrays.copyOfRange(part, 1, part.length));
+            builder.record(kind, Arrays.copyOfRange(part, 1, part.length));
         }
-        Files.write(files.write(0), parts.getLast(), StandardOpenOption.APPEND);
+        Files.write(builder.write(0), parts.getLast(), StandardOpenOption.APPEND);
         EtcdDataDirectory.read(directory, OptionalLong.of(0));
     }
 
     static List<byte[]> directorySeeds() {
         var snapshot =
                 Snapshot.newBuilder()
-                        .setData(ByteString.copyFromUtf8(STORE))
+                        .setData(ByteString.copyFromUtf8(STORE_JSON))
                         .setPosition(Snapshot.Position.newBuilder().setIndex(4).setTerm(1));
         var put =
                 V2Request.newBuilder()
@@ -130,7 +131,7 @@ class EtcdDataDirectoryFuzzTest {
     }
 
     private static byte[] part(Record.Kind kind, MessageLite.Builder data) {
-        ByteString first = ByteString.copyFrom(new byte[] {(byte) kind.getNumber()});
-        return first.concat(data.build().toByteString()).toByteArray();
+        ByteString typeByte = ByteString.copyFrom(new byte[] {(byte) kind.getNumber()});
+        return typeByte.concat(data.build().toByteString()).toByteArray();
     }
 }

@@ -42,13 +42,13 @@ class EtcdDataDirectoryTest {
     }
 
     /** Returns all client keys as {@code path=value}. */
-    private static String keys(EtcdDataDirectory directory) {
+    private static String formatKeys(EtcdDataDirectory directory) {
         TreeMap<String, String> keys = new TreeMap<>();
-        collect("/1", directory, keys);
+        collectKeys("/1", directory, keys);
         return keys.toString();
     }
 
-    private static void collect(
+    private static void collectKeys(
             String path, EtcdDataDirectory dataDirectory, TreeMap<String, String> keys) {
         switch (((V2Result.Found) dataDirectory.v2Store().get(path)).node()) {
             case V2Node.File file -> keys.put(path.substring(2), file.value());
@@ -56,7 +56,7 @@ class EtcdDataDirectoryTest {
                     directory
                             .children()
                             .forEach((name, node) ->
-                                    collect(V2Path.child(path, name), dataDirectory, keys));
+                                    collectKeys(V2Path.child(path, name), dataDirectory, keys));
         }
     }
 
@@ -73,7 +73,7 @@ class EtcdDataDirectoryTest {
         try (InputStream text = getClass().getResourceAsStream("/etcd-" + version + ".txt")) {
             expected = new String(text.readAllBytes(), StandardCharsets.UTF_8);
         }
-        assertEquals(expected, listing(read()));
+        assertEquals(expected, formatListing(read()));
     }
 
     private void unpack(String resource) throws IOException {
@@ -87,14 +87,14 @@ class EtcdDataDirectoryTest {
         }
     }
 
-    private static String listing(EtcdDataDirectory directory) {
+    private static String formatListing(EtcdDataDirectory directory) {
         StringBuilder lines = new StringBuilder("index " + directory.v2Store().index() + "\n");
-        list("/1", ((V2Result.Found) directory.v2Store().get("/1")).node(), lines);
-        list("/2", ((V2Result.Found) directory.v2Store().get("/2")).node(), lines);
+        appendListing("/1", ((V2Result.Found) directory.v2Store().get("/1")).node(), lines);
+        appendListing("/2", ((V2Result.Found) directory.v2Store().get("/2")).node(), lines);
         return lines.toString();
     }
 
-    private static void list(String path, V2Node node, StringBuilder lines) {
+    private static void appendListing(String path, V2Node node, StringBuilder lines) {
         String value = node instanceof V2Node.File file ? " = " + file.value() : "/";
         lines.append(path).append(value.replaceAll("\\$2a\\$[^\"]*", "HASH"));
         lines.append(" (created ").append(node.createdIndex()).append(", modified ");
@@ -104,18 +104,19 @@ class EtcdDataDirectoryTest {
         if (node instanceof V2Node.Directory directory) {
             directory
                     .children()
-                    .forEach((name, child) -> list(V2Path.child(path, name), child, lines));
+                    .forEach(
+                            (name, child) -> appendListing(V2Path.child(path, name), child, lines));
         }
     }
 
     @Test
     void readsWalAcrossFilesAfterPurge() throws IOException {
-        EtcdDirectoryBuilder files = new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1").cut();
-        files.set(2, 1, "/b", "2").snapshot(2, 1, "/b", "two").cut();
-        files.set(3, 1, "/c", "3").commit(3).write(4096);
-        assertEquals("{/b=two, /c=3}", keys(read()));
+        EtcdDirectoryBuilder builder = new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1").cut();
+        builder.set(2, 1, "/b", "2").snapshot(2, 1, "/b", "two").cut();
+        builder.set(3, 1, "/c", "3").commit(3).write(4096);
+        assertEquals("{/b=two, /c=3}", formatKeys(read()));
         Files.delete(dataDir.resolve("member/wal/0000000000000000-0000000000000000.wal"));
-        assertEquals("{/b=two, /c=3}", keys(read()));
+        assertEquals("{/b=two, /c=3}", formatKeys(read()));
         Files.delete(dataDir.resolve("member/snap/0000000000000001-0000000000000002.snap"));
         var exception = assertThrows(StorageException.CorruptionException.class, this::read);
         assertTrue(exception.getMessage().contains("has no snapshot that matches the WAL"));
@@ -131,24 +132,24 @@ class EtcdDataDirectoryTest {
                 .set(2, 2, "/b", "2")
                 .write(0);
         EtcdDataDirectory directory = read();
-        assertEquals("{/a=1, /b=2}", keys(directory));
+        assertEquals("{/a=1, /b=2}", formatKeys(directory));
         assertEquals(1, directory.warnings().size(), directory.warnings()::toString);
     }
 
     @Test
     void ignoresTornLastRecord() throws IOException {
-        EtcdDirectoryBuilder files = new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1");
-        long intactBytes = Files.size(files.write(0));
-        Path file = files.set(2, 1, "/b", "x".repeat(2000)).write(0);
+        EtcdDirectoryBuilder builder = new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1");
+        long intactBytes = Files.size(builder.write(0));
+        Path file = builder.set(2, 1, "/b", "x".repeat(2000)).write(0);
         byte[] bytes = Files.readAllBytes(file);
         for (int length = (int) intactBytes; length < bytes.length; length += 7) {
             Files.write(file, Arrays.copyOf(bytes, length));
-            assertEquals("{/a=1}", keys(read()), "truncated to " + length + " bytes");
+            assertEquals("{/a=1}", formatKeys(read()), "truncated to " + length + " bytes");
         }
         // A sector in the middle of the record never reached the disk.
         Arrays.fill(bytes, 1024, 1536, (byte) 0);
         Files.write(file, bytes);
-        assertEquals("{/a=1}", keys(read()));
+        assertEquals("{/a=1}", formatKeys(read()));
     }
 
     @Test
@@ -168,17 +169,18 @@ class EtcdDataDirectoryTest {
 
     @Test
     void fallsBackToOlderSnapshotIfNewestIsCorrupt() throws IOException {
-        EtcdDirectoryBuilder files =
+        EtcdDirectoryBuilder builder =
                 new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1").snapshot(1, 1, "/a", "one");
-        files.set(2, 1, "/b", "2").snapshot(2, 1, "/b", "two").commit(2).write(0);
-        assertEquals("{/b=two}", keys(read()));
-        Path newest = dataDir.resolve("member/snap/0000000000000001-0000000000000002.snap");
-        byte[] bytes = Files.readAllBytes(newest);
+        builder.set(2, 1, "/b", "2").snapshot(2, 1, "/b", "two").commit(2).write(0);
+        assertEquals("{/b=two}", formatKeys(read()));
+        Path newestSnapshot = dataDir.resolve("member/snap/0000000000000001-0000000000000002.snap");
+        byte[] bytes = Files.readAllBytes(newestSnapshot);
         bytes[bytes.length / 2] ^= 1;
-        Files.write(newest, bytes);
+        Files.write(newestSnapshot, bytes);
         EtcdDataDirectory directory = read();
-        assertEquals("{/a=one, /b=2}", keys(directory));
-        assertEquals(newest + " does not match its checksum", directory.warnings().getFirst());
+        assertEquals("{/a=one, /b=2}", formatKeys(directory));
+        assertEquals(
+                newestSnapshot + " does not match its checksum", directory.warnings().getFirst());
     }
 
     @Test

@@ -24,8 +24,8 @@ import java.nio.file.Path;
  * Writes a data directory in etcd's format, for states that are hard to produce with a real etcd.
  */
 final class EtcdDirectoryBuilder {
-    private final Path wal;
-    private final Path snap;
+    private final Path walDirectory;
+    private final Path snapDirectory;
     private final RollingCrc crc = new RollingCrc();
     private ByteArrayOutputStream file = new ByteArrayOutputStream();
     private int fileSequence;
@@ -33,8 +33,8 @@ final class EtcdDirectoryBuilder {
     private long lastIndex;
 
     EtcdDirectoryBuilder(Path dataDir) throws IOException {
-        wal = Files.createDirectories(dataDir.resolve("member/wal"));
-        snap = Files.createDirectories(dataDir.resolve("member/snap"));
+        walDirectory = Files.createDirectories(dataDir.resolve("member/wal"));
+        snapDirectory = Files.createDirectories(dataDir.resolve("member/snap"));
         beginFile();
         snapshotRecord(0, 0);
     }
@@ -58,7 +58,7 @@ final class EtcdDirectoryBuilder {
     Path write(int preallocatedBytes) throws IOException {
         file.writeBytes(new byte[preallocatedBytes]);
         return Files.write(
-                wal.resolve("%016x-%016x.wal".formatted(fileSequence, firstIndex)),
+                walDirectory.resolve("%016x-%016x.wal".formatted(fileSequence, firstIndex)),
                 file.toByteArray());
     }
 
@@ -116,12 +116,12 @@ final class EtcdDirectoryBuilder {
 
     /** Writes a snapshot file with the given content and a valid checksum. */
     EtcdDirectoryBuilder snapshotFile(String name, byte[] content) throws IOException {
-        RollingCrc sum = new RollingCrc();
-        sum.update(content);
-        var wrapped = SnapshotFile.newBuilder().setCrc(sum.sum());
+        RollingCrc snapshotCrc = new RollingCrc();
+        snapshotCrc.update(content);
+        var snapshotFile = SnapshotFile.newBuilder().setCrc(snapshotCrc.sum());
         Files.write(
-                snap.resolve(name),
-                wrapped.setData(ByteString.copyFrom(content)).build().toByteArray());
+                snapDirectory.resolve(name),
+                snapshotFile.setData(ByteString.copyFrom(content)).build().toByteArray());
         return this;
     }
 
@@ -138,11 +138,11 @@ final class EtcdDirectoryBuilder {
         }
         byte[] bytes = record.setCrc(crc.sum()).build().toByteArray();
         int padding = -bytes.length & 7;
-        long length = bytes.length | (padding == 0 ? 0 : (0x80L | padding) << 56);
+        long frameHeader = bytes.length | (padding == 0 ? 0 : (0x80L | padding) << 56);
         file.writeBytes(
                 ByteBuffer.allocate(8 + bytes.length + padding)
                         .order(ByteOrder.LITTLE_ENDIAN)
-                        .putLong(length)
+                        .putLong(frameHeader)
                         .put(bytes)
                         .array());
         return this;

@@ -17,17 +17,17 @@ final class V2StoreDepthTest {
     @Test
     void deepestTreeRoundTripsOnSmallStack() throws Exception {
         V2Store store = new V2Store();
-        String deepest = V2Store.KEYS_ROOT + "/n".repeat(V2Path.MAX_KEY_SEGMENTS);
-        for (String path : new String[] {deepest, "/1/a", "/1/n/a", "/1/n/z", "/1/z/z"}) {
+        String deepestPath = V2Store.KEYS_ROOT + "/n".repeat(V2Path.MAX_KEY_SEGMENTS);
+        for (String path : new String[] {deepestPath, "/1/a", "/1/n/a", "/1/n/z", "/1/z/z"}) {
             store.apply(new V2Command.Set(path, "v", false, 0, false, 1), V2RecordSink.DISCARD);
         }
-        var copy =
+        var roundTrip =
                 new FutureTask<>(() ->
                         V2StoreSnapshot.parse(
                                 new V2StoreSnapshot(store, new TreeMap<>()).toJson()));
 
-        Thread.ofPlatform().stackSize(160 << 10).start(copy);
+        Thread.ofPlatform().stackSize(160 << 10).start(roundTrip);
 
-        assertEquals(store.hash(), copy.get().store().hash());
+        assertEquals(store.hash(), roundTrip.get().store().hash());
     }
 }

@@ -59,7 +59,10 @@ import java.util.function.Supplier;
  * nothing more until a commit succeeds.
  */
 public final class ApplyLoop implements EventLoop {
-    /** This limit plus the writes of one iteration must fit in one batch of the state store. */
+    /**
+     * The limit on applied but uncommitted changes. This limit plus the writes of one iteration
+     * must fit in one batch of the state store.
+     */
     static final long MAX_UNCOMMITTED_BYTES = 16 << 20;
 
     private final Mailbox<Work> mailbox = new Mailbox<>();
@@ -70,16 +73,16 @@ public final class ApplyLoop implements EventLoop {
     private final Checkpointer checkpointer;
     private final ApplyObserver observer;
     private final BackendQuota quota;
-    private final Supplier<CompletableFuture<?>> quotaAlarm;
+    private final Supplier<CompletableFuture<?>> raiseQuotaAlarm;
     private final MaintenanceConfig.CompactionThrottle compactionThrottle;
     private final Lessor lessor;
     private final Authentication authentication;
     private final LongSupplier nanoTime;
     private final Workers workers;
-    private final Consumer<RaftEvent> raft;
+    private final Consumer<RaftEvent> raftEventSink;
     private final Consumer<Throwable> onFailure;
-    private final BooleanSupplier failed;
-    private final DiskSpaceMonitor disk;
+    private final BooleanSupplier hasFailed;
+    private final DiskSpaceMonitor diskMonitor;
     private final List<Completion> completions = new ArrayList<>();
     private volatile LogPosition applied;
     private boolean stopping;
@@ -93,16 +96,16 @@ public final class ApplyLoop implements EventLoop {
     /**
      * Creates the loop.
      *
-     * @param quotaAlarm raises this member's NOSPACE alarm; completes when the attempt has
+     * @param raiseQuotaAlarm raises this member's NOSPACE alarm; completes when the attempt has
      *     succeeded or failed
      * @param compactionThrottle throttles the compaction steps that run between batches
      * @param lessor notified of granted and revoked leases before their proposals complete
      * @param authentication notified of token changes and of the applied index
      * @param workers schedules the end of compaction pauses
-     * @param raft notified of applied entries
+     * @param raftEventSink notified of applied entries
      * @param onFailure receives the error that terminates this loop
-     * @param failed whether the member has failed, after which nothing is applied
-     * @param disk notified if the final flush finds the disk full
+     * @param hasFailed whether the member has failed, after which nothing is applied
+     * @param diskMonitor notified if the final flush finds the disk full
      */
     public ApplyLoop(
             StateMachine state,
@@ -110,32 +113,32 @@ public final class ApplyLoop implements EventLoop {
             Checkpointer checkpointer,
             ApplyObserver observer,
             BackendQuota quota,
-            Supplier<CompletableFuture<?>> quotaAlarm,
+            Supplier<CompletableFuture<?>> raiseQuotaAlarm,
             MaintenanceConfig.CompactionThrottle compactionThrottle,
             Lessor lessor,
             Authentication authentication,
             LongSupplier nanoTime,
             Workers workers,
-            Consumer<RaftEvent> raft,
+            Consumer<RaftEvent> raftEventSink,
             Consumer<Throwable> onFailure,
-            BooleanSupplier failed,
-            DiskSpaceMonitor disk) {
+            BooleanSupplier hasFailed,
+            DiskSpaceMonitor diskMonitor) {
         this.state = state;
         this.compatibility = new EtcdCompatibility(state);
         this.proposals = proposals;
         this.checkpointer = checkpointer;
         this.observer = observer;
         this.quota = quota;
-        this.quotaAlarm = quotaAlarm;
+        this.raiseQuotaAlarm = raiseQuotaAlarm;
         this.compactionThrottle = compactionThrottle;
         this.lessor = lessor;
         this.authentication = authentication;
         this.nanoTime = nanoTime;
         this.workers = workers;
-        this.raft = raft;
+        this.raftEventSink = raftEventSink;
         this.onFailure = onFailure;
-        this.failed = failed;
-        this.disk = disk;
+        this.hasFailed = hasFailed;
+        this.diskMonitor = diskMonitor;
         this.applied = state.applied();
     }
 
@@ -181,7 +184,7 @@ public final class ApplyLoop implements EventLoop {
     @Override
     public boolean runOnce() {
         try {
-            if (!failed.getAsBoolean()) {
+            if (!hasFailed.getAsBoolean()) {
                 mailbox.drainTo(inbox);
                 if (!isBufferFull() || tryCommit()) {
                     applyAll();
@@ -190,11 +193,11 @@ public final class ApplyLoop implements EventLoop {
                     compactStep();
                 }
             }
-            boolean last = stopping || failed.getAsBoolean();
-            if (last && !failed.getAsBoolean()) {
+            boolean isLastIteration = stopping || hasFailed.getAsBoolean();
+            if (isLastIteration && !hasFailed.getAsBoolean()) {
                 flushOnStop();
             }
-            return !last;
+            return !isLastIteration;
         } catch (Throwable t) {
             onFailure.accept(t);
             return false;
@@ -218,7 +221,7 @@ public final class ApplyLoop implements EventLoop {
         try {
             IoThread.await(state.commit(Durability.SYNC));
         } catch (StorageException.NoSpaceException e) {
-            disk.onNoSpace(DiskSpaceMonitor.Component.STATE, e);
+            diskMonitor.onNoSpace(DiskSpaceMonitor.Component.STATE, e);
         }
     }
 
@@ -231,10 +234,10 @@ public final class ApplyLoop implements EventLoop {
         Optional<CompactionReport> report = state.compactStep(compactionThrottle.batchLimit());
         commitDeferred = !checkpointer.commit(state, 0, 0);
         long now = nanoTime.getAsLong();
-        observer.compactionStep(now - start);
+        observer.onCompactionStep(now - start);
         if (report.isPresent()) {
             compacting = false;
-            observer.compacted(
+            observer.onCompacted(
                     report.get(), now - compactionStart, state.sizeOnDisk(), state.sizeInUse());
         } else {
             pause(compactionThrottle.pauseNanos(now - start, state.isCompactionBehind()));
@@ -252,20 +255,20 @@ public final class ApplyLoop implements EventLoop {
     private void applyAll() {
         List<ConfChange> changes = new ArrayList<>();
         List<Message> responses = new ArrayList<>();
-        int entries = 0;
+        int entryCount = 0;
         long bytes = 0;
         for (Work work = inbox.poll(); work != null; work = inbox.poll()) {
             switch (work) {
                 case Batch batch -> {
                     for (Entry entry : batch.entries) {
-                        if (failed.getAsBoolean()) {
+                        if (hasFailed.getAsBoolean()) {
                             return;
                         }
                         apply(entry, changes);
                         bytes += entry.data().length;
                         commitIfLarge();
                     }
-                    entries += batch.entries.size();
+                    entryCount += batch.entries.size();
                     responses.addAll(batch.responses);
                 }
                 case InstallSnapshot(ReceivedSnapshot snapshot) -> installSnapshot(snapshot);
@@ -274,8 +277,8 @@ public final class ApplyLoop implements EventLoop {
                 case Signal.RETRY_COMMIT -> commitDeferred = !checkpointer.retry(state);
             }
         }
-        if (entries > 0) {
-            commitDeferred = !checkpointer.commit(state, entries, bytes);
+        if (entryCount > 0) {
+            commitDeferred = !checkpointer.commit(state, entryCount, bytes);
             applied = state.applied();
             authentication.onAppliedIndex(applied.index());
             publish(new RaftEvent.EntriesApplied(applied, changes, responses));
@@ -301,9 +304,9 @@ public final class ApplyLoop implements EventLoop {
     private void publish(RaftEvent.EntriesApplied report) {
         if (report.changes().isEmpty()) {
             completeAll();
-            raft.accept(report);
+            raftEventSink.accept(report);
         } else {
-            raft.accept(report);
+            raftEventSink.accept(report);
             completeAll();
         }
     }
@@ -314,20 +317,20 @@ public final class ApplyLoop implements EventLoop {
     }
 
     /**
-     * The snapshot includes all entries applied earlier in this iteration, because Raft never
-     * accepts a stale snapshot.
+     * Replaces the state with a snapshot. The snapshot includes all entries applied earlier in this
+     * iteration, because Raft never accepts a stale snapshot.
      */
     private void installSnapshot(ReceivedSnapshot snapshot) {
-        observer.snapshotInProgress(true);
+        observer.setSnapshotInProgress(true);
         long start = nanoTime.getAsLong();
         state.installSnapshot(snapshot.installer());
-        observer.snapshotInProgress(false);
-        observer.snapshotApplied(nanoTime.getAsLong() - start);
+        observer.setSnapshotInProgress(false);
+        observer.onSnapshotApplied(nanoTime.getAsLong() - start);
         authentication.onSnapshotInstalled();
         applied = state.applied();
         authentication.onAppliedIndex(applied.index());
-        observer.snapshotApplied(state);
-        raft.accept(new RaftEvent.SnapshotInstalled(applied));
+        observer.onSnapshotApplied(state);
+        raftEventSink.accept(new RaftEvent.SnapshotInstalled(applied));
     }
 
     private void apply(Entry entry, List<ConfChange> changes) {
@@ -358,9 +361,12 @@ public final class ApplyLoop implements EventLoop {
             return;
         }
         Command command = effectiveCommand(entry, request, compatibility, proposal != null);
-        if (proposal != null && command != request.command() && command instanceof Command.Txn) {
-            // Its reads became invalid after validation, and the other members apply the
-            // transaction without them. TIMEOUT is the only error that leaves the outcome open.
+        if (proposal != null
+                && command != request.decodeCommand()
+                && command instanceof Command.Txn) {
+            // The transaction's reads became invalid after validation, and the other members apply
+            // it without them. Fail with TIMEOUT, the only error that tells the client that the
+            // outcome is unknown.
             completions.add(new Completion(proposal, null, EtcdError.TIMEOUT.exception()));
             proposal = null;
         }
@@ -368,16 +374,16 @@ public final class ApplyLoop implements EventLoop {
         boolean withinQuota = quota.admits(command, state.uncommittedBytes());
         try {
             Result result = state.apply(command, request.caller(), position);
-            lessor.applied(command);
+            lessor.onApplied(command);
             authentication.onApplied(command, result);
-            observer.applied(command, result, nanoTime.getAsLong() - start);
+            observer.onApplied(command, result, nanoTime.getAsLong() - start);
             if (!withinQuota) {
                 onQuotaExceeded(proposal);
             } else if (proposal != null) {
                 completions.add(new Completion(proposal, result, null));
             }
         } catch (EtcdException rejection) {
-            observer.rejected(command, nanoTime.getAsLong() - start);
+            observer.onRejected(command, nanoTime.getAsLong() - start);
             if (proposal != null) {
                 completions.add(new Completion(proposal, null, rejection));
             }
@@ -388,7 +394,7 @@ public final class ApplyLoop implements EventLoop {
     private @Nullable PendingProposal findProposal(byte[] data) {
         try {
             return proposals.find(CommandCodec.requestId(data), data);
-        } catch (InvalidProtocolBufferException notLocal) {
+        } catch (InvalidProtocolBufferException e) {
             return null;
         }
     }
@@ -398,8 +404,8 @@ public final class ApplyLoop implements EventLoop {
      * caller gets NO_SPACE once the attempt to raise the alarm has finished.
      */
     private void onQuotaExceeded(@Nullable PendingProposal proposal) {
-        observer.quotaExceeded(quota.maxBytes());
-        quotaAlarm
+        observer.onQuotaExceeded(quota.maxBytes());
+        raiseQuotaAlarm
                 .get()
                 .whenComplete((raised, thrown) -> {
                     if (proposal != null) {
@@ -409,7 +415,7 @@ public final class ApplyLoop implements EventLoop {
     }
 
     /**
-     * Returns the command as etcd would apply it; see {@link EtcdCompatibility#asApplied}.
+     * Returns the command as etcd would apply it; see {@link EtcdCompatibility#effectiveCommand}.
      *
      * @throws StorageException.CorruptionException if this release cannot reproduce etcd's
      *     behaviour for the entry
@@ -420,7 +426,7 @@ public final class ApplyLoop implements EventLoop {
             EtcdCompatibility compatibility,
             boolean hasLocalCaller) {
         try {
-            return compatibility.asApplied(
+            return compatibility.effectiveCommand(
                     request.requireCommand(), request.caller(), hasLocalCaller);
         } catch (UnknownEffectException e) {
             throw EntryDecoder.unknownEntry(entry, e);
@@ -432,13 +438,13 @@ public final class ApplyLoop implements EventLoop {
         PendingProposal proposal = proposals.find(change.id(), entry.data());
         try {
             Result result = state.apply(command, position);
-            observer.membershipChanged(command);
+            observer.onMembershipChanged(command);
             if (proposal != null) {
                 completions.add(new Completion(proposal, result, null));
             }
             return change;
         } catch (EtcdException rejection) {
-            observer.rejected(change, rejection);
+            observer.onRejected(change, rejection);
             if (proposal != null) {
                 completions.add(new Completion(proposal, null, rejection));
             }

@@ -67,58 +67,58 @@ public final class ApplyObserver {
         }
     }
 
-    void applied(Command command, Result result, long nanos) {
-        observe(command, true, nanos);
+    void onApplied(Command command, Result result, long nanos) {
+        recordApplyDuration(command, true, nanos);
         switch (command) {
             case Command.Put put -> {
                 metrics.puts.increment();
-                countBytes(put);
+                recordPutBytes(put);
             }
             case Command.DeleteRange delete -> metrics.deletes.increment();
-            case Command.Txn txn -> count(txn, (Result.Txn) result);
+            case Command.Txn txn -> updateMetrics(txn, (Result.Txn) result);
             case Command.Compact compact -> {}
-            case Command.LeaseGrant grant -> metrics.leases.granted(grant.ttl());
-            case Command.LeaseRevoke revoke -> metrics.leases.revoked();
+            case Command.LeaseGrant grant -> metrics.leases.recordGrant(grant.ttl());
+            case Command.LeaseRevoke revoke -> metrics.leases.recordRevocation();
             case Command.LeaseCheckpoint checkpoint -> {}
             case Command.MemberAdd add -> {}
             case Command.MemberRemove remove -> {}
             case Command.MemberUpdate update -> {}
             case Command.MemberPromote promote -> {}
             case Command.MemberAttributes attributes -> {}
-            case Command.ClusterVersion(String version) -> clusterVersionChanged(version);
-            case Command.RaiseAlarm raise -> count((Result.Alarms) result, 1);
-            case Command.ClearAlarm clear -> count((Result.Alarms) result, 0);
+            case Command.ClusterVersion(String version) -> onClusterVersionChanged(version);
+            case Command.RaiseAlarm raise -> updateMetrics((Result.Alarms) result, 1);
+            case Command.ClearAlarm clear -> updateMetrics((Result.Alarms) result, 0);
             case Command.Downgrade downgrade -> onVersionChangeNeeded.run();
             case Command.V2Write change -> {}
-            case AuthCommand auth -> AuthChangeLogger.applied(auth);
+            case AuthCommand auth -> AuthChangeLogger.logApplied(auth);
         }
     }
 
     /** Records whether a received snapshot is being applied. */
-    void snapshotInProgress(boolean inProgress) {
+    void setSnapshotInProgress(boolean inProgress) {
         metrics.snapshotApplyInProgress.set(inProgress ? 1 : 0);
     }
 
     /** Records how long it took to install a snapshot durably. */
-    void snapshotApplied(long nanos) {
-        metrics.snapshots.synced(nanos);
+    void onSnapshotApplied(long nanos) {
+        metrics.snapshots.recordFsync(nanos);
     }
 
     /** Reloads the gauges after a snapshot has replaced the state. */
-    void snapshotApplied(StateMachine state) {
+    void onSnapshotApplied(StateMachine state) {
         metrics.reloadStateGauges(identity.memberId(), state);
         state.clusterVersion()
                 .filter(version -> !version.equals(clusterVersion))
-                .ifPresent(this::clusterVersionChanged);
+                .ifPresent(this::onClusterVersionChanged);
     }
 
-    void rejected(Command command, long nanos) {
-        observe(command, false, nanos);
+    void onRejected(Command command, long nanos) {
+        recordApplyDuration(command, false, nanos);
     }
 
-    void membershipChanged(Command change) {
+    void onMembershipChanged(Command change) {
         switch (change) {
-            case Command.MemberAdd(Member member) -> added(member);
+            case Command.MemberAdd(Member member) -> onMemberAdded(member);
             case Command.MemberRemove(long id) -> {
                 metrics.knownPeer(identity.memberId(), id).set(0);
                 LOG.log(INFO, "removed member", logFields("removed-remote-peer-id", id));
@@ -146,15 +146,15 @@ public final class ApplyObserver {
                 Long.toHexString(id));
     }
 
-    private void added(Member added) {
-        metrics.knownPeer(identity.memberId(), added.id()).set(1);
-        var fields = logFields("added-peer-id", added.id());
-        fields.put("added-peer-peer-urls", added.peerUrls());
-        fields.put("added-peer-is-learner", added.learner());
+    private void onMemberAdded(Member member) {
+        metrics.knownPeer(identity.memberId(), member.id()).set(1);
+        var fields = logFields("added-peer-id", member.id());
+        fields.put("added-peer-peer-urls", member.peerUrls());
+        fields.put("added-peer-is-learner", member.learner());
         LOG.log(INFO, "added member", fields);
     }
 
-    void rejected(ConfChange change, EtcdException rejection) {
+    void onRejected(ConfChange change, EtcdException rejection) {
         LOG.log(
                 WARNING,
                 "rejected a membership change",
@@ -167,9 +167,9 @@ public final class ApplyObserver {
                         String.valueOf(rejection.getMessage())));
     }
 
-    private void observe(Command command, boolean success, long nanos) {
+    private void recordApplyDuration(Command command, boolean success, long nanos) {
         String op = operationName(command);
-        metrics.applied(op, success, nanos);
+        metrics.recordApply(op, success, nanos);
         if (nanos > slowThresholdNanos) {
             metrics.slowApplies.increment();
             LOG.log(
@@ -185,24 +185,24 @@ public final class ApplyObserver {
         }
     }
 
-    private void count(Result.Alarms changed, int raised) {
-        for (Alarm alarm : changed.alarms()) {
-            metrics.alarm(alarm).set(raised);
+    private void updateMetrics(Result.Alarms result, int gaugeValue) {
+        for (Alarm alarm : result.alarms()) {
+            metrics.alarm(alarm).set(gaugeValue);
             LOG.log(
                     WARNING,
-                    raised == 1 ? "alarm raised" : "alarm disarmed",
+                    gaugeValue == 1 ? "alarm raised" : "alarm disarmed",
                     LogFields.of(
                             "alarm", alarm.typeName(), "from", Long.toHexString(alarm.memberId())));
         }
     }
 
     /** Records how long one compaction step occupied the apply thread. */
-    void compactionStep(long nanos) {
+    void onCompactionStep(long nanos) {
         metrics.compactionPause.observe(nanos / 1_000_000);
     }
 
     /** Logs that a command was applied although the state exceeds the quota. */
-    void quotaExceeded(long quotaBytes) {
+    void onQuotaExceeded(long quotaBytes) {
         LOG.log(
                 WARNING,
                 "message exceeded backend quota; raising alarm",
@@ -216,7 +216,7 @@ public final class ApplyObserver {
     }
 
     /** Records a completed compaction. */
-    void compacted(CompactionReport report, long nanos, long dbSize, long dbSizeInUse) {
+    void onCompacted(CompactionReport report, long nanos, long dbSize, long dbSizeInUse) {
         metrics.compactedKeys.add(report.deletedRecords());
         // The index is compacted together with the records, so it has no pause of its own.
         metrics.indexCompactionPause.observe(0);
@@ -265,7 +265,7 @@ public final class ApplyObserver {
      * Counts the operations of the executed branch. A branch with exactly one operation does not
      * count as a transaction.
      */
-    private void count(Command.Txn txn, Result.Txn result) {
+    private void updateMetrics(Command.Txn txn, Result.Txn result) {
         List<Command.Op> branch = result.succeeded() ? txn.success() : txn.failure();
         if (branch.size() != 1) {
             metrics.txns.increment();
@@ -275,34 +275,34 @@ public final class ApplyObserver {
                 case Command.RangeOp range -> metrics.ranges.increment();
                 case Command.PutOp(Command.Put put) -> {
                     metrics.puts.increment();
-                    countBytes(put);
+                    recordPutBytes(put);
                 }
                 case Command.DeleteRangeOp delete -> metrics.deletes.increment();
                 case Command.TxnOp(Command.Txn inner) ->
-                        count(inner, ((Result.TxnOpResult) result.results().get(i)).txn());
+                        updateMetrics(inner, ((Result.TxnOpResult) result.results().get(i)).txn());
                 case Command.EmptyOp empty -> {}
             }
         }
     }
 
-    private void countBytes(Command.Put put) {
+    private void recordPutBytes(Command.Put put) {
         metrics.putBytes.add(put.key().length + put.value().length);
     }
 
-    private void clusterVersionChanged(String version) {
+    private void onClusterVersionChanged(String version) {
         String from = ServerVersion.majorMinor(clusterVersion);
         String to = ServerVersion.majorMinor(version);
-        String cluster = Long.toHexString(identity.clusterId());
-        String member = Long.toHexString(identity.memberId());
+        String clusterId = Long.toHexString(identity.clusterId());
+        String memberId = Long.toHexString(identity.memberId());
         if (from.isEmpty()) {
             LOG.log(
                     INFO,
                     "set initial cluster version",
                     LogFields.of(
                             "cluster-id",
-                            cluster,
+                            clusterId,
                             "local-member-id",
-                            member,
+                            memberId,
                             "cluster-version",
                             to));
         } else {
@@ -311,9 +311,9 @@ public final class ApplyObserver {
                     "updated cluster version",
                     LogFields.of(
                             "cluster-id",
-                            cluster,
+                            clusterId,
                             "local-member-id",
-                            member,
+                            memberId,
                             "from",
                             from,
                             "to",

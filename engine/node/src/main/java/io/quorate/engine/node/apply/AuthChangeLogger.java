@@ -15,7 +15,7 @@ final class AuthChangeLogger {
 
     private AuthChangeLogger() {}
 
-    static void applied(AuthCommand command) {
+    static void logApplied(AuthCommand command) {
         switch (command) {
             case AuthCommand.Enable enable -> LOG.log(INFO, "enabled authentication");
             case AuthCommand.Disable disable -> LOG.log(INFO, "disabled authentication");
@@ -30,7 +30,9 @@ final class AuthChangeLogger {
             case AuthCommand.RoleAdd(var name) -> log("created a role", "role-name", name);
             case AuthCommand.RoleDelete(var role) -> log("deleted a role", "role-name", role);
             case AuthCommand.RoleGrantPermission grant ->
-                    grant.permission().ifPresent(permission -> granted(grant.role(), permission));
+                    grant.permission()
+                            .ifPresent(
+                                    permission -> logPermissionGranted(grant.role(), permission));
             case AuthCommand.RoleRevokePermission(var role, var key, var rangeEnd) ->
                     log(
                             "revoked a permission on range",
@@ -49,7 +51,7 @@ final class AuthChangeLogger {
         }
     }
 
-    private static void granted(String role, Permission permission) {
+    private static void logPermissionGranted(String role, Permission permission) {
         String type =
                 switch (permission.type()) {
                     case Permission.READ -> "READ";

@@ -34,14 +34,14 @@ public final class Checkpointer {
     private final NodeMetrics.Checkpoints durations;
     private final Consumer<LogPosition> onDurable;
     private final Consumer<Throwable> onFailure;
-    private final DiskSpaceMonitor disk;
-    private long entries;
-    private long bytes;
+    private final DiskSpaceMonitor diskMonitor;
+    private long entriesSinceCheckpoint;
+    private long bytesSinceCheckpoint;
     private volatile boolean flushInProgress;
     private volatile LogPosition lastDurable = LogPosition.NONE;
-    // Whether the store has run out of space since its last successful commit. A flush that started
-    // earlier then does not prove that space is available, so both events are reported under this
-    // object's lock.
+    // Whether the store has run out of space since its last successful commit. If so, the
+    // completion of a flush that started earlier does not prove that space is available. A full
+    // disk and a completed flush are therefore both reported under this object's lock.
     private volatile boolean diskFull;
 
     /**
@@ -51,7 +51,7 @@ public final class Checkpointer {
      * @param durations records the duration of each successful flush
      * @param onDurable receives the durable position, on any thread
      * @param onFailure receives the error of a failed flush, on any thread
-     * @param disk notified instead if the disk is full
+     * @param diskMonitor notified instead if the disk is full
      */
     public Checkpointer(
             NodeConfig config,
@@ -60,7 +60,7 @@ public final class Checkpointer {
             NodeMetrics.Checkpoints durations,
             Consumer<LogPosition> onDurable,
             Consumer<Throwable> onFailure,
-            DiskSpaceMonitor disk) {
+            DiskSpaceMonitor diskMonitor) {
         this.snapshotCount = config.snapshotCount();
         this.checkpointBytes = config.checkpointBytes();
         this.maxLogBytes = config.maxLogBytes();
@@ -69,7 +69,7 @@ public final class Checkpointer {
         this.durations = durations;
         this.onDurable = onDurable;
         this.onFailure = onFailure;
-        this.disk = disk;
+        this.diskMonitor = diskMonitor;
     }
 
     /**
@@ -78,8 +78,8 @@ public final class Checkpointer {
      * @return false if the disk is full; nothing was committed, and the caller must {@link #retry}
      */
     boolean commit(StateMachine state, int appliedEntries, long appliedBytes) {
-        entries += appliedEntries;
-        bytes += appliedBytes;
+        entriesSinceCheckpoint += appliedEntries;
+        bytesSinceCheckpoint += appliedBytes;
         return commit(state, !flushInProgress && isDue());
     }
 
@@ -125,13 +125,13 @@ public final class Checkpointer {
 
     private synchronized void onNoSpace(StorageException.NoSpaceException cause) {
         diskFull = true;
-        disk.onNoSpace(DiskSpaceMonitor.Component.STATE, cause);
+        diskMonitor.onNoSpace(DiskSpaceMonitor.Component.STATE, cause);
     }
 
     private synchronized void onFlushed(LogPosition position) {
         lastDurable = position;
         if (!diskFull) {
-            disk.onSpaceAvailable(DiskSpaceMonitor.Component.STATE);
+            diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.STATE);
         }
     }
 
@@ -140,17 +140,17 @@ public final class Checkpointer {
         long start = nanoTime.getAsLong();
         var flushed = state.commit(Durability.SYNC);
         diskFull = false;
-        long submitted = nanoTime.getAsLong();
-        entries = 0;
-        bytes = 0;
+        long submittedAt = nanoTime.getAsLong();
+        entriesSinceCheckpoint = 0;
+        bytesSinceCheckpoint = 0;
         flushInProgress = true;
         var unused =
                 flushed.whenComplete((done, thrown) -> {
                     flushInProgress = false;
                     if (thrown == null) {
                         long now = nanoTime.getAsLong();
-                        durations.submit().observeNanos(submitted - start);
-                        durations.flush().observeNanos(now - submitted);
+                        durations.submit().observeNanos(submittedAt - start);
+                        durations.flush().observeNanos(now - submittedAt);
                         durations.total().observeNanos(now - start);
                         onFlushed(position);
                         onDurable.accept(position);
@@ -164,8 +164,9 @@ public final class Checkpointer {
     }
 
     private boolean isDue() {
-        return entries >= snapshotCount && bytes >= checkpointBytes
-                || entries >= snapshotCount * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR
-                || bytes >= maxLogBytes / LOG_LIMIT_DIVISOR && logBytes.getAsLong() > maxLogBytes;
+        return entriesSinceCheckpoint >= snapshotCount && bytesSinceCheckpoint >= checkpointBytes
+                || entriesSinceCheckpoint >= snapshotCount * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR
+                || bytesSinceCheckpoint >= maxLogBytes / LOG_LIMIT_DIVISOR
+                        && logBytes.getAsLong() > maxLogBytes;
     }
 }

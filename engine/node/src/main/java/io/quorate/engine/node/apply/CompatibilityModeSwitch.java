@@ -18,13 +18,13 @@ import java.util.Optional;
 public final class CompatibilityModeSwitch {
     private final RaftLog log;
     private final StateMachine state;
-    private final Optional<EtcdApplySettings> target;
+    private final Optional<EtcdApplySettings> targetSettings;
 
     public CompatibilityModeSwitch(
-            RaftLog log, StateMachine state, Optional<EtcdApplySettings> target) {
+            RaftLog log, StateMachine state, Optional<EtcdApplySettings> targetSettings) {
         this.log = log;
         this.state = state;
-        this.target = target;
+        this.targetSettings = targetSettings;
     }
 
     /**
@@ -32,14 +32,14 @@ public final class CompatibilityModeSwitch {
      * state.
      */
     public void drainOldMode() {
-        if (state.compatibilityMode().isEtcdCompatible() == target.isPresent()) return;
+        if (state.compatibilityMode().isEtcdCompatible() == targetSettings.isPresent()) return;
         LogPosition position = state.applied();
-        long commit = Math.min(log.hardState().commit(), log.lastIndex());
+        long commitIndex = Math.min(log.hardState().commit(), log.lastIndex());
         // Bootstrap rejects a log that does not match the state.
         if (log.baseIndex() <= position.index()
-                && position.index() < commit
+                && position.index() < commitIndex
                 && log.term(position.index()) == position.term()) {
-            LogReplayer.replay(log, commit, state, command -> true);
+            LogReplayer.replay(log, commitIndex, state, command -> true);
         }
     }
 
@@ -48,8 +48,8 @@ public final class CompatibilityModeSwitch {
      * other.
      */
     public void enterNewMode() {
-        if (!state.compatibilityMode().etcd().equals(target)) {
-            state.setCompatibilityMode(target);
+        if (!state.compatibilityMode().etcd().equals(targetSettings)) {
+            state.setCompatibilityMode(targetSettings);
             IoThread.await(state.commit(StateStore.Durability.SYNC));
         }
         // Repeated at each start, because compacted entries can reappear after a crash.

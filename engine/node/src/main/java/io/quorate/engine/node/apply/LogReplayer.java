@@ -37,14 +37,14 @@ public final class LogReplayer {
         replay(log, log.lastIndex(), state, filter);
     }
 
-    /** Applies the remaining entries up to and including index {@code last}. */
+    /** Applies the remaining entries up to and including index {@code lastIndex}. */
     public static void replay(
-            RaftLog log, long last, StateMachine state, Predicate<Command> filter) {
-        long next = firstUnappliedIndex(log, state);
-        while (next <= last) {
-            for (LogEntry entry : log.read(next, last + 1, READ_BYTES)) {
+            RaftLog log, long lastIndex, StateMachine state, Predicate<Command> filter) {
+        long nextIndex = firstUnappliedIndex(log, state);
+        while (nextIndex <= lastIndex) {
+            for (LogEntry entry : log.read(nextIndex, lastIndex + 1, READ_BYTES)) {
                 apply(entry, state, filter);
-                next = entry.index() + 1;
+                nextIndex = entry.index() + 1;
                 if (state.uncommittedBytes() > ApplyLoop.MAX_UNCOMMITTED_BYTES) {
                     state.commit(Durability.LAZY).join();
                 }
@@ -55,11 +55,11 @@ public final class LogReplayer {
     }
 
     private static long firstUnappliedIndex(RaftLog log, StateMachine state) {
-        long next = state.applied().index() + 1;
-        if (next > log.baseIndex()) return next;
+        long nextIndex = state.applied().index() + 1;
+        if (nextIndex > log.baseIndex()) return nextIndex;
         throw new StorageException.CorruptionException(
                 "the state is at index %d, but the log starts after index %d; use the log and state of the same member"
-                        .formatted(next - 1, log.baseIndex()),
+                        .formatted(nextIndex - 1, log.baseIndex()),
                 null);
     }
 
@@ -86,7 +86,7 @@ public final class LogReplayer {
             Command command =
                     ApplyLoop.effectiveCommand(entry, request, new EtcdCompatibility(state), false);
             state.apply(command, request.caller(), position);
-        } catch (EtcdException rejected) {
+        } catch (EtcdException e) {
             // The command was also rejected when it was first applied.
         }
     }

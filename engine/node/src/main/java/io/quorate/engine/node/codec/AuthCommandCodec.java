@@ -44,20 +44,20 @@ final class AuthCommandCodec {
                             InternalAuthenticateRequest.newBuilder()
                                     .setName(user)
                                     .setSimpleToken(prefix));
-            case AuthCommand.UserAdd(var name, var hashed, boolean noPassword) ->
+            case AuthCommand.UserAdd(var name, var hashedPassword, boolean noPassword) ->
                     request.setAuthUserAdd(
                             AuthUserAddRequest.newBuilder()
                                     .setName(name)
-                                    .setHashedPassword(hashed)
+                                    .setHashedPassword(hashedPassword)
                                     .setOptions(
                                             UserAddOptions.newBuilder().setNoPassword(noPassword)));
             case AuthCommand.UserDelete(var name) ->
                     request.setAuthUserDelete(AuthUserDeleteRequest.newBuilder().setName(name));
-            case AuthCommand.UserChangePassword(var name, var hashed) ->
+            case AuthCommand.UserChangePassword(var name, var hashedPassword) ->
                     request.setAuthUserChangePassword(
                             AuthUserChangePasswordRequest.newBuilder()
                                     .setName(name)
-                                    .setHashedPassword(hashed));
+                                    .setHashedPassword(hashedPassword));
             case AuthCommand.UserGrantRole(var user, var role) ->
                     request.setAuthUserGrantRole(
                             AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role));
@@ -99,12 +99,13 @@ final class AuthCommandCodec {
     static void requireHashedPassword(InternalRaftRequest request) {
         AuthUserAddRequest add = request.getAuthUserAdd();
         AuthUserChangePasswordRequest change = request.getAuthUserChangePassword();
-        boolean added =
+        boolean addsPlaintextPassword =
                 !add.getPassword().isEmpty()
                         && add.getHashedPassword().isEmpty()
                         && !add.getOptions().getNoPassword();
-        boolean changed = !change.getPassword().isEmpty() && change.getHashedPassword().isEmpty();
-        if (added || changed) {
+        boolean changesPlaintextPassword =
+                !change.getPassword().isEmpty() && change.getHashedPassword().isEmpty();
+        if (addsPlaintextPassword || changesPlaintextPassword) {
             throw new UnknownEffectException("plaintext password as replicated by etcd 3.4");
         }
     }

@@ -54,8 +54,9 @@ public final class CommandCodec {
 
     /**
      * Maximum nesting of protobuf messages in an entry; a nested transaction takes two levels.
-     * Protobuf's default of 100 is too low: it admits a request that is one level deeper once
-     * wrapped in an entry, and etcd by default replicates 128 nested transactions.
+     * Protobuf's default of 100 is too low for two reasons: a request at that limit is one level
+     * deeper once it is wrapped in an entry, and etcd by default replicates 128 nested
+     * transactions.
      */
     private static final int MAX_MESSAGE_DEPTH = 512;
 
@@ -65,7 +66,7 @@ public final class CommandCodec {
     private CommandCodec() {}
 
     /** A decoded command and the caller that issued it. */
-    public record Request(@Nullable Command command, Caller caller) {
+    public record Request(@Nullable Command decodeCommand, Caller caller) {
         /**
          * A request without effect, such as a read that etcd replicates through its log. Its
          * command is null.
@@ -73,12 +74,12 @@ public final class CommandCodec {
         static final Request NO_OP = new Request(null, Caller.ANONYMOUS);
 
         public boolean hasEffect() {
-            return command != null;
+            return decodeCommand != null;
         }
 
         /** Returns the command of a request that {@linkplain #hasEffect has an effect}. */
         public Command requireCommand() {
-            return requireNonNull(command);
+            return requireNonNull(decodeCommand);
         }
     }
 
@@ -152,7 +153,7 @@ public final class CommandCodec {
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
                 if (WireFormat.getTagFieldNumber(tag) == InternalRaftRequest.HEADER_FIELD_NUMBER) {
                     in.readRawVarint32();
-                    return headerId(in);
+                    return readHeaderId(in);
                 }
                 in.skipField(tag);
             }
@@ -164,7 +165,7 @@ public final class CommandCodec {
         }
     }
 
-    private static long headerId(CodedInputStream in) throws IOException {
+    private static long readHeaderId(CodedInputStream in) throws IOException {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             if (WireFormat.getTagFieldNumber(tag) == RequestHeader.ID_FIELD_NUMBER) {
                 return in.readUInt64();
@@ -190,8 +191,8 @@ public final class CommandCodec {
      * @param mixedCluster whether etcd members apply the entry too
      */
     static Request decode(byte[] data, boolean mixedCluster) throws InvalidProtocolBufferException {
-        Optional<Request> legacy = LegacyV2EntryDecoder.decode(data);
-        if (legacy.isPresent()) return legacy.get();
+        Optional<Request> legacyRequest = LegacyV2EntryDecoder.decode(data);
+        if (legacyRequest.isPresent()) return legacyRequest.get();
         CodedInputStream in = CodedInputStream.newInstance(data);
         in.setRecursionLimit(MAX_MESSAGE_DEPTH);
         InternalRaftRequest request = InternalRaftRequest.parser().parseFrom(in);
@@ -203,7 +204,7 @@ public final class CommandCodec {
                 header.getAuthRevision() == 0 && header.getUsername().isEmpty()
                         ? Caller.ANONYMOUS
                         : new Caller(header.getUsername(), header.getAuthRevision());
-        return new Request(command(request), caller);
+        return new Request(decodeCommand(request), caller);
     }
 
     private static boolean isReadOnly(InternalRaftRequest request) {
@@ -213,7 +214,7 @@ public final class CommandCodec {
                 && action != AlarmRequest.AlarmAction.DEACTIVATE;
     }
 
-    private static Command command(InternalRaftRequest request)
+    private static Command decodeCommand(InternalRaftRequest request)
             throws InvalidProtocolBufferException {
         if (request.hasPut()) {
             return decode(request.getPut());
@@ -239,10 +240,10 @@ public final class CommandCodec {
             return decode(request.getLeaseCheckpoint());
         }
         if (request.hasClusterMemberAttrSet()) {
-            ClusterMemberAttrSetRequest set = request.getClusterMemberAttrSet();
-            Attributes attributes = set.getMemberAttributes();
+            ClusterMemberAttrSetRequest setRequest = request.getClusterMemberAttrSet();
+            Attributes attributes = setRequest.getMemberAttributes();
             return new Command.MemberAttributes(
-                    set.getMemberID(),
+                    setRequest.getMemberID(),
                     attributes.getName(),
                     List.copyOf(attributes.getClientUrlsList()));
         }
@@ -253,8 +254,9 @@ public final class CommandCodec {
             return decode(request.getAlarm());
         }
         if (request.hasDowngradeInfoSet()) {
-            DowngradeInfoSetRequest set = request.getDowngradeInfoSet();
-            return new Command.Downgrade(new DowngradeInfo(set.getEnabled(), set.getVer()));
+            DowngradeInfoSetRequest setRequest = request.getDowngradeInfoSet();
+            return new Command.Downgrade(
+                    new DowngradeInfo(setRequest.getEnabled(), setRequest.getVer()));
         }
         if (request.hasV2()) {
             return new Command.V2Write(V2CommandCodec.decode(request.getV2()));
@@ -310,8 +312,8 @@ public final class CommandCodec {
 
     private static PutRequest encode(Command.Put put) {
         return PutRequest.newBuilder()
-                .setKey(bytes(put.key()))
-                .setValue(bytes(put.value()))
+                .setKey(wrap(put.key()))
+                .setValue(wrap(put.value()))
                 .setLease(put.lease())
                 .setPrevKv(put.prevKv())
                 .setIgnoreValue(put.ignoreValue())
@@ -331,8 +333,8 @@ public final class CommandCodec {
 
     private static DeleteRangeRequest encode(Command.DeleteRange delete) {
         return DeleteRangeRequest.newBuilder()
-                .setKey(bytes(delete.key()))
-                .setRangeEnd(bytes(delete.rangeEnd()))
+                .setKey(wrap(delete.key()))
+                .setRangeEnd(wrap(delete.rangeEnd()))
                 .setPrevKv(delete.prevKv())
                 .build();
     }
@@ -392,15 +394,15 @@ public final class CommandCodec {
     private static io.quorate.api.proto.Compare encode(Command.Compare compare) {
         io.quorate.api.proto.Compare.Builder request =
                 io.quorate.api.proto.Compare.newBuilder()
-                        .setKey(bytes(compare.key()))
-                        .setRangeEnd(bytes(compare.rangeEnd()))
+                        .setKey(wrap(compare.key()))
+                        .setRangeEnd(wrap(compare.rangeEnd()))
                         .setTargetValue(compare.target().ordinal())
                         .setResultValue(compare.relation().ordinal());
         switch (compare.target()) {
             case VERSION -> request.setVersion(compare.number());
             case CREATE -> request.setCreateRevision(compare.number());
             case MOD -> request.setModRevision(compare.number());
-            case VALUE -> request.setValue(bytes(compare.value()));
+            case VALUE -> request.setValue(wrap(compare.value()));
             case LEASE -> request.setLease(compare.number());
         }
         return request.build();
@@ -431,8 +433,8 @@ public final class CommandCodec {
 
     /**
      * Converts a comparison with an unknown target or relation into one with the same result as in
-     * etcd. Our API rejects such comparisons, but etcd replicates them, and a client of etcd must
-     * not be able to stop our members.
+     * etcd. Quorate's API rejects such comparisons, but etcd replicates them, and a client of an
+     * etcd member must not be able to stop Quorate members.
      */
     private static Command.Compare emulateUnknownCompare(
             io.quorate.api.proto.Compare compare,
@@ -451,8 +453,8 @@ public final class CommandCodec {
 
     private static RangeRequest encode(RangeQuery query) {
         return RangeRequest.newBuilder()
-                .setKey(bytes(query.key()))
-                .setRangeEnd(bytes(query.rangeEnd()))
+                .setKey(wrap(query.key()))
+                .setRangeEnd(wrap(query.rangeEnd()))
                 .setLimit(query.limit())
                 .setRevision(query.revision())
                 .setSortOrderValue(query.order().ordinal())
@@ -491,7 +493,7 @@ public final class CommandCodec {
     }
 
     /** Wraps the array without copying; commands and encoded entries are never modified. */
-    private static ByteString bytes(byte[] array) {
+    private static ByteString wrap(byte[] array) {
         return UnsafeByteOperations.unsafeWrap(array);
     }
 }

@@ -16,8 +16,9 @@ import io.quorate.spi.storage.StorageException;
  * Decodes committed entries. Thread-safe.
  *
  * <p>A malformed entry is a no-op on every member. Two kinds of entry stop the member instead,
- * because other members may have applied them and skipping them would diverge: a well-formed entry
- * of a later release, and any undecodable entry in a cluster with etcd members.
+ * because other members may have applied them and skipping them would make this member's state
+ * diverge: a well-formed entry of a later release, and any undecodable entry in a cluster with etcd
+ * members.
  */
 public final class EntryDecoder {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -36,7 +37,7 @@ public final class EntryDecoder {
                 return new CommandCodec.Request(
                         MembershipChangeCodec.decode(entry), Caller.ANONYMOUS);
             } catch (IllegalArgumentException e) {
-                return malformed(entry, state, e);
+                return handleMalformed(entry, state, e);
             }
         }
         // A leader starts its term with an empty entry.
@@ -44,7 +45,7 @@ public final class EntryDecoder {
         try {
             return parse(entry.data(), state);
         } catch (InvalidProtocolBufferException | StorageException.CorruptionException e) {
-            return malformed(entry, state, e);
+            return handleMalformed(entry, state, e);
         } catch (IllegalArgumentException e) {
             throw unknownEntry(entry, e);
         }
@@ -68,7 +69,8 @@ public final class EntryDecoder {
         }
     }
 
-    private static CommandCodec.Request malformed(Entry entry, StateMachine state, Exception e) {
+    private static CommandCodec.Request handleMalformed(
+            Entry entry, StateMachine state, Exception e) {
         if (state.compatibilityMode().isEtcdCompatible()) throw unknownEntry(entry, e);
         LOG.log(
                 WARNING,

@@ -27,7 +27,7 @@ final class LegacyV2EntryDecoder {
     private static final byte ID_TAG = 0x08;
 
     private static final Set<String> METHODS = Set.of("PUT", "POST", "DELETE", "QGET", "SYNC");
-    private static final Pattern ATTRIBUTES =
+    private static final Pattern ATTRIBUTES_PATH =
             Pattern.compile("/0/members/([0-9a-f]{1,16})/attributes");
 
     private LegacyV2EntryDecoder() {}
@@ -48,23 +48,23 @@ final class LegacyV2EntryDecoder {
                 method.equals("QGET")
                         ? CommandCodec.Request.NO_OP
                         : new CommandCodec.Request(
-                                command(sanitizeUtf8(request)), Caller.PREAUTHORIZED));
+                                toCommand(sanitizeUtf8(request)), Caller.PREAUTHORIZED));
     }
 
-    private static Command command(Request request) {
+    private static Command toCommand(Request request) {
         String path = request.getPath();
         if (!path.startsWith("/0/")) {
             return new Command.V2Write(V2CommandCodec.decode(request));
         }
-        boolean put = request.getMethod().equals("PUT");
-        if (put && path.equals("/0/version")) return new Command.ClusterVersion(request.getVal());
-        Matcher member = ATTRIBUTES.matcher(path);
-        if (!put || !member.matches()) {
+        boolean isPut = request.getMethod().equals("PUT");
+        if (isPut && path.equals("/0/version")) return new Command.ClusterVersion(request.getVal());
+        Matcher matcher = ATTRIBUTES_PATH.matcher(path);
+        if (!isPut || !matcher.matches()) {
             throw new UnknownEffectException(request.getMethod() + " " + path + " of the v2 store");
         }
         Member attributes = MemberJson.read(request.getValBytes().toByteArray());
         return new Command.MemberAttributes(
-                Long.parseUnsignedLong(member.group(1), 16),
+                Long.parseUnsignedLong(matcher.group(1), 16),
                 attributes.name(),
                 attributes.clientUrls());
     }

@@ -90,8 +90,8 @@ public final class MembershipChangeCodec {
                 case ADD_NODE ->
                         MemberJson.isPromotion(change.context())
                                 ? new Command.MemberPromote(step.id())
-                                : addition(step, MemberJson.read(change.context()));
-                case ADD_LEARNER_NODE -> addition(step, MemberJson.read(change.context()));
+                                : toMemberAdd(step, MemberJson.read(change.context()));
+                case ADD_LEARNER_NODE -> toMemberAdd(step, MemberJson.read(change.context()));
                 case REMOVE_NODE -> new Command.MemberRemove(step.id());
                 case UPDATE_NODE ->
                         new Command.MemberUpdate(
@@ -112,8 +112,8 @@ public final class MembershipChangeCodec {
                     var encoded = new Entry(entry.term(), entry.index(), type, entry.data());
                     try {
                         changes.add(decode(encoded));
-                    } catch (IllegalArgumentException malformed) {
-                        // Applying it changes nothing either.
+                    } catch (IllegalArgumentException e) {
+                        // Skip the malformed entry; it has no effect when it is applied either.
                     }
                 }
                 next = entry.index() + 1;
@@ -122,9 +122,9 @@ public final class MembershipChangeCodec {
         return changes;
     }
 
-    private static Command addition(ConfChange.Step step, Member member) {
-        boolean learner = step.kind() == ConfChange.Kind.ADD_LEARNER_NODE;
-        if (isReservedId(step.id()) || member.id() != step.id() || member.learner() != learner) {
+    private static Command toMemberAdd(ConfChange.Step step, Member member) {
+        boolean isLearner = step.kind() == ConfChange.Kind.ADD_LEARNER_NODE;
+        if (isReservedId(step.id()) || member.id() != step.id() || member.learner() != isLearner) {
             throw new IllegalArgumentException(
                     step + " has a reserved ID or does not match its member record");
         }

@@ -13,8 +13,8 @@ import io.quorate.engine.state.model.EtcdException;
 
 /**
  * Handles user and role requests whose names are not valid UTF-8, which protobuf-java cannot parse.
- * etcd 3.5 and 3.6 replicate them before checking permissions, and a client without the root role
- * must not be able to stop our members this way.
+ * etcd 3.5 and 3.6 replicate such requests before checking permissions, and a client without the
+ * root role must not be able to stop Quorate members by sending one.
  */
 final class NonUtf8AuthRequests {
     private NonUtf8AuthRequests() {}

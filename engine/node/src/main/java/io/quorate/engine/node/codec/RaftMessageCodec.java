@@ -139,13 +139,13 @@ public final class RaftMessageCodec {
      */
     public static Message decode(byte[] bytes) {
         try {
-            return message(CodedInputStream.newInstance(bytes));
+            return readMessage(CodedInputStream.newInstance(bytes));
         } catch (IOException e) {
             throw new IllegalArgumentException("truncated or malformed message", e);
         }
     }
 
-    private static Message message(CodedInputStream in) throws IOException {
+    private static Message readMessage(CodedInputStream in) throws IOException {
         MessageType type = null;
         long to = 0;
         long from = 0;
@@ -167,7 +167,7 @@ public final class RaftMessageCodec {
                 case TERM -> term = in.readUInt64();
                 case LOG_TERM -> logTerm = in.readUInt64();
                 case INDEX -> index = in.readUInt64();
-                case ENTRY -> entries.add(entry(in));
+                case ENTRY -> entries.add(readEntry(in));
                 case COMMIT -> commit = in.readUInt64();
                 case SNAPSHOT -> snapshot = SnapshotMetadataCodec.decode(in.readByteArray());
                 case REJECT -> reject = in.readBool();
@@ -195,8 +195,8 @@ public final class RaftMessageCodec {
                 List.of());
     }
 
-    private static Entry entry(CodedInputStream in) throws IOException {
-        int outer = in.pushLimit(in.readRawVarint32());
+    private static Entry readEntry(CodedInputStream in) throws IOException {
+        int outerLimit = in.pushLimit(in.readRawVarint32());
         EntryType type = EntryType.NORMAL;
         long term = 0;
         long index = 0;
@@ -213,7 +213,7 @@ public final class RaftMessageCodec {
                                 "unknown entry field " + WireFormat.getTagFieldNumber(tag));
             }
         }
-        in.popLimit(outer);
+        in.popLimit(outerLimit);
         return new Entry(term, index, type, data);
     }
 

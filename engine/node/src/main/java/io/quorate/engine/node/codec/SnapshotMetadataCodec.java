@@ -39,14 +39,14 @@ final class SnapshotMetadataCodec {
         var snapshot = io.quorate.api.proto.raft.Snapshot.parseFrom(bytes);
         SnapshotMetadata metadata = snapshot.getMetadata();
         if (metadata.getIndex() == 0) return null;
-        var members = metadata.getConfState();
+        var confState = metadata.getConfState();
         var conf =
                 new ConfState(
-                        members.getVotersList(),
-                        members.getLearnersList(),
-                        members.getVotersOutgoingList(),
-                        members.getLearnersNextList(),
-                        members.getAutoLeave());
+                        confState.getVotersList(),
+                        confState.getLearnersList(),
+                        confState.getVotersOutgoingList(),
+                        confState.getLearnersNextList(),
+                        confState.getAutoLeave());
         return new Snapshot(
                 metadata.getIndex(), metadata.getTerm(), conf, snapshot.getData().toByteArray());
     }

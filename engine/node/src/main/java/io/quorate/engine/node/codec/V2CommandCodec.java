@@ -39,7 +39,7 @@ final class V2CommandCodec {
             case V2Command.CompareAndSwap swap -> {
                 request.setMethod(PUT).setPath(swap.path()).setVal(swap.value());
                 request.setExpiration(swap.expires());
-                setExpected(swap.precondition(), request);
+                setPrecondition(swap.precondition(), request);
                 setRefresh(swap.refresh(), request);
             }
             case V2Command.Delete delete ->
@@ -49,15 +49,15 @@ final class V2CommandCodec {
                             .setRecursive(delete.recursive());
             case V2Command.CompareAndDelete delete -> {
                 request.setMethod(DELETE).setPath(delete.path());
-                setExpected(delete.precondition(), request);
+                setPrecondition(delete.precondition(), request);
             }
             case V2Command.Expire expire -> request.setMethod(SYNC);
         }
         return request.build();
     }
 
-    private static void setExpected(Precondition expected, Request.Builder request) {
-        request.setPrevValue(expected.value()).setPrevIndex(expected.index());
+    private static void setPrecondition(Precondition precondition, Request.Builder request) {
+        request.setPrevValue(precondition.value()).setPrevIndex(precondition.index());
     }
 
     private static void setRefresh(boolean refresh, Request.Builder request) {
@@ -72,7 +72,7 @@ final class V2CommandCodec {
      * @throws IllegalArgumentException if its method is not a write
      */
     static V2Command decode(Request request) {
-        var expected = new Precondition(request.getPrevValue(), request.getPrevIndex());
+        var precondition = new Precondition(request.getPrevValue(), request.getPrevIndex());
         return switch (request.getMethod()) {
             case PUT ->
                     V2Command.put(
@@ -82,7 +82,7 @@ final class V2CommandCodec {
                             request.hasPrevExist()
                                     ? Optional.of(request.getPrevExist())
                                     : Optional.empty(),
-                            expected,
+                            precondition,
                             request.getExpiration(),
                             request.getRefresh(),
                             request.getTime());
@@ -99,7 +99,7 @@ final class V2CommandCodec {
                             request.getPath(),
                             request.getDir(),
                             request.getRecursive(),
-                            expected,
+                            precondition,
                             request.getTime());
             case SYNC -> new V2Command.Expire(request.getTime());
             default ->

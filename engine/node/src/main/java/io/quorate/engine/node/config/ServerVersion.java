@@ -31,10 +31,10 @@ public final class ServerVersion {
         if (version.isEmpty() || other.isEmpty()) {
             return version.isEmpty() && !other.isEmpty();
         }
-        return Arrays.compare(numbers(version), numbers(other)) < 0;
+        return Arrays.compare(parseComponents(version), parseComponents(other)) < 0;
     }
 
-    private static int[] numbers(String version) {
+    private static int[] parseComponents(String version) {
         return Arrays.stream(version.split("\\.")).mapToInt(Integer::parseInt).toArray();
     }
 }

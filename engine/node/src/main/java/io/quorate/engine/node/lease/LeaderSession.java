@@ -32,22 +32,24 @@ final class LeaderSession {
     /** With two batches in flight, one slow response does not block all renewals. */
     private static final int MAX_BATCHES_IN_FLIGHT = 2;
 
-    /** Renewals that wait to be sent; further ones fail with TOO_MANY_REQUESTS. */
+    /**
+     * Maximum number of renewals waiting to be sent; further renewals fail with TOO_MANY_REQUESTS.
+     */
     private static final int MAX_QUEUED_RENEWALS = 1 << 17;
 
     /** The body of the 404 response for an unknown lease, as opposed to an unknown path. */
-    private static final String NOT_FOUND = "lease not found";
+    private static final String LEASE_NOT_FOUND_BODY = "lease not found";
 
     private final Member leader;
-    private final PeerHttpClient renewals;
-    private final PeerHttpClient queries;
+    private final PeerHttpClient renewalClient;
+    private final PeerHttpClient queryClient;
     private final Executor executor;
 
     // Guarded by this. Futures are completed without the monitor.
     private final Queue<Renewal> queue = new ArrayDeque<>();
-    private final Set<Thread> blocked = new HashSet<>();
+    private final Set<Thread> blockedThreads = new HashSet<>();
     private boolean batching = true;
-    private int senders;
+    private int activeSenders;
     private boolean closed;
 
     private record Renewal(long lease, CompletableFuture<Long> ttl) {}
@@ -55,15 +57,18 @@ final class LeaderSession {
     /**
      * Creates a session.
      *
-     * @param renewals a connection pool that other requests cannot exhaust
-     * @param queries the client for time-to-live requests
+     * @param renewalClient a connection pool that other requests cannot exhaust
+     * @param queryClient the client for time-to-live requests
      * @param executor runs each task on its own thread, which may be interrupted
      */
     LeaderSession(
-            Member leader, PeerHttpClient renewals, PeerHttpClient queries, Executor executor) {
+            Member leader,
+            PeerHttpClient renewalClient,
+            PeerHttpClient queryClient,
+            Executor executor) {
         this.leader = leader;
-        this.renewals = renewals;
-        this.queries = queries;
+        this.renewalClient = renewalClient;
+        this.queryClient = queryClient;
         this.executor = executor;
     }
 
@@ -87,57 +92,58 @@ final class LeaderSession {
 
     /** Queries the remaining time of a lease; the result is empty if it does not exist. */
     CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long lease) {
-        var time = new CompletableFuture<Optional<LeaseTimeToLive>>();
+        var result = new CompletableFuture<Optional<LeaseTimeToLive>>();
         executor.execute(() -> {
             try {
                 Optional<byte[]> body =
                         postForLease(
-                                queries,
+                                queryClient,
                                 "/leases/internal",
                                 LeaseMessageCodec.encodeTimeToLiveRequest(lease));
-                time.complete(
+                result.complete(
                         body.isPresent()
                                 ? Optional.of(
                                         LeaseMessageCodec.decodeTimeToLiveResponse(body.get()))
                                 : Optional.empty());
             } catch (IOException | RuntimeException e) {
-                time.completeExceptionally(e);
+                result.completeExceptionally(e);
             }
         });
-        return time;
+        return result;
     }
 
     /**
-     * Fails all requests, queued, in flight and future. A paused or partitioned leader closes no
-     * connection, and leases would expire while their renewals waited for the request timeout.
+     * Fails all queued, in-flight and future requests. A paused or partitioned leader does not
+     * close its connections, so leases would otherwise expire while their renewals waited for the
+     * request timeout.
      */
     synchronized void close() {
         closed = true;
-        blocked.forEach(Thread::interrupt);
+        blockedThreads.forEach(Thread::interrupt);
     }
 
     private synchronized void startSender() {
-        if (senders < (batching ? MAX_BATCHES_IN_FLIGHT : PeerHttpClient.MAX_CONNECTIONS)) {
-            senders++;
+        if (activeSenders < (batching ? MAX_BATCHES_IN_FLIGHT : PeerHttpClient.MAX_CONNECTIONS)) {
+            activeSenders++;
             executor.execute(this::sendQueued);
         }
     }
 
     private void sendQueued() {
         while (true) {
-            boolean batch;
+            boolean useBatch;
             List<Renewal> drained;
             synchronized (this) {
                 if (queue.isEmpty()) {
-                    senders--;
+                    activeSenders--;
                     return;
                 }
-                batch = batching;
-                drained = drain(batch ? LeaseMessageCodec.MAX_BATCH_SIZE : 1);
+                useBatch = batching;
+                drained = drain(useBatch ? LeaseMessageCodec.MAX_BATCH_SIZE : 1);
                 if (!queue.isEmpty()) startSender();
             }
             try {
-                if (batch) sendBatch(drained);
+                if (useBatch) sendBatch(drained);
                 else sendOne(drained.getFirst());
             } catch (IOException | RuntimeException e) {
                 // The queued renewals would fail in the same way, each after its own timeout.
@@ -158,7 +164,7 @@ final class LeaderSession {
                 LeaseMessageCodec.encodeBatch(batch.stream().mapToLong(Renewal::lease).toArray());
         byte[] response;
         try {
-            response = post(renewals, "/leases/batch", "application/octet-stream", request);
+            response = post(renewalClient, "/leases/batch", "application/octet-stream", request);
         } catch (PeerHttpClient.HttpStatusException e) {
             // 403 and 405 come from a reverse proxy that passes only etcd's paths.
             if (e.status() < 403 || e.status() > 405) throw e;
@@ -169,15 +175,15 @@ final class LeaderSession {
             return;
         }
         long[] ttls = LeaseMessageCodec.decodeBatchResponse(response, batch.size());
-        IOException undecided = null;
+        IOException deferredError = null;
         for (int i = 0; i < ttls.length; i++) {
             if (ttls[i] >= 0) {
                 batch.get(i).ttl.complete(ttls[i]);
             } else {
-                if (undecided == null) {
-                    undecided = new IOException("the leader deferred the renewal");
+                if (deferredError == null) {
+                    deferredError = new IOException("the leader deferred the renewal");
                 }
-                batch.get(i).ttl.completeExceptionally(undecided);
+                batch.get(i).ttl.completeExceptionally(deferredError);
             }
         }
     }
@@ -185,35 +191,37 @@ final class LeaderSession {
     private void sendOne(Renewal renewal) throws IOException {
         Optional<byte[]> body =
                 postForLease(
-                        renewals, "/leases", LeaseMessageCodec.encodeRenewRequest(renewal.lease));
+                        renewalClient,
+                        "/leases",
+                        LeaseMessageCodec.encodeRenewRequest(renewal.lease));
         renewal.ttl.complete(
                 body.isPresent() ? LeaseMessageCodec.decodeRenewResponse(body.get()) : 0);
     }
 
     /** Returns empty if the lease does not exist. */
-    private Optional<byte[]> postForLease(PeerHttpClient pool, String path, byte[] body)
+    private Optional<byte[]> postForLease(PeerHttpClient client, String path, byte[] body)
             throws IOException {
         try {
-            return Optional.of(post(pool, path, "application/protobuf", body));
+            return Optional.of(post(client, path, "application/protobuf", body));
         } catch (PeerHttpClient.HttpStatusException e) {
-            if (e.body().equals(NOT_FOUND)) return Optional.empty();
+            if (e.body().equals(LEASE_NOT_FOUND_BODY)) return Optional.empty();
             throw e;
         }
     }
 
     /** Sends a request that {@link #close} can abort. */
-    private byte[] post(PeerHttpClient pool, String path, String type, byte[] body)
+    private byte[] post(PeerHttpClient client, String path, String contentType, byte[] body)
             throws IOException {
-        Request request = pool.request("POST", path).withBody(type, body).asIdempotent();
+        Request request = client.request("POST", path).withBody(contentType, body).asIdempotent();
         synchronized (this) {
             if (closed) throw new InterruptedIOException("the leader has changed");
-            blocked.add(Thread.currentThread());
+            blockedThreads.add(Thread.currentThread());
         }
         try {
-            return pool.send(leader, request);
+            return client.send(leader, request);
         } finally {
             synchronized (this) {
-                blocked.remove(Thread.currentThread());
+                blockedThreads.remove(Thread.currentThread());
                 // Dependent stages may run the Raft loop, where an interrupt would close files.
                 if (closed) Thread.interrupted();
             }

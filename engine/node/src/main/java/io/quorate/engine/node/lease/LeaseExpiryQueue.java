@@ -42,8 +42,10 @@ final class LeaseExpiryQueue {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     // Both guarded by this.
-    private final PriorityQueue<Scheduled> expiries = new PriorityQueue<>(Scheduled.EARLIEST);
-    private final PriorityQueue<Scheduled> checkpoints = new PriorityQueue<>(Scheduled.EARLIEST);
+    private final PriorityQueue<ScheduledTimer> expiries =
+            new PriorityQueue<>(ScheduledTimer.EARLIEST_FIRST);
+    private final PriorityQueue<ScheduledTimer> checkpoints =
+            new PriorityQueue<>(ScheduledTimer.EARLIEST_FIRST);
 
     /**
      * Creates an empty queue.
@@ -86,8 +88,8 @@ final class LeaseExpiryQueue {
                     now + electionTimeoutNanos + leases.get(i).effectiveTtl() * NANOS_PER_SECOND;
             boolean spread = deadlines.length >= SPREAD_THRESHOLD && i >= MAX_EXPIRIES_PER_SECOND;
             if (spread) {
-                long next = deadlines[i - MAX_EXPIRIES_PER_SECOND] + NANOS_PER_SECOND;
-                deadlines[i] += Math.max(0, next - deadlines[i]);
+                long earliestDeadline = deadlines[i - MAX_EXPIRIES_PER_SECOND] + NANOS_PER_SECOND;
+                deadlines[i] += Math.max(0, earliestDeadline - deadlines[i]);
             }
             track(leases.get(i), deadlines[i], now);
         }
@@ -101,7 +103,7 @@ final class LeaseExpiryQueue {
                     || timers.putIfAbsent(lease.id(), timer) != null) {
                 return;
             }
-            expiries.add(new Scheduled(timer, deadline));
+            expiries.add(new ScheduledTimer(timer, deadline));
             scheduleCheckpoint(timer, lease.effectiveTtl(), now);
         }
     }
@@ -109,7 +111,7 @@ final class LeaseExpiryQueue {
     private void scheduleCheckpoint(LeaseTimer timer, long remainingSeconds, long now) {
         if (checkpointIntervalNanos > 0
                 && remainingSeconds > checkpointIntervalNanos / NANOS_PER_SECOND) {
-            checkpoints.add(new Scheduled(timer, now + checkpointIntervalNanos));
+            checkpoints.add(new ScheduledTimer(timer, now + checkpointIntervalNanos));
         }
     }
 
@@ -132,7 +134,7 @@ final class LeaseExpiryQueue {
     /** Removes and returns expired leases, earliest first. They can no longer be renewed. */
     synchronized List<LeaseTimer> pollExpired(long now, int limit) {
         List<LeaseTimer> expired = new ArrayList<>();
-        while (expired.size() < limit && Scheduled.isAnyDue(expiries, now)) {
+        while (expired.size() < limit && ScheduledTimer.isAnyDue(expiries, now)) {
             LeaseTimer timer = expiries.remove().timer;
             if (timer.isRevoked()) {
                 continue;
@@ -140,7 +142,7 @@ final class LeaseExpiryQueue {
             if (timer.expire(now)) {
                 expired.add(timer);
             } else {
-                expiries.add(new Scheduled(timer, timer.deadline()));
+                expiries.add(new ScheduledTimer(timer, timer.deadline()));
             }
         }
         return expired;
@@ -148,13 +150,13 @@ final class LeaseExpiryQueue {
 
     /** Reschedules an expired lease whose revocation failed. */
     synchronized void retry(LeaseTimer timer, long time) {
-        expiries.add(new Scheduled(timer, time));
+        expiries.add(new ScheduledTimer(timer, time));
     }
 
     /** Returns the remaining TTLs, in seconds rounded up, of the leases whose checkpoint is due. */
     synchronized List<Command.Checkpoint> pollCheckpoints(long now, int limit) {
-        List<Command.Checkpoint> due = new ArrayList<>();
-        while (due.size() < limit && Scheduled.isAnyDue(checkpoints, now)) {
+        List<Command.Checkpoint> dueCheckpoints = new ArrayList<>();
+        while (dueCheckpoints.size() < limit && ScheduledTimer.isAnyDue(checkpoints, now)) {
             LeaseTimer timer = checkpoints.remove().timer;
             if (timer.isRevoked() || timer.isDue(now)) {
                 continue;
@@ -162,18 +164,19 @@ final class LeaseExpiryQueue {
             long remainingSeconds =
                     (timer.deadline() - now + NANOS_PER_SECOND - 1) / NANOS_PER_SECOND;
             if (remainingSeconds < timer.ttl()) {
-                due.add(new Command.Checkpoint(timer.id(), remainingSeconds));
+                dueCheckpoints.add(new Command.Checkpoint(timer.id(), remainingSeconds));
             }
             scheduleCheckpoint(timer, remainingSeconds, now);
         }
-        return due;
+        return dueCheckpoints;
     }
 
-    private record Scheduled(LeaseTimer timer, long time) {
+    private record ScheduledTimer(LeaseTimer timer, long time) {
         /** Compares by difference, because the monotonic clock may wrap around. */
-        static final Comparator<Scheduled> EARLIEST = (a, b) -> Long.signum(a.time - b.time);
+        static final Comparator<ScheduledTimer> EARLIEST_FIRST =
+                (a, b) -> Long.signum(a.time - b.time);
 
-        static boolean isAnyDue(PriorityQueue<Scheduled> queue, long now) {
+        static boolean isAnyDue(PriorityQueue<ScheduledTimer> queue, long now) {
             return !queue.isEmpty() && queue.peek().time - now <= 0;
         }
     }

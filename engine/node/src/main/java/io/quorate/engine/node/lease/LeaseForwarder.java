@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 public final class LeaseForwarder {
     private final Lessor lessor;
     private final Leadership leadership;
-    private final PeerHttpClient renewals;
-    private final PeerHttpClient queries;
+    private final PeerHttpClient renewalClient;
+    private final PeerHttpClient queryClient;
     private final Workers workers;
     private final LongSupplier nanoTime;
     private final long requestTimeoutNanos;
@@ -42,8 +42,8 @@ public final class LeaseForwarder {
     /**
      * Creates a forwarder.
      *
-     * @param renewals the client that is reserved for renewals
-     * @param queries the client for time-to-live requests
+     * @param renewalClient the client that is reserved for renewals
+     * @param queryClient the client for time-to-live requests
      * @param requestTimeoutNanos the overall timeout of a request
      * @param electionTimeoutNanos how long to wait for the local lessor before looking up the
      *     leader again
@@ -51,16 +51,16 @@ public final class LeaseForwarder {
     public LeaseForwarder(
             Lessor lessor,
             Leadership leadership,
-            PeerHttpClient renewals,
-            PeerHttpClient queries,
+            PeerHttpClient renewalClient,
+            PeerHttpClient queryClient,
             Workers workers,
             LongSupplier nanoTime,
             long requestTimeoutNanos,
             long electionTimeoutNanos) {
         this.lessor = lessor;
         this.leadership = leadership;
-        this.renewals = renewals;
-        this.queries = queries;
+        this.renewalClient = renewalClient;
+        this.queryClient = queryClient;
         this.workers = workers;
         this.nanoTime = nanoTime;
         this.requestTimeoutNanos = requestTimeoutNanos;
@@ -94,17 +94,20 @@ public final class LeaseForwarder {
                 deadline -> lessor.timeToLive(id, deadline),
                 leader ->
                         leader.timeToLive(id)
-                                .thenCompose(time ->
-                                        leadership.readBarrier.get().thenApply(ignored -> time)));
+                                .thenCompose(timeToLive ->
+                                        leadership
+                                                .readBarrier
+                                                .get()
+                                                .thenApply(ignored -> timeToLive)));
     }
 
     private <T> CompletableFuture<T> submit(
-            LongFunction<CompletableFuture<T>> local,
-            Function<LeaderSession, CompletableFuture<T>> remote) {
+            LongFunction<CompletableFuture<T>> localHandler,
+            Function<LeaderSession, CompletableFuture<T>> remoteHandler) {
         var request =
                 new PendingRequest<>(
-                        local,
-                        remote,
+                        localHandler,
+                        remoteHandler,
                         nanoTime.getAsLong() + requestTimeoutNanos,
                         new CompletableFuture<>());
         dispatch(request);
@@ -134,7 +137,7 @@ public final class LeaseForwarder {
             request.future.completeExceptionally(EtcdError.STOPPED.exception());
         } else if (leadership.isLeader.getAsBoolean()) {
             long attemptDeadline = nanoTime.getAsLong() + electionTimeoutNanos;
-            request.local
+            request.localHandler
                     .apply(
                             attemptDeadline - request.deadline < 0
                                     ? attemptDeadline
@@ -145,19 +148,22 @@ public final class LeaseForwarder {
             if (leader.isEmpty()) {
                 retryLater(request, EtcdError.NO_LEADER);
             } else {
-                request.remote
-                        .apply(session(leader.get()))
+                request.remoteHandler
+                        .apply(sessionFor(leader.get()))
                         .whenComplete((response, thrown) -> onResponse(request, response, thrown));
             }
         }
     }
 
-    private synchronized LeaderSession session(Member leader) {
+    private synchronized LeaderSession sessionFor(Member leader) {
         if (session != null && session.isSessionWith(leader)) return session;
         if (session != null) session.close();
         session =
                 new LeaderSession(
-                        leader, renewals, queries, task -> workers.execute("ask-leader", task));
+                        leader,
+                        renewalClient,
+                        queryClient,
+                        task -> workers.execute("ask-leader", task));
         return session;
     }
 
@@ -203,8 +209,8 @@ public final class LeaseForwarder {
     }
 
     private record PendingRequest<T>(
-            LongFunction<CompletableFuture<T>> local,
-            Function<LeaderSession, CompletableFuture<T>> remote,
+            LongFunction<CompletableFuture<T>> localHandler,
+            Function<LeaderSession, CompletableFuture<T>> remoteHandler,
             long deadline,
             CompletableFuture<T> future) {}
 }

@@ -28,7 +28,7 @@ public final class LeaseManager {
 
     private final NodeConfig config;
     private final StateMachine state;
-    private final LongSupplier ids;
+    private final LongSupplier idGenerator;
     private final BiFunction<Command, Caller, CompletableFuture<Result>> proposer;
     private final Lessor lessor;
     private final Optional<LeaseForwarder> forwarder;
@@ -38,7 +38,7 @@ public final class LeaseManager {
     /**
      * Creates a manager.
      *
-     * @param ids generates lease IDs when the caller gives none; the sign bit is cleared
+     * @param idGenerator generates lease IDs when the caller gives none; the sign bit is cleared
      * @param proposer proposes a command on behalf of a caller
      * @param forwarder routes requests to the leader; empty for a standalone member
      * @param isLeader whether this member is the leader
@@ -46,7 +46,7 @@ public final class LeaseManager {
     public LeaseManager(
             NodeConfig config,
             StateMachine state,
-            LongSupplier ids,
+            LongSupplier idGenerator,
             BiFunction<Command, Caller, CompletableFuture<Result>> proposer,
             Lessor lessor,
             Optional<LeaseForwarder> forwarder,
@@ -54,7 +54,7 @@ public final class LeaseManager {
             LongSupplier nanoTime) {
         this.config = config;
         this.state = state;
-        this.ids = ids;
+        this.idGenerator = idGenerator;
         this.proposer = proposer;
         this.lessor = lessor;
         this.forwarder = forwarder;
@@ -66,7 +66,7 @@ public final class LeaseManager {
     public CompletableFuture<Result> grant(long id, long ttlSeconds, Caller caller) {
         long leaseId = id;
         while (leaseId == 0) {
-            leaseId = ids.getAsLong() & Long.MAX_VALUE;
+            leaseId = idGenerator.getAsLong() & Long.MAX_VALUE;
         }
         long ttl = Math.max(ttlSeconds, config.minLeaseTtl());
         return proposer.apply(new Command.LeaseGrant(leaseId, ttl), caller);
@@ -74,19 +74,21 @@ public final class LeaseManager {
 
     /** Renews a lease on the current leader. */
     public CompletableFuture<Long> renew(long id) {
-        return forwarder.map(leader -> leader.renew(id)).orElseGet(() -> lessor.renew(id));
+        return forwarder
+                .map(leaseForwarder -> leaseForwarder.renew(id))
+                .orElseGet(() -> lessor.renew(id));
     }
 
     /** Queries the time to live of a lease on the current leader. */
     public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id) {
         return forwarder
-                .map(leader -> leader.timeToLive(id))
+                .map(leaseForwarder -> leaseForwarder.timeToLive(id))
                 .orElseGet(() -> lessor.timeToLive(id));
     }
 
     /** Returns the IDs of all leases. */
-    public List<Long> ids() {
-        return lessor.ids();
+    public List<Long> leaseIds() {
+        return lessor.leaseIds();
     }
 
     /** Handles a renewal that a follower forwarded. */
@@ -119,9 +121,12 @@ public final class LeaseManager {
                 .thenApply(LeaseMessageCodec::encodeBatch);
     }
 
-    /** A batch mixes clients, so one lease must neither fail it nor make it wait for a revoke. */
+    /**
+     * Renews one lease of a batch, or yields {@link #RETRY}. A batch holds the renewals of many
+     * clients, so a single lease must neither fail the batch nor make it wait for a revocation.
+     */
     private CompletableFuture<Long> renewOrDefer(long id, long deadline) {
-        return lessor.awaitsRevoke(id)
+        return lessor.isAwaitingRevocation(id)
                 ? CompletableFuture.completedFuture(RETRY)
                 : lessor.renew(id, deadline).exceptionally(failure -> RETRY);
     }
@@ -132,9 +137,9 @@ public final class LeaseManager {
                 LeaseMessageCodec.decodeTimeToLiveRequest(request);
         return requireLeader()
                 .thenCompose(ignored -> lessor.timeToLive(query.id(), forwardedDeadline()))
-                .thenApply(time ->
+                .thenApply(timeToLive ->
                         LeaseMessageCodec.encodeTimeToLiveResponse(
-                                time.orElseThrow(EtcdError.LEASE_NOT_FOUND::exception),
+                                timeToLive.orElseThrow(EtcdError.LEASE_NOT_FOUND::exception),
                                 query.keys() ? state.leaseKeys(query.id()) : List.of()));
     }
 

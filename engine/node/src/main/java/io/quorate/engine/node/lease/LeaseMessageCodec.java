@@ -45,7 +45,7 @@ final class LeaseMessageCodec {
         if (request.length % Long.BYTES != 0 || request.length > MAX_BATCH_SIZE * Long.BYTES) {
             throw new IllegalArgumentException("error unmarshalling request");
         }
-        return longs(request);
+        return decodeLongs(request);
     }
 
     /** Decodes the response to a batch request with {@code count} leases. */
@@ -54,10 +54,10 @@ final class LeaseMessageCodec {
             throw new IOException(
                     "batch response has " + response.length + " bytes for " + count + " renewals");
         }
-        return longs(response);
+        return decodeLongs(response);
     }
 
-    private static long[] longs(byte[] bytes) {
+    private static long[] decodeLongs(byte[] bytes) {
         long[] values = new long[bytes.length / Long.BYTES];
         ByteBuffer.wrap(bytes).asLongBuffer().get(values);
         return values;
@@ -117,13 +117,13 @@ final class LeaseMessageCodec {
         }
     }
 
-    static byte[] encodeTimeToLiveResponse(LeaseTimeToLive time, List<byte[]> keys) {
+    static byte[] encodeTimeToLiveResponse(LeaseTimeToLive timeToLive, List<byte[]> keys) {
         LeaseTimeToLiveResponse.Builder response =
                 LeaseTimeToLiveResponse.newBuilder()
                         .setHeader(ResponseHeader.getDefaultInstance())
-                        .setID(time.id())
-                        .setTTL(time.remainingTtl())
-                        .setGrantedTTL(time.grantedTtl());
+                        .setID(timeToLive.id())
+                        .setTTL(timeToLive.remainingTtl())
+                        .setGrantedTTL(timeToLive.grantedTtl());
         keys.forEach(key -> response.addKeys(UnsafeByteOperations.unsafeWrap(key)));
         return LeaseInternalResponse.newBuilder()
                 .setLeaseTimeToLiveResponse(response)
@@ -132,7 +132,8 @@ final class LeaseMessageCodec {
     }
 
     static LeaseTimeToLive decodeTimeToLiveResponse(byte[] response) throws IOException {
-        var time = LeaseInternalResponse.parseFrom(response).getLeaseTimeToLiveResponse();
-        return new LeaseTimeToLive(time.getID(), time.getGrantedTTL(), time.getTTL());
+        var timeToLive = LeaseInternalResponse.parseFrom(response).getLeaseTimeToLiveResponse();
+        return new LeaseTimeToLive(
+                timeToLive.getID(), timeToLive.getGrantedTTL(), timeToLive.getTTL());
     }
 }

@@ -11,7 +11,7 @@ public final class LeaseMetrics {
 
     private final Counter granted;
     private final Counter revoked;
-    private final Histogram ttls;
+    private final Histogram ttlHistogram;
     final Counter renewed;
     final Counter expired;
 
@@ -32,7 +32,7 @@ public final class LeaseMetrics {
                 registry.counter(
                         "etcd_debugging_server_lease_expired_total",
                         "The total number of expired leases.");
-        ttls =
+        ttlHistogram =
                 registry.histogram(
                         "etcd_debugging_lease_ttl_total",
                         "Bucketed histogram of lease TTLs.",
@@ -40,13 +40,13 @@ public final class LeaseMetrics {
     }
 
     /** Records a grant with a TTL in seconds. */
-    public void granted(long ttl) {
+    public void recordGrant(long ttl) {
         granted.increment();
-        ttls.observe(ttl);
+        ttlHistogram.observe(ttl);
     }
 
     /** Records a revocation. */
-    public void revoked() {
+    public void recordRevocation() {
         revoked.increment();
     }
 }

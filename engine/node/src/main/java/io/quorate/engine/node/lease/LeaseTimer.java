@@ -79,13 +79,13 @@ final class LeaseTimer {
 
     /** Marks the lease as revoked. */
     void markRevoked() {
-        CompletableFuture<Void> waiting;
+        CompletableFuture<Void> pendingRevocation;
         synchronized (this) {
             revoked = true;
-            waiting = revocation;
+            pendingRevocation = revocation;
         }
-        if (waiting != null) {
-            waiting.complete(null);
+        if (pendingRevocation != null) {
+            pendingRevocation.complete(null);
         }
     }
 

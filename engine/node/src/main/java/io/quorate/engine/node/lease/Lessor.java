@@ -53,7 +53,7 @@ import java.util.function.LongSupplier;
  * notices the missed ticks and confirms its leadership with a quorum before it renews.
  *
  * <p>The lessor thread scans for expired leases. Renewals and queries may come from any thread;
- * {@link #applied} is called on the apply thread.
+ * {@link #onApplied} is called on the apply thread.
  */
 public final class Lessor implements EventLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -90,9 +90,9 @@ public final class Lessor implements EventLoop {
 
     // Confined to the lessor thread.
     private final Deque<Event> events = new ArrayDeque<>();
-    private final Deque<LeaseTimer> toRevoke = new ArrayDeque<>();
+    private final Deque<LeaseTimer> pendingRevocations = new ArrayDeque<>();
     private @Nullable LeaseExpiryQueue revokingQueue;
-    private int inFlight;
+    private int revokesInFlight;
     private long lastScan;
 
     /**
@@ -165,20 +165,20 @@ public final class Lessor implements EventLoop {
 
     /** Closes the queue of the previous term immediately, so that it serves no further requests. */
     private void setLeaderTerm(long term) {
-        LeaseExpiryQueue previous;
+        LeaseExpiryQueue previousQueue;
         synchronized (this) {
             leaderTerm = term;
-            previous = trackingQueue;
+            previousQueue = trackingQueue;
             trackingQueue = null;
             servingQueue = null;
         }
-        if (previous != null) {
-            previous.close();
+        if (previousQueue != null) {
+            previousQueue.close();
         }
     }
 
     /** Called on the apply thread for each applied command, before its proposal completes. */
-    public void applied(Command command) {
+    public void onApplied(Command command) {
         LeaseExpiryQueue queue = trackingQueue;
         if (queue == null) {
             return;
@@ -235,7 +235,7 @@ public final class Lessor implements EventLoop {
     }
 
     /** Returns whether a lease has expired but is not revoked yet, so that a renewal would wait. */
-    boolean awaitsRevoke(long id) {
+    boolean isAwaitingRevocation(long id) {
         LeaseExpiryQueue queue = servingQueue;
         LeaseTimer timer = queue == null ? null : queue.timer(id);
         return timer != null && timer.isDue(nanoTime.getAsLong());
@@ -251,9 +251,9 @@ public final class Lessor implements EventLoop {
                 ? renew(queue, timer, deadline)
                 : host.readBarrier()
                         .thenCompose(ignored -> {
-                            LeaseTimer reloaded = queue.timer(id);
-                            if (reloaded != null) {
-                                return renew(queue, reloaded, deadline);
+                            LeaseTimer reloadedTimer = queue.timer(id);
+                            if (reloadedTimer != null) {
+                                return renew(queue, reloadedTimer, deadline);
                             }
                             return queue.isClosed()
                                     ? renew(id, deadline)
@@ -322,7 +322,7 @@ public final class Lessor implements EventLoop {
     }
 
     /** Returns all lease IDs, sorted by expiry time on the leader and by ID elsewhere. */
-    List<Long> ids() {
+    List<Long> leaseIds() {
         LeaseExpiryQueue queue = servingQueue;
         long now = nanoTime.getAsLong();
         record Remaining(long id, long nanos) {}
@@ -339,16 +339,16 @@ public final class Lessor implements EventLoop {
 
     /** Returns a future that completes when a queue is serving. */
     private CompletableFuture<LeaseExpiryQueue> awaitQueue(long deadline) {
-        LeaseExpiryQueue current = servingQueue;
-        if (current != null) {
-            return CompletableFuture.completedFuture(current);
+        LeaseExpiryQueue currentQueue = servingQueue;
+        if (currentQueue != null) {
+            return CompletableFuture.completedFuture(currentQueue);
         }
         var waiter = new Waiter(new CompletableFuture<>(), deadline);
         waiters.add(waiter);
         // Checked after the add, so that a concurrent activation or stop cannot miss the waiter.
-        LeaseExpiryQueue activated = servingQueue;
-        if (activated != null) {
-            waiter.queue.complete(activated);
+        LeaseExpiryQueue activatedQueue = servingQueue;
+        if (activatedQueue != null) {
+            waiter.queue.complete(activatedQueue);
         } else if (closed) {
             waiter.queue.completeExceptionally(EtcdError.STOPPED.exception());
         }
@@ -437,9 +437,10 @@ public final class Lessor implements EventLoop {
     private void expire(LeaseExpiryQueue queue, long now) {
         if (queue != revokingQueue) {
             revokingQueue = queue;
-            toRevoke.clear();
+            pendingRevocations.clear();
         }
-        toRevoke.addAll(queue.pollExpired(now, MAX_REVOKES_PER_SCAN - toRevoke.size()));
+        pendingRevocations.addAll(
+                queue.pollExpired(now, MAX_REVOKES_PER_SCAN - pendingRevocations.size()));
         proposeRevokes();
     }
 
@@ -448,10 +449,10 @@ public final class Lessor implements EventLoop {
      * very many keys.
      */
     private void proposeRevokes() {
-        while (inFlight < MAX_REVOKES_IN_FLIGHT && !toRevoke.isEmpty()) {
-            LeaseTimer timer = toRevoke.remove();
+        while (revokesInFlight < MAX_REVOKES_IN_FLIGHT && !pendingRevocations.isEmpty()) {
+            LeaseTimer timer = pendingRevocations.remove();
             LeaseExpiryQueue queue = requireNonNull(revokingQueue);
-            inFlight++;
+            revokesInFlight++;
             host.propose(new Command.LeaseRevoke(timer.id()), queue.term())
                     .whenComplete((done, thrown) ->
                             mailbox.post(new Event.Revoked(queue, timer, thrown)));
@@ -459,8 +460,8 @@ public final class Lessor implements EventLoop {
     }
 
     private void onRevoked(Event.Revoked outcome) {
-        inFlight--;
-        EtcdError error = error(outcome.thrown);
+        revokesInFlight--;
+        EtcdError error = toEtcdError(outcome.thrown);
         if (outcome.thrown == null) {
             metrics.expired.increment();
         } else if (!outcome.queue.isClosed() && error != EtcdError.LEASE_NOT_FOUND) {
@@ -477,10 +478,10 @@ public final class Lessor implements EventLoop {
         proposeRevokes();
     }
 
-    private static @Nullable EtcdError error(@Nullable Throwable thrown) {
+    private static @Nullable EtcdError toEtcdError(@Nullable Throwable thrown) {
         return switch (thrown) {
             case EtcdException rejection -> rejection.error();
-            case CompletionException wrapper -> error(wrapper.getCause());
+            case CompletionException wrapper -> toEtcdError(wrapper.getCause());
             case null, default -> null;
         };
     }
@@ -490,11 +491,12 @@ public final class Lessor implements EventLoop {
      */
     private void checkpoint(LeaseExpiryQueue queue, long now) {
         for (int batch = 0; batch < MAX_CHECKPOINT_BATCHES_PER_SCAN; batch++) {
-            List<Command.Checkpoint> due = queue.pollCheckpoints(now, MAX_CHECKPOINT_BATCH_SIZE);
-            if (due.isEmpty()) {
+            List<Command.Checkpoint> dueCheckpoints =
+                    queue.pollCheckpoints(now, MAX_CHECKPOINT_BATCH_SIZE);
+            if (dueCheckpoints.isEmpty()) {
                 return;
             }
-            var unused = host.propose(new Command.LeaseCheckpoint(due), queue.term());
+            var unused = host.propose(new Command.LeaseCheckpoint(dueCheckpoints), queue.term());
         }
     }
 

@@ -31,7 +31,7 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
     private final String mode;
     private final Map<String, Object> settingField;
     private long ticks;
-    private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
+    private CompletableFuture<?> pendingCompaction = CompletableFuture.completedFuture(null);
 
     /**
      * Creates a compactor.
@@ -56,13 +56,13 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
     abstract Duration interval();
 
     /** Returns the revision to compact to now, or {@link #NONE}. */
-    abstract long dueRevision(long current);
+    abstract long dueRevision(long currentRevision);
 
     /** Called after a successful compaction. */
     abstract void onCompacted(long revision);
 
     /** Called at the end of each tick. */
-    abstract void afterTick(long current);
+    abstract void afterTick(long currentRevision);
 
     /** Returns the number of ticks so far. */
     final long ticks() {
@@ -72,23 +72,23 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
     final void tick() {
         synchronized (this) {
             ticks++;
-            long current = host.revision.getAsLong();
-            if (running.isDone() && host.isLeader.getAsBoolean()) {
-                long due = dueRevision(current);
-                if (due > NONE) {
-                    compact(due);
+            long currentRevision = host.revision.getAsLong();
+            if (pendingCompaction.isDone() && host.isLeader.getAsBoolean()) {
+                long targetRevision = dueRevision(currentRevision);
+                if (targetRevision > NONE) {
+                    compact(targetRevision);
                 }
             }
-            afterTick(current);
+            afterTick(currentRevision);
         }
     }
 
     private void compact(long revision) {
-        LOG.log(INFO, "starting auto " + mode + " compaction", fields(revision));
+        LOG.log(INFO, "starting auto " + mode + " compaction", logFields(revision));
         long start = nanoTime.getAsLong();
-        running = host.compact.apply(revision);
-        running.whenComplete((result, thrown) -> {
-            var fields = fields(revision);
+        pendingCompaction = host.compact.apply(revision);
+        pendingCompaction.whenComplete((result, thrown) -> {
+            var fields = logFields(revision);
             if (thrown == null || isCompacted(thrown)) {
                 synchronized (this) {
                     onCompacted(revision);
@@ -103,7 +103,7 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
         });
     }
 
-    private Map<String, Object> fields(long revision) {
+    private Map<String, Object> logFields(long revision) {
         Map<String, Object> fields = LogFields.of("revision", revision);
         fields.putAll(settingField);
         return fields;

@@ -24,17 +24,17 @@ public final class BackendQuota {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private final long maxBytes;
-    private final LongSupplier size;
+    private final LongSupplier stateSize;
 
     /**
      * Creates the quota and logs it.
      *
-     * @param size supplies the size of the state on disk, in bytes
+     * @param stateSize supplies the size of the state on disk, in bytes
      */
-    public BackendQuota(MaintenanceConfig config, LongSupplier size) {
+    public BackendQuota(MaintenanceConfig config, LongSupplier stateSize) {
         this.maxBytes = config.effectiveQuotaBytes();
-        this.size = size;
-        log(config.quotaBytes());
+        this.stateSize = stateSize;
+        logQuota(config.quotaBytes());
     }
 
     /** Returns whether the data that a command may add fits within the quota. */
@@ -52,7 +52,7 @@ public final class BackendQuota {
             return true;
         }
         long cost = QuotaCost.of(command);
-        return cost == 0 || size.getAsLong() + pendingBytes + cost < maxBytes;
+        return cost == 0 || stateSize.getAsLong() + pendingBytes + cost < maxBytes;
     }
 
     /** Returns the quota in bytes, or a negative number if there is none. */
@@ -60,7 +60,7 @@ public final class BackendQuota {
         return maxBytes;
     }
 
-    private static void log(long configuredBytes) {
+    private static void logQuota(long configuredBytes) {
         if (configuredBytes < 0) {
             LOG.log(
                     INFO,
@@ -72,19 +72,19 @@ public final class BackendQuota {
             LOG.log(
                     INFO,
                     "enabled backend quota with default value",
-                    fields(MaintenanceConfig.DEFAULT_QUOTA_BYTES));
+                    logFields(MaintenanceConfig.DEFAULT_QUOTA_BYTES));
             return;
         }
         if (configuredBytes > MAX_SUGGESTED_BYTES) {
-            var fields = fields(configuredBytes);
+            var fields = logFields(configuredBytes);
             fields.put("quota-maximum-size-bytes", MAX_SUGGESTED_BYTES);
             fields.put("quota-maximum-size", ByteSizes.format(MAX_SUGGESTED_BYTES));
             LOG.log(WARNING, "quota exceeds the maximum value", fields);
         }
-        LOG.log(INFO, "enabled backend quota", fields(configuredBytes));
+        LOG.log(INFO, "enabled backend quota", logFields(configuredBytes));
     }
 
-    private static Map<String, Object> fields(long bytes) {
+    private static Map<String, Object> logFields(long bytes) {
         return LogFields.of(
                 "quota-name",
                 "kv",

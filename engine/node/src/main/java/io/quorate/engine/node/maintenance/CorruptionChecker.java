@@ -75,10 +75,10 @@ public final class CorruptionChecker {
      */
     public void initialCheck() {
         LOG.log(INFO, "starting initial corruption check", localFields());
-        KvHash local = host.hash.apply(0);
+        KvHash localHash = host.hash.apply(0);
         int mismatches = v2Checker.findMismatchesAtStartup().size();
-        for (PeerHash peer : peers.fetch(local.hashRevision())) {
-            mismatches += initialMismatch(local, peer) ? 1 : 0;
+        for (PeerHash peer : peers.fetch(localHash.hashRevision())) {
+            mismatches += hasInitialMismatch(localHash, peer) ? 1 : 0;
         }
         if (mismatches > 0) {
             throw new StorageException.CorruptionException(
@@ -90,19 +90,19 @@ public final class CorruptionChecker {
         LOG.log(INFO, "initial corruption checking passed; no corruption", localFields());
     }
 
-    private boolean initialMismatch(KvHash local, PeerHash peer) {
+    private boolean hasInitialMismatch(KvHash localHash, PeerHash peer) {
         return switch (peer) {
             case Available(long id, KvHash hash) -> {
-                if (hash.hash() == local.hash()) {
+                if (hash.hash() == localHash.hash()) {
                     yield false;
                 }
-                boolean comparable = hash.compactRevision() == local.compactRevision();
+                boolean comparable = hash.compactRevision() == localHash.compactRevision();
                 LOG.log(
                         WARNING,
                         comparable
                                 ? "found different hash values from remote peer"
                                 : "found different compact revision values from remote peer",
-                        comparisonFields("local-member", local, "remote-peer", id, hash));
+                        comparisonFields("local-member", localHash, "remote-peer", id, hash));
                 yield comparable;
             }
             case Unavailable(long id, String reason) -> {
@@ -128,48 +128,49 @@ public final class CorruptionChecker {
      * @throws RuntimeException if the local state cannot be read
      */
     void periodicCheck() {
-        KvHash before = host.hash.apply(0);
-        List<PeerHash> responses = peers.fetch(before.hashRevision());
+        KvHash hashBefore = host.hash.apply(0);
+        List<PeerHash> responses = peers.fetch(hashBefore.hashRevision());
         host.readBarrier.run();
-        KvHash after = host.hash.apply(0);
-        List<Long> corrupt = new ArrayList<>();
+        KvHash hashAfter = host.hash.apply(0);
+        List<Long> corruptMemberIds = new ArrayList<>();
         boolean sameRevisions =
-                after.hashRevision() == before.hashRevision()
-                        && after.compactRevision() == before.compactRevision();
-        if (sameRevisions && after.hash() != before.hash()) {
+                hashAfter.hashRevision() == hashBefore.hashRevision()
+                        && hashAfter.compactRevision() == hashBefore.compactRevision();
+        if (sameRevisions && hashAfter.hash() != hashBefore.hash()) {
             LOG.log(
                     WARNING,
                     "found hash mismatch",
-                    comparisonFields("first", before, "second", memberId, after));
-            corrupt.add(memberId);
+                    comparisonFields("first", hashBefore, "second", memberId, hashAfter));
+            corruptMemberIds.add(memberId);
         }
-        int checked = 0;
+        int checkedCount = 0;
         for (PeerHash peer : responses) {
             if (peer instanceof Available(long id, KvHash hash)) {
-                checked++;
-                if (differs(before, after, id, hash)) {
-                    corrupt.add(id);
+                checkedCount++;
+                if (isInconsistent(hashBefore, hashAfter, id, hash)) {
+                    corruptMemberIds.add(id);
                 }
             }
         }
-        corrupt.addAll(v2Checker.findMismatches());
-        if (!corrupt.isEmpty()) {
-            raiseAlarm.accept(corrupt.getFirst());
+        corruptMemberIds.addAll(v2Checker.findMismatches());
+        if (!corruptMemberIds.isEmpty()) {
+            raiseAlarm.accept(corruptMemberIds.getFirst());
         }
         LOG.log(
                 INFO,
                 "finished peer corruption check",
-                LogFields.of("number-of-peers-checked", checked));
+                LogFields.of("number-of-peers-checked", checkedCount));
     }
 
-    private static boolean differs(KvHash before, KvHash after, long id, KvHash follower) {
+    private static boolean isInconsistent(
+            KvHash hashBefore, KvHash hashAfter, long id, KvHash followerHash) {
         String violation;
-        if (follower.revision() > after.revision()) {
+        if (followerHash.revision() > hashAfter.revision()) {
             violation = "revision from follower must be less than or equal to leader's";
-        } else if (follower.compactRevision() > after.compactRevision()) {
+        } else if (followerHash.compactRevision() > hashAfter.compactRevision()) {
             violation = "compact revision from follower must be less than or equal to leader's";
-        } else if (follower.compactRevision() == before.compactRevision()
-                && follower.hash() != before.hash()) {
+        } else if (followerHash.compactRevision() == hashBefore.compactRevision()
+                && followerHash.hash() != hashBefore.hash()) {
             violation = "same compact revision then hashes must match";
         } else {
             return false;
@@ -177,7 +178,7 @@ public final class CorruptionChecker {
         LOG.log(
                 WARNING,
                 violation,
-                comparisonFields("leader", after, "follower-peer", id, follower));
+                comparisonFields("leader", hashAfter, "follower-peer", id, followerHash));
         return true;
     }
 
@@ -188,34 +189,37 @@ public final class CorruptionChecker {
     void compactionCheck() {
         LOG.log(INFO, "starting compact hash check", localFields());
         v2Checker.findMismatches().forEach(raiseAlarm::accept);
-        int checked = 0;
-        for (KvHash local : host.compactionHashes.get().reversed()) {
-            if (local.hashRevision() <= checkedRevision) {
+        int checkedCount = 0;
+        for (KvHash localHash : host.compactionHashes.get().reversed()) {
+            if (localHash.hashRevision() <= checkedRevision) {
                 break;
             }
-            checked++;
-            List<PeerHash> responses = peers.fetch(local.hashRevision());
-            if (!responses.isEmpty() && compare(local, responses)) {
+            checkedCount++;
+            List<PeerHash> responses = peers.fetch(localHash.hashRevision());
+            if (!responses.isEmpty() && compare(localHash, responses)) {
                 break;
             }
         }
         LOG.log(
                 INFO,
                 "finished compaction hash check",
-                LogFields.of("number-of-hashes-checked", checked));
+                LogFields.of("number-of-hashes-checked", checkedCount));
     }
 
-    /** Returns false if some peer could not be compared, so that an older hash should be tried. */
-    private boolean compare(KvHash local, List<PeerHash> responses) {
+    /**
+     * Compares the peers' hashes with the local hash, and raises alarms if they differ. Returns
+     * false if some peer could not be compared, in which case an older hash should be tried.
+     */
+    private boolean compare(KvHash localHash, List<PeerHash> responses) {
         Map<Integer, List<Long>> membersByHash = new TreeMap<>(Integer::compareUnsigned);
-        membersByHash.computeIfAbsent(local.hash(), hash -> new ArrayList<>()).add(memberId);
-        int compared = 0;
+        membersByHash.computeIfAbsent(localHash.hash(), hash -> new ArrayList<>()).add(memberId);
+        int comparedCount = 0;
         for (PeerHash peer : responses) {
             switch (peer) {
                 case Available(long id, KvHash hash)
-                        when hash.compactRevision() == local.compactRevision() -> {
+                        when hash.compactRevision() == localHash.compactRevision() -> {
                     membersByHash.computeIfAbsent(hash.hash(), h -> new ArrayList<>()).add(id);
-                    compared++;
+                    comparedCount++;
                 }
                 case Available(long id, KvHash hash) ->
                         logSkipped(
@@ -223,24 +227,27 @@ public final class CorruptionChecker {
                                 "the peer's CompactRevision "
                                         + hash.compactRevision()
                                         + " doesn't match leader's CompactRevision "
-                                        + local.compactRevision());
+                                        + localHash.compactRevision());
                 case Unavailable(long id, String reason) ->
                         logSkipped(id, "no response: " + reason);
             }
         }
         if (membersByHash.size() > 1) {
-            reportMismatch(local, membersByHash, responses.size() + 1);
+            reportMismatch(localHash, membersByHash, responses.size() + 1);
             return true;
         }
-        if (compared < responses.size()) {
+        if (comparedCount < responses.size()) {
             LOG.log(
                     WARNING,
                     "skipped revision in compaction hash check; was not able to check all peers",
-                    checkFields(local, compared));
+                    checkFields(localHash, comparedCount));
             return false;
         }
-        LOG.log(INFO, "successfully checked hash on whole cluster", checkFields(local, compared));
-        checkedRevision = local.hashRevision();
+        LOG.log(
+                INFO,
+                "successfully checked hash on whole cluster",
+                checkFields(localHash, comparedCount));
+        checkedRevision = localHash.hashRevision();
         return true;
     }
 
@@ -248,10 +255,11 @@ public final class CorruptionChecker {
      * Raises alarms for the members that differ from the majority, or for the whole cluster if
      * there is no majority.
      */
-    private void reportMismatch(KvHash local, Map<Integer, List<Long>> membersByHash, int members) {
-        int majority = members / 2 + 1;
+    private void reportMismatch(
+            KvHash localHash, Map<Integer, List<Long>> membersByHash, int memberCount) {
+        int majority = memberCount / 2 + 1;
         boolean hasMajority =
-                membersByHash.values().removeIf(agreeing -> agreeing.size() >= majority);
+                membersByHash.values().removeIf(memberIds -> memberIds.size() >= majority);
         if (!hasMajority) {
             raiseAlarm.accept(WHOLE_CLUSTER);
         }
@@ -259,7 +267,7 @@ public final class CorruptionChecker {
             if (hasMajority) {
                 ids.forEach(raiseAlarm::accept);
             }
-            var fields = checkFields(local, members - 1);
+            var fields = checkFields(localHash, memberCount - 1);
             fields.put("peer-hash", Integer.toUnsignedLong(hash));
             fields.put("peer-ids", ids.stream().map(CorruptionChecker::hex).toList());
             fields.put("quorum-exist", hasMajority);
@@ -278,18 +286,18 @@ public final class CorruptionChecker {
         return LogFields.of("local-member-id", hex(memberId));
     }
 
-    private Map<String, Object> checkFields(KvHash local, int compared) {
+    private Map<String, Object> checkFields(KvHash localHash, int comparedCount) {
         return LogFields.of(
                 "leader-id",
                 hex(memberId),
                 "number-of-peers-checked",
-                compared,
+                comparedCount,
                 "revision",
-                local.hashRevision(),
+                localHash.hashRevision(),
                 "compactRevision",
-                local.compactRevision(),
+                localHash.compactRevision(),
                 "hash",
-                Integer.toUnsignedLong(local.hash()));
+                Integer.toUnsignedLong(localHash.hash()));
     }
 
     private static Map<String, Object> comparisonFields(

@@ -94,7 +94,7 @@ public final class MaintenanceOperations {
         long sizeBefore = state.sizeOnDisk();
         long inUseBefore = state.sizeInUse();
         long start = nanoTime.getAsLong();
-        LOG.log(INFO, "defragmenting", sizes(sizeBefore, inUseBefore));
+        LOG.log(INFO, "defragmenting", sizeFields(sizeBefore, inUseBefore));
         try {
             state.defragment();
             defragDuration.observeNanos(nanoTime.getAsLong() - start);
@@ -109,14 +109,14 @@ public final class MaintenanceOperations {
         }
         long size = state.sizeOnDisk();
         long inUse = state.sizeInUse();
-        Map<String, Object> fields = sizes(size, inUse);
+        Map<String, Object> fields = sizeFields(size, inUse);
         fields.put("current-db-size-bytes-diff", size - sizeBefore);
         fields.put("current-db-size-in-use-bytes-diff", inUse - inUseBefore);
         fields.put("took", Duration.ofNanos(nanoTime.getAsLong() - start));
         LOG.log(INFO, "finished defragmenting directory", fields);
     }
 
-    private static Map<String, Object> sizes(long size, long inUse) {
+    private static Map<String, Object> sizeFields(long size, long inUse) {
         return LogFields.of(
                 "current-db-size-bytes",
                 size,

@@ -66,7 +66,7 @@ public final class PeerHashClient implements PeerHashes {
                 String path = "/members/hashv2?index=" + index;
                 responses.put(member.id(), fetch(member, path, "", PeerHashClient::parseV2Hash));
             } catch (IOException e) {
-                // The member is compared in a later check.
+                // Skip this member; it is compared in a later check.
             }
         }
         return responses;

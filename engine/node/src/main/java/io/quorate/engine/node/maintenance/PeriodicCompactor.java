@@ -21,8 +21,8 @@ final class PeriodicCompactor extends AutoCompactor {
     private final Duration interval;
     private final int maxSamples;
     private final Deque<Long> samples = new ArrayDeque<>();
-    private long lastRevision;
-    private long lastTick;
+    private long lastCompactedRevision;
+    private long lastCompactionTick;
 
     private long ticksBetweenCompactions;
 
@@ -35,9 +35,9 @@ final class PeriodicCompactor extends AutoCompactor {
         Duration period = setting.period();
         Duration compactionInterval = period.compareTo(HOUR) > 0 ? HOUR : period;
         interval = compactionInterval.dividedBy(SAMPLES_PER_COMPACTION);
-        long nanos = interval.toNanos();
-        maxSamples = Math.toIntExact(period.toNanos() / nanos) + 1;
-        ticksBetweenCompactions = (period.toNanos() + nanos - 1) / nanos;
+        long intervalNanos = interval.toNanos();
+        maxSamples = Math.toIntExact(period.toNanos() / intervalNanos) + 1;
+        ticksBetweenCompactions = (period.toNanos() + intervalNanos - 1) / intervalNanos;
         sample(host.revision().getAsLong());
     }
 
@@ -47,24 +47,25 @@ final class PeriodicCompactor extends AutoCompactor {
     }
 
     @Override
-    long dueRevision(long current) {
-        long oldest = samples.getFirst();
-        if (ticks() - lastTick < ticksBetweenCompactions || oldest == lastRevision) {
+    long dueRevision(long currentRevision) {
+        long oldestRevision = samples.getFirst();
+        if (ticks() - lastCompactionTick < ticksBetweenCompactions
+                || oldestRevision == lastCompactedRevision) {
             return NONE;
         }
         ticksBetweenCompactions = SAMPLES_PER_COMPACTION;
-        return oldest;
+        return oldestRevision;
     }
 
     @Override
     void onCompacted(long revision) {
-        lastRevision = revision;
-        lastTick = ticks();
+        lastCompactedRevision = revision;
+        lastCompactionTick = ticks();
     }
 
     @Override
-    void afterTick(long current) {
-        sample(current);
+    void afterTick(long currentRevision) {
+        sample(currentRevision);
     }
 
     private void sample(long revision) {

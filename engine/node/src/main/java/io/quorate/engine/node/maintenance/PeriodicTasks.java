@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
 public final class PeriodicTasks implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    private final List<Ticker.Handle> running = new ArrayList<>();
+    private final List<Ticker.Handle> tickHandles = new ArrayList<>();
 
     /**
      * Starts the configured tasks.
@@ -44,25 +44,25 @@ public final class PeriodicTasks implements AutoCloseable {
     }
 
     private void start(Ticker ticker, AutoCompactor compactor) {
-        running.add(ticker.start(compactor.interval(), compactor::tick));
+        tickHandles.add(ticker.start(compactor.interval(), compactor::tick));
     }
 
     private void start(Ticker ticker, Duration period, BooleanSupplier isLeader, Runnable check) {
         if (period.isZero()) {
             return;
         }
-        running.add(
+        tickHandles.add(
                 ticker.start(
                         period,
                         () -> {
                             if (isLeader.getAsBoolean()) {
-                                run(check);
+                                runCheck(check);
                             }
                         }));
     }
 
     /** Logs a failed check instead of throwing, which would cancel the schedule. */
-    private static void run(Runnable check) {
+    private static void runCheck(Runnable check) {
         try {
             check.run();
         } catch (RuntimeException e) {
@@ -75,6 +75,6 @@ public final class PeriodicTasks implements AutoCloseable {
 
     @Override
     public void close() {
-        running.forEach(Ticker.Handle::close);
+        tickHandles.forEach(Ticker.Handle::close);
     }
 }

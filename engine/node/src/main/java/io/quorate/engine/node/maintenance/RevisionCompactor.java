@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 final class RevisionCompactor extends AutoCompactor {
     private static final Duration INTERVAL = Duration.ofMinutes(5);
 
-    private final long retained;
-    private long lastRevision;
+    private final long retainedRevisions;
+    private long lastCompactedRevision;
 
     RevisionCompactor(AutoCompaction.Revisions setting, Host host, LongSupplier nanoTime) {
         super(
@@ -19,7 +19,7 @@ final class RevisionCompactor extends AutoCompactor {
                 nanoTime,
                 "revision",
                 LogFields.of("revision-compaction-retention", setting.retained()));
-        retained = setting.retained();
+        retainedRevisions = setting.retained();
     }
 
     @Override
@@ -28,16 +28,16 @@ final class RevisionCompactor extends AutoCompactor {
     }
 
     @Override
-    long dueRevision(long current) {
-        long revision = current - retained;
-        return revision <= 0 || revision == lastRevision ? NONE : revision;
+    long dueRevision(long currentRevision) {
+        long revision = currentRevision - retainedRevisions;
+        return revision <= 0 || revision == lastCompactedRevision ? NONE : revision;
     }
 
     @Override
     void onCompacted(long revision) {
-        lastRevision = revision;
+        lastCompactedRevision = revision;
     }
 
     @Override
-    void afterTick(long current) {}
+    void afterTick(long currentRevision) {}
 }

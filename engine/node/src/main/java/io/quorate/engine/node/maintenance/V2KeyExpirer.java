@@ -23,7 +23,7 @@ public final class V2KeyExpirer {
     private final BooleanSupplier isLeader;
     private final InstantSource clock;
     private final Function<Command, CompletableFuture<?>> proposer;
-    private CompletableFuture<?> attempt = CompletableFuture.completedFuture(null);
+    private CompletableFuture<?> lastProposal = CompletableFuture.completedFuture(null);
     private int backoffTicks;
 
     /**
@@ -44,17 +44,19 @@ public final class V2KeyExpirer {
 
     /** Proposes the expiry of due keys, with at most one proposal in flight. */
     public void tick() {
-        if (store.nextExpiry() == Long.MAX_VALUE || !attempt.isDone() || !isLeader.getAsBoolean()) {
+        if (store.nextExpiry() == Long.MAX_VALUE
+                || !lastProposal.isDone()
+                || !isLeader.getAsBoolean()) {
             return;
         }
-        if (attempt.isCompletedExceptionally() && backoffTicks++ < BACKOFF_TICKS) {
+        if (lastProposal.isCompletedExceptionally() && backoffTicks++ < BACKOFF_TICKS) {
             return;
         }
         Instant now = clock.instant();
         long time = TimeUnit.SECONDS.toNanos(now.getEpochSecond()) + now.getNano();
         if (store.nextExpiry() <= time) {
             backoffTicks = 0;
-            attempt = proposer.apply(new Command.V2Write(new V2Command.Expire(time)));
+            lastProposal = proposer.apply(new Command.V2Write(new V2Command.Expire(time)));
         }
     }
 }

@@ -55,8 +55,8 @@ public final class V2StoreChecker {
     }
 
     /**
-     * Returns the members whose hash differs from the local one, or only this member if most differ
-     * or its own hashes are inconsistent.
+     * Returns the members whose hash differs from the local hash. Returns only this member if most
+     * members differ from it, or if its own hashes are inconsistent.
      */
     List<Long> findMismatches() {
         Map<Long, V2StoreHash> responses = peers.fetch(0);
@@ -85,7 +85,10 @@ public final class V2StoreChecker {
         return mismatches;
     }
 
-    /** Also returns true if the local hash at that index is no longer available. */
+    /**
+     * Returns whether a hash equals the local hash at the same index, or the local hash at that
+     * index is no longer available.
+     */
     private boolean matchesLocal(V2StoreHash other) {
         return store.hash(other.index()).orElse(other.hash()) == other.hash();
     }

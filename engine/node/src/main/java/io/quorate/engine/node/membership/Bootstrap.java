@@ -56,7 +56,7 @@ public record Bootstrap(
         if (log.identity() == null) {
             checkTransportConfigured(config, cluster);
         }
-        if (!FirstStartValidator.isPending(log, state.applied())) {
+        if (!FirstStartValidator.isFirstStart(log, state.applied())) {
             Bootstrap restart = restart(log, state);
             if (cluster.forceNewCluster()) {
                 ForceNewCluster.appendRemovals(log, state, restart.identity);
@@ -64,26 +64,26 @@ public record Bootstrap(
             return restart;
         }
         return cluster.join()
-                .map(running -> join(config, running, log))
+                .map(existingCluster -> join(config, existingCluster, log))
                 .orElseGet(() -> newCluster(config, log));
     }
 
     private static void checkTransportConfigured(NodeConfig config, ClusterSettings cluster) {
-        int members = config.initialCluster().size();
-        if (members > 1 && cluster.transportFactory().isEmpty()) {
+        int memberCount = config.initialCluster().size();
+        if (memberCount > 1 && cluster.transportFactory().isEmpty()) {
             throw new IllegalArgumentException(
                     "the initial cluster has "
-                            + members
+                            + memberCount
                             + " members, but this member has no peer transport; configure one, or"
                             + " list only this member in the initial cluster");
         }
     }
 
     /** A joining member starts empty and receives all data from the leader. */
-    private static Bootstrap join(NodeConfig config, ExistingCluster running, RaftLog log) {
+    private static Bootstrap join(NodeConfig config, ExistingCluster existingCluster, RaftLog log) {
         List<String> ownUrls = config.peerUrls().stream().sorted().toList();
         Member self =
-                running.members().stream()
+                existingCluster.members().stream()
                         .filter(member ->
                                 member.peerUrls().stream().sorted().toList().equals(ownUrls))
                         .findFirst()
@@ -93,10 +93,10 @@ public record Bootstrap(
                                                 + ownUrls
                                                 + "; run \"etcdctl member add\" before starting"
                                                 + " this member"));
-        LogIdentity identity = new LogIdentity(running.clusterId(), self.id());
+        LogIdentity identity = new LogIdentity(existingCluster.clusterId(), self.id());
         persistIdentity(log, identity);
         LOG.log(INFO, "joining existing cluster", logFields(identity));
-        return new Bootstrap(identity, List.of(), ConfState.EMPTY, running.members());
+        return new Bootstrap(identity, List.of(), ConfState.EMPTY, existingCluster.members());
     }
 
     /**
@@ -164,7 +164,7 @@ public record Bootstrap(
                                                 + config.name()
                                                 + "\" in the initial cluster"
                                                 + " configuration"));
-        return new LogIdentity(MemberIds.cluster(ids), self.id());
+        return new LogIdentity(MemberIds.clusterId(ids), self.id());
     }
 
     private static Bootstrap restart(RaftLog log, StateMachine state) {
@@ -211,11 +211,12 @@ public record Bootstrap(
     }
 
     /**
-     * Tests whether a state that does not list this member can nevertheless be its own.
+     * Returns whether a state that does not list this member can nevertheless belong to it.
      *
      * <p>A member that joins applies the cluster's log from the beginning, and its state can be
-     * flushed at any index before the entry that adds it. That entry may not even be in its log
-     * yet. So the state is rejected only on evidence.
+     * flushed at any index before the entry that adds the member. That entry may not even be in its
+     * log yet. The state is therefore rejected only if the log proves that it belongs to another
+     * member.
      */
     private static boolean mayPrecedeOwnAddition(RaftLog log, StateMachine state, long memberId) {
         LogPosition applied = state.applied();
@@ -224,17 +225,21 @@ public record Bootstrap(
             return false;
         }
         if (log.baseIndex() == 0
-                && additions(log, 1, 1).anyMatch(first -> !isKnown(state, first))) {
+                && addedMemberIds(log, 1, 1)
+                        .anyMatch(firstMemberId -> !isKnown(state, firstMemberId))) {
             return false;
         }
         // A member campaigns only after it has applied its own addition.
         return log.hardState().vote() != memberId
-                || additions(log, Math.max(applied.index(), log.baseIndex()) + 1, log.lastIndex())
+                || addedMemberIds(
+                                log,
+                                Math.max(applied.index(), log.baseIndex()) + 1,
+                                log.lastIndex())
                         .anyMatch(id -> id == memberId);
     }
 
     /** Returns the IDs of the members that the entries in {@code [first, last]} add. */
-    private static LongStream additions(RaftLog log, long first, long last) {
+    private static LongStream addedMemberIds(RaftLog log, long first, long last) {
         return MembershipChangeCodec.read(log, first, last).stream()
                 .filter(Command.MemberAdd.class::isInstance)
                 .mapToLong(change -> ((Command.MemberAdd) change).member().id());

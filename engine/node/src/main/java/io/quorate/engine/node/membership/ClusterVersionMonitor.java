@@ -30,7 +30,7 @@ public final class ClusterVersionMonitor {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     /** The version that etcd sets while the version of some member is unknown. */
-    private static final String PROVISIONAL = "3.0.0";
+    private static final String PROVISIONAL_VERSION = "3.0.0";
 
     private final StateMachine state;
     private final BooleanSupplier isLeader;
@@ -43,8 +43,8 @@ public final class ClusterVersionMonitor {
     /**
      * Creates a monitor.
      *
-     * @param lowestPeerVersion queries {@link PeerVersionClient#lowest}; used only in a cluster
-     *     with etcd members
+     * @param lowestPeerVersion queries {@link PeerVersionClient#fetchLowestVersion}; used only in a
+     *     cluster with etcd members
      */
     public ClusterVersionMonitor(
             StateMachine state,
@@ -79,15 +79,15 @@ public final class ClusterVersionMonitor {
                 .get()
                 .whenComplete((version, thrown) -> {
                     queryInFlight.set(false);
-                    if (thrown == null) propose(version.orElse(PROVISIONAL), false);
+                    if (thrown == null) propose(version.orElse(PROVISIONAL_VERSION), false);
                     if (thrown != null || version.isEmpty()) retry.schedule();
                 });
     }
 
     private void propose(String target, boolean mayLower) {
         String current = state.clusterVersion().orElse("");
-        boolean lower = mayLower && ServerVersion.isOlder(target, current);
-        if (!isLeader.getAsBoolean() || !(lower || ServerVersion.isOlder(current, target))) {
+        boolean isDowngrade = mayLower && ServerVersion.isOlder(target, current);
+        if (!isLeader.getAsBoolean() || !(isDowngrade || ServerVersion.isOlder(current, target))) {
             return;
         }
         String to = ServerVersion.majorMinor(target);

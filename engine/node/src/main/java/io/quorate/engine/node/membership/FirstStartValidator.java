@@ -23,30 +23,32 @@ import java.util.function.Supplier;
  * neither votes nor acknowledges an entry before its first log record is durable.
  */
 public final class FirstStartValidator {
-    private final Optional<LogIdentity> stored;
-    private final Supplier<Optional<ExistingCluster>> probe;
+    private final Optional<LogIdentity> logIdentity;
+    private final Supplier<Optional<ExistingCluster>> clusterProbe;
 
     /**
      * Creates the checks for one start.
      *
-     * @param stored the identity that an interrupted first start has left in the log, if any
-     * @param probe requests the member list from the configured peers; empty if none responds
+     * @param logIdentity the identity that an interrupted first start has left in the log, if any
+     * @param clusterProbe requests the member list from the configured peers; empty if none
+     *     responds
      */
     public FirstStartValidator(
-            Optional<LogIdentity> stored, Supplier<Optional<ExistingCluster>> probe) {
-        this.stored = stored;
-        this.probe = probe;
+            Optional<LogIdentity> logIdentity, Supplier<Optional<ExistingCluster>> clusterProbe) {
+        this.logIdentity = logIdentity;
+        this.clusterProbe = clusterProbe;
     }
 
     /**
-     * Tests whether the storage holds nothing except, possibly, the member's identity.
+     * Returns whether this is the member's first start: the storage holds nothing except, possibly,
+     * the member's identity.
      *
-     * @param state the position of the state store
+     * @param applied the position of the state store
      */
-    public static boolean isPending(RaftLog log, LogPosition state) {
+    public static boolean isFirstStart(RaftLog log, LogPosition applied) {
         return log.lastIndex() == 0
                 && log.hardState().equals(HardState.EMPTY)
-                && state.index() == 0;
+                && applied.index() == 0;
     }
 
     /**
@@ -56,9 +58,9 @@ public final class FirstStartValidator {
      */
     public void requireNotBootstrapped(long memberId) {
         // On a full disk a member publishes its client URLs before its first log record is durable.
-        if (stored.isPresent()) return;
+        if (logIdentity.isPresent()) return;
         boolean published =
-                probe.get().stream()
+                clusterProbe.get().stream()
                         .flatMap(cluster -> cluster.members().stream())
                         .anyMatch(member ->
                                 member.id() == memberId && !member.clientUrls().isEmpty());
@@ -72,35 +74,35 @@ public final class FirstStartValidator {
      * Returns the running cluster that this member was added to.
      *
      * @param ownUrls the peer URLs of this member
-     * @param configured the peer URLs of each member of the initial cluster
+     * @param configuredPeerUrls the peer URLs of each member of the initial cluster
      * @param sameUrls tests whether two lists of URLs denote the same addresses
      * @throws IllegalArgumentException if no identity is stored, and no peer responds or the
      *     members differ from the configured ones; the messages are etcd's
      */
     public ExistingCluster clusterToJoin(
             List<String> ownUrls,
-            Collection<List<String>> configured,
+            Collection<List<String>> configuredPeerUrls,
             BiPredicate<List<String>, List<String>> sameUrls) {
-        Optional<ExistingCluster> found = probe.get();
-        if (stored.isPresent()) return resume(stored.get(), ownUrls, found, sameUrls);
-        ExistingCluster running =
+        Optional<ExistingCluster> found = clusterProbe.get();
+        if (logIdentity.isPresent()) return resume(logIdentity.get(), ownUrls, found, sameUrls);
+        ExistingCluster existingCluster =
                 found.orElseThrow(() ->
                         new IllegalArgumentException(
                                 "cannot fetch cluster info from peer urls: could not retrieve"
                                         + " cluster information from the given URLs"));
-        List<List<String>> unmatched = new ArrayList<>(configured);
-        if (unmatched.size() != running.members().size()) {
-            throw mismatch(running, "member count is unequal");
+        List<List<String>> unmatchedPeerUrls = new ArrayList<>(configuredPeerUrls);
+        if (unmatchedPeerUrls.size() != existingCluster.members().size()) {
+            throw mismatch(existingCluster, "member count is unequal");
         }
-        for (Member member : running.members()) {
-            if (!unmatched.removeIf(urls -> sameUrls.test(urls, member.peerUrls()))) {
+        for (Member member : existingCluster.members()) {
+            if (!unmatchedPeerUrls.removeIf(urls -> sameUrls.test(urls, member.peerUrls()))) {
                 throw mismatch(
-                        running,
+                        existingCluster,
                         "PeerURLs: no match found for existing member (%x, %s)"
                                 .formatted(member.id(), member.peerUrls()));
             }
         }
-        return running;
+        return existingCluster;
     }
 
     /**
@@ -122,12 +124,14 @@ public final class FirstStartValidator {
                 found.map(ExistingCluster::clusterId).orElse(identity.clusterId()), members);
     }
 
-    private static IllegalArgumentException mismatch(ExistingCluster running, String reason) {
+    private static IllegalArgumentException mismatch(
+            ExistingCluster existingCluster, String reason) {
         List<String> members = new ArrayList<>();
-        for (Member member : running.members()) {
+        for (Member member : existingCluster.members()) {
             members.add(
                     "{ClusterID:%x Name:%s PeerURLs:%s}"
-                            .formatted(running.clusterId(), member.name(), member.peerUrls()));
+                            .formatted(
+                                    existingCluster.clusterId(), member.name(), member.peerUrls()));
         }
         return new IllegalArgumentException(
                 "error validating peerURLs " + String.join(" ", members) + ": " + reason);

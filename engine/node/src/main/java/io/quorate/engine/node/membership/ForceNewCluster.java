@@ -54,7 +54,7 @@ public final class ForceNewCluster {
             }
         }
         HardState hardState = log.hardState();
-        long last = log.lastIndex();
+        long lastIndex = log.lastIndex();
         LOG.log(
                 WARNING,
                 "forcing restart member",
@@ -64,23 +64,23 @@ public final class ForceNewCluster {
                         "local-member-id",
                         Long.toHexString(identity.memberId()),
                         "commit-index",
-                        last,
+                        lastIndex,
                         "removed-members",
                         changes.size()));
-        if (changes.isEmpty() && hardState.commit() == last) {
+        if (changes.isEmpty() && hardState.commit() == lastIndex) {
             return;
         }
-        long term = Math.max(hardState.term(), log.term(last));
+        long term = Math.max(hardState.term(), log.term(lastIndex));
         List<LogEntry> entries = new ArrayList<>();
         for (Command change : changes) {
-            long index = last + 1 + entries.size();
+            long index = lastIndex + 1 + entries.size();
             // The index serves as the request ID. It cannot collide with a proposal, whose ID
             // starts with bits of the member ID.
             byte[] data = ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(index, change));
             entries.add(new LogEntry(index, term, EntryType.CONF_CHANGE.ordinal(), data));
         }
         long vote = term == hardState.term() ? hardState.vote() : 0;
-        log.append(entries, new HardState(term, vote, last + entries.size())).join();
+        log.append(entries, new HardState(term, vote, lastIndex + entries.size())).join();
     }
 
     /** Returns the members, by ID, that result from applying the whole log. */

@@ -98,7 +98,8 @@ public final class LearnerPromoter {
         if (host.leader() != memberId) {
             if (token.isEmpty() && state.auth().enabled()) {
                 // The leader cannot verify a caller that has authenticated by certificate. This
-                // member has, so it proposes the change itself, as it does for MemberAdd.
+                // member has already verified the caller, so it proposes the change itself, as it
+                // does for MemberAdd.
                 return forwardToLeader("/members/promotable/", change.id(), token)
                         .thenCompose(checked -> host.propose(change));
             }
@@ -123,7 +124,7 @@ public final class LearnerPromoter {
         return validator.check(change, host::raftStatus);
     }
 
-    private CompletableFuture<Result> forwardToLeader(String path, long learner, String token) {
+    private CompletableFuture<Result> forwardToLeader(String path, long learnerId, String token) {
         Optional<Member> leader = validator.member(host.leader());
         CompletableFuture<Result> future = new CompletableFuture<>();
         Thread.ofVirtual()
@@ -132,7 +133,7 @@ public final class LearnerPromoter {
                     try {
                         post(
                                 leader.orElseThrow(EtcdError.NO_LEADER::exception),
-                                path + Long.toUnsignedString(learner),
+                                path + Long.toUnsignedString(learnerId),
                                 token);
                         future.complete(new Result.Done(state.revision()));
                     } catch (EtcdException rejection) {

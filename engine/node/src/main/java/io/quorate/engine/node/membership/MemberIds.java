@@ -18,7 +18,7 @@ public final class MemberIds {
     private MemberIds() {}
 
     /** Returns the ID of an initial member of a new cluster. */
-    public static long member(List<String> peerUrls, String token) {
+    public static long memberId(List<String> peerUrls, String token) {
         return hash(String.join("", peerUrls.stream().sorted().toList()) + token);
     }
 
@@ -31,7 +31,7 @@ public final class MemberIds {
         return peerUrls.entrySet().stream()
                 .map(entry ->
                         new Member(
-                                member(entry.getValue(), token),
+                                memberId(entry.getValue(), token),
                                 entry.getKey(),
                                 entry.getValue().stream().sorted().toList(),
                                 List.of(),
@@ -41,12 +41,12 @@ public final class MemberIds {
     }
 
     /** Returns the ID of a member that is added to an existing cluster. */
-    public static long joiningMember(List<String> peerUrls, long unixSeconds) {
-        return member(peerUrls, Long.toString(unixSeconds));
+    public static long joiningMemberId(List<String> peerUrls, long unixSeconds) {
+        return memberId(peerUrls, Long.toString(unixSeconds));
     }
 
     /** Returns the ID of the cluster with these initial members. */
-    public static long cluster(Collection<Long> memberIds) {
+    public static long clusterId(Collection<Long> memberIds) {
         ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES * memberIds.size());
         memberIds.stream().sorted(Long::compareUnsigned).forEach(bytes::putLong);
         return hash(bytes.array());

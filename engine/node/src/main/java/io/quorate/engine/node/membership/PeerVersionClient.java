@@ -37,7 +37,7 @@ public final class PeerVersionClient {
      * Returns the highest cluster version that all members support, or empty if one does not
      * respond. Blocks.
      */
-    public Optional<String> lowest() {
+    public Optional<String> fetchLowestVersion() {
         String lowest = ServerVersion.CLUSTER;
         for (Member member : members.get()) {
             if (member.id() == memberId) continue;

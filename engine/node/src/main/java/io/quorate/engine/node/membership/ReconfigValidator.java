@@ -62,18 +62,18 @@ public final class ReconfigValidator {
     /**
      * Validates a change. The future fails with an {@link EtcdException} if the change is rejected.
      *
-     * @param raft supplies the Raft status; called only for promotions
+     * @param raftStatus supplies the Raft status; called only for promotions
      * @throws IllegalArgumentException if the command is not a membership change
      */
     public CompletableFuture<Void> check(
-            Command change, Supplier<CompletableFuture<RaftStatus>> raft) {
+            Command change, Supplier<CompletableFuture<RaftStatus>> raftStatus) {
         try {
             return switch (change) {
                 case Command.MemberAdd(Member member) -> runCheck(() -> checkAdd(member));
                 case Command.MemberRemove(long id) -> runCheck(() -> checkRemove(id));
                 case Command.MemberUpdate update -> CompletableFuture.completedFuture(null);
                 case Command.MemberPromote(long id) ->
-                        raft.get().thenAccept(status -> checkPromote(id, status));
+                        raftStatus.get().thenAccept(status -> checkPromote(id, status));
                 default -> throw new IllegalArgumentException("not a membership change: " + change);
             };
         } catch (EtcdException rejection) {
@@ -96,11 +96,11 @@ public final class ReconfigValidator {
         }
     }
 
-    private boolean isExistingMember(Member added) {
+    private boolean isExistingMember(Member newMember) {
         return state.members().stream()
                 .anyMatch(member ->
-                        member.id() == added.id()
-                                || !Collections.disjoint(member.peerUrls(), added.peerUrls()));
+                        member.id() == newMember.id()
+                                || !Collections.disjoint(member.peerUrls(), newMember.peerUrls()));
     }
 
     private void checkQuorumAfterAdd(Member member) {
@@ -115,22 +115,22 @@ public final class ReconfigValidator {
     }
 
     /**
-     * A single-member cluster may add a member that has not started, because it could not grow
-     * otherwise.
+     * Returns whether the started members form a quorum. As an exception, a single-member cluster
+     * may add a member that has not started, because it could not grow otherwise.
      */
-    private static boolean hasStartedQuorum(int started, int members) {
-        return started == 1 && members == 2 || started >= quorum(members);
+    private static boolean hasStartedQuorum(int startedCount, int memberCount) {
+        return startedCount == 1 && memberCount == 2 || startedCount >= quorum(memberCount);
     }
 
     private void checkRemove(long id) {
         Optional<Member> member = member(id);
-        boolean learner = member.isPresent() && member.get().learner();
-        if (!settings.strictReconfigCheck() || learner) {
+        boolean isLearner = member.isPresent() && member.get().learner();
+        if (!settings.strictReconfigCheck() || isLearner) {
             return;
         }
         List<Member> voters = voters();
-        List<Member> remaining = voters.stream().filter(m -> m.id() != id).toList();
-        if (countStarted(remaining) < quorum(remaining.size())) {
+        List<Member> remainingVoters = voters.stream().filter(m -> m.id() != id).toList();
+        if (countStarted(remainingVoters) < quorum(remainingVoters.size())) {
             throw reject("remove", id, EtcdError.NOT_ENOUGH_STARTED);
         }
         // Removing a disconnected member does not reduce the active quorum.
@@ -142,15 +142,15 @@ public final class ReconfigValidator {
         }
     }
 
-    private void checkPromote(long id, RaftStatus raft) {
-        if (raft.progress().isEmpty()) {
+    private void checkPromote(long id, RaftStatus status) {
+        if (status.progress().isEmpty()) {
             throw EtcdError.NOT_LEADER.exception();
         }
-        RaftStatus.ProgressStatus learner = raft.progress().get(id);
+        RaftStatus.ProgressStatus learner = status.progress().get(id);
         if (learner == null) {
             throw EtcdError.MEMBER_NOT_FOUND.exception();
         }
-        long leaderMatch = requireNonNull(raft.progress().get(memberId)).match();
+        long leaderMatch = requireNonNull(status.progress().get(memberId)).match();
         if (learner.match() < leaderMatch * LEARNER_READY_RATIO) {
             throw reject("promote", id, EtcdError.LEARNER_NOT_READY);
         }
@@ -167,12 +167,12 @@ public final class ReconfigValidator {
         return voters().stream()
                 .filter(member -> member.id() != memberId)
                 .filter(member -> connectedSince(member.id()).isPresent())
-                .max(Comparator.comparingLong(this::connectedFor))
+                .max(Comparator.comparingLong(this::connectedNanos))
                 .map(member -> OptionalLong.of(member.id()))
                 .orElse(OptionalLong.empty());
     }
 
-    private long connectedFor(Member member) {
+    private long connectedNanos(Member member) {
         long now = nanoTime.getAsLong();
         return now - connectedSince(member.id()).orElse(now);
     }
@@ -187,7 +187,7 @@ public final class ReconfigValidator {
 
     /**
      * Returns whether the leader has been connected since the given monotonic time. On the leader
-     * itself, returns whether a quorum has.
+     * itself, returns whether a quorum has been connected since then.
      */
     public boolean isConnectedSince(long leader, long nanos) {
         if (connectivity.isEmpty()) {
@@ -195,17 +195,17 @@ public final class ReconfigValidator {
         }
         if (leader == memberId) {
             List<Member> members = state.members();
-            return connectedSince(nanos, members) >= quorum(members.size());
+            return countConnectedSince(nanos, members) >= quorum(members.size());
         }
         return isPeerConnectedSince(leader, nanos);
     }
 
     private int countHealthy(List<Member> members) {
-        return connectedSince(nanoTime.getAsLong() - HEALTH_INTERVAL.toNanos(), members);
+        return countConnectedSince(nanoTime.getAsLong() - HEALTH_INTERVAL.toNanos(), members);
     }
 
     /** Counts the members that have been connected since the given time, including this member. */
-    private int connectedSince(long nanos, List<Member> members) {
+    private int countConnectedSince(long nanos, List<Member> members) {
         // A standalone member is the only member.
         return connectivity.isEmpty()
                 ? 1
@@ -228,8 +228,8 @@ public final class ReconfigValidator {
                 : OptionalLong.empty();
     }
 
-    private static int quorum(int members) {
-        return members / 2 + 1;
+    private static int quorum(int memberCount) {
+        return memberCount / 2 + 1;
     }
 
     /** Counts the started members, which are those that have published a name. */

@@ -30,8 +30,8 @@ public final class AppendStatistics {
         if (message.type() == MessageType.APP) {
             sent.add(bytes);
             if (message.isCommitNotice()) return;
-            long last = message.index() + message.entries().size();
-            follower(message.to()).sent(last, nanoTime.getAsLong());
+            long lastIndex = message.index() + message.entries().size();
+            trackerFor(message.to()).sent(lastIndex, nanoTime.getAsLong());
         }
     }
 
@@ -40,18 +40,19 @@ public final class AppendStatistics {
             case APP -> received.add(bytes);
             case APP_RESP -> {
                 if (!message.reject()) {
-                    follower(message.from()).acknowledged(message.index(), nanoTime.getAsLong());
+                    trackerFor(message.from())
+                            .recordAcknowledged(message.index(), nanoTime.getAsLong());
                 }
             }
             default -> {}
         }
     }
 
-    public void failed(long follower) {
-        follower(follower).failed();
+    public void recordFailure(long follower) {
+        trackerFor(follower).recordFailure();
     }
 
-    private LatencyTracker follower(long id) {
+    private LatencyTracker trackerFor(long id) {
         return followers.computeIfAbsent(id, key -> new LatencyTracker());
     }
 
@@ -67,7 +68,7 @@ public final class AppendStatistics {
 
     /** Returns the latency and counts of append messages to one member. */
     public FollowerStats followerStats(long member) {
-        return follower(member).followerStats();
+        return trackerFor(member).followerStats();
     }
 
     /**
@@ -156,7 +157,7 @@ public final class AppendStatistics {
             }
         }
 
-        synchronized void acknowledged(long index, long now) {
+        synchronized void recordAcknowledged(long index, long now) {
             successes++;
             if (sampling && index >= sampledIndex) {
                 sampling = false;
@@ -169,7 +170,7 @@ public final class AppendStatistics {
             }
         }
 
-        synchronized void failed() {
+        synchronized void recordFailure() {
             failures++;
             sampling = false;
         }

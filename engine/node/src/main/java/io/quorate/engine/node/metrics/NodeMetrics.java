@@ -187,10 +187,10 @@ public final class NodeMetrics {
      * installed. Must not run concurrently with the apply thread.
      */
     public void reloadStateGauges(long localId, StateMachine state) {
-        Set<Gauge> active = new HashSet<>();
-        state.members().forEach(member -> active.add(knownPeer(localId, member.id())));
-        state.alarms().forEach(alarm -> active.add(alarm(alarm)));
-        stateGauges.forEach(gauge -> gauge.set(active.contains(gauge) ? 1 : 0));
+        Set<Gauge> activeGauges = new HashSet<>();
+        state.members().forEach(member -> activeGauges.add(knownPeer(localId, member.id())));
+        state.alarms().forEach(alarm -> activeGauges.add(alarm(alarm)));
+        stateGauges.forEach(gauge -> gauge.set(activeGauges.contains(gauge) ? 1 : 0));
     }
 
     private Gauge stateGauge(String name, String help, String... labels) {
@@ -234,14 +234,14 @@ public final class NodeMetrics {
     }
 
     /** Returns the gauge that is 1 for a current member and 0 for a removed one. */
-    public Gauge knownPeer(long local, long remote) {
+    public Gauge knownPeer(long localId, long remoteId) {
         return stateGauge(
                 "etcd_network_known_peers",
                 "The current number of known peers.",
                 "Local",
-                Long.toHexString(local),
+                Long.toHexString(localId),
                 "Remote",
-                Long.toHexString(remote));
+                Long.toHexString(remoteId));
     }
 
     /**
@@ -249,7 +249,7 @@ public final class NodeMetrics {
      *
      * @param reason etcd's error message
      */
-    public void promotionFailed(String reason) {
+    public void recordPromotionFailure(String reason) {
         registry.counter(
                         "etcd_server_learner_promote_failures",
                         "The total number of failed learner promotions (likely learner not ready)"
@@ -264,7 +264,7 @@ public final class NodeMetrics {
      *
      * @param type etcd's name for the request, such as {@code Put}
      */
-    public void requestCompleted(String type, boolean success, long nanos) {
+    public void recordRequest(String type, boolean success, long nanos) {
         String key = success ? type : type + "!";
         Histogram histogram = requestDurations.get(key);
         if (histogram == null) {
@@ -289,7 +289,7 @@ public final class NodeMetrics {
      *
      * @param op etcd's name for the request, such as {@code Put}
      */
-    public void applied(String op, boolean success, long nanos) {
+    public void recordApply(String op, boolean success, long nanos) {
         String key = success ? op : op + "!";
         Histogram histogram = applyDurations.get(key);
         if (histogram == null) {

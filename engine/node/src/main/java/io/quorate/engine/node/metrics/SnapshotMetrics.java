@@ -26,22 +26,22 @@ public final class SnapshotMetrics {
     }
 
     /** Starts tracking a snapshot that is sent to a peer. */
-    public Transfer sending(long to) {
+    public Transfer startSend(long to) {
         return new Transfer("send", "To", to);
     }
 
     /** Starts tracking a snapshot that is received from a peer. */
-    public Transfer receiving(long from) {
+    public Transfer startReceive(long from) {
         return new Transfer("receive", "From", from);
     }
 
     /** Records the time from the first byte of a snapshot until it was installed. */
-    public void saved(long nanos) {
+    public void recordSave(long nanos) {
         saveDuration.observeNanos(nanos);
     }
 
     /** Records the time that it took to replace the state durably. */
-    public void synced(long nanos) {
+    public void recordFsync(long nanos) {
         fsyncDuration.observeNanos(nanos);
     }
 
@@ -53,13 +53,13 @@ public final class SnapshotMetrics {
         private Transfer(String direction, String label, long peer) {
             this.direction = direction;
             this.labels = new String[] {label, Long.toHexString(peer)};
-            inFlight(1);
+            addInFlight(1);
         }
 
         public void end(boolean success, long nanos) {
-            inFlight(-1);
+            addInFlight(-1);
             if (success) {
-                count("success", "Total number of successful snapshot " + direction + "s");
+                countOutcome("success", "Total number of successful snapshot " + direction + "s");
                 registry.histogram(
                                 "etcd_network_snapshot_" + direction + "_total_duration_seconds",
                                 "Total latency distributions of v3 snapshot " + direction + "s",
@@ -67,11 +67,11 @@ public final class SnapshotMetrics {
                                 labels)
                         .observeNanos(nanos);
             } else {
-                count("failures", "Total number of snapshot " + direction + " failures");
+                countOutcome("failures", "Total number of snapshot " + direction + " failures");
             }
         }
 
-        private void inFlight(int delta) {
+        private void addInFlight(int delta) {
             registry.gauge(
                             "etcd_network_snapshot_" + direction + "_inflights_total",
                             "Total number of inflight snapshot " + direction + "s",
@@ -79,7 +79,7 @@ public final class SnapshotMetrics {
                     .add(delta);
         }
 
-        private void count(String outcome, String help) {
+        private void countOutcome(String outcome, String help) {
             registry.counter("etcd_network_snapshot_" + direction + "_" + outcome, help, labels)
                     .increment();
         }

@@ -8,32 +8,32 @@ import io.quorate.spi.storage.StorageEnv;
 public final class StorageMetrics {
     private static final double[] BUCKETS = Histogram.exponential(0.001, 2, 14);
 
-    private final Histogram fsync;
-    private final Histogram write;
-    private final Histogram commit;
-    private final Histogram commitWrite;
-    private final Histogram commitRebalance;
-    private final Histogram commitSpill;
+    private final Histogram fsyncDuration;
+    private final Histogram writeDuration;
+    private final Histogram commitDuration;
+    private final Histogram commitWriteDuration;
+    private final Histogram commitRebalanceDuration;
+    private final Histogram commitSpillDuration;
 
     public StorageMetrics(MetricRegistry metrics) {
-        fsync =
+        fsyncDuration =
                 metrics.histogram(
                         "etcd_disk_wal_fsync_duration_seconds",
                         "The latency distributions of fsync called by WAL.",
                         BUCKETS);
-        write =
+        writeDuration =
                 metrics.histogram(
                         "etcd_disk_wal_write_duration_seconds",
                         "The latency distributions of write called by WAL.",
                         BUCKETS);
-        commit =
+        commitDuration =
                 metrics.histogram(
                         "etcd_disk_backend_commit_duration_seconds",
                         "The latency distributions of commit called by backend.",
                         BUCKETS);
-        commitWrite = commitStep(metrics, "write");
-        commitRebalance = commitStep(metrics, "rebalance");
-        commitSpill = commitStep(metrics, "spill");
+        commitWriteDuration = commitStep(metrics, "write");
+        commitRebalanceDuration = commitStep(metrics, "rebalance");
+        commitSpillDuration = commitStep(metrics, "spill");
     }
 
     private static Histogram commitStep(MetricRegistry metrics, String step) {
@@ -46,14 +46,14 @@ public final class StorageMetrics {
     /** Records a duration. To be called from {@link StorageEnv#observe}. */
     public void observe(StorageEnv.Timing timing, long nanos) {
         switch (timing) {
-            case LOG_FSYNC -> fsync.observeNanos(nanos);
-            case LOG_WRITE -> write.observeNanos(nanos);
+            case LOG_FSYNC -> fsyncDuration.observeNanos(nanos);
+            case LOG_WRITE -> writeDuration.observeNanos(nanos);
             case STATE_COMMIT -> {
-                commit.observeNanos(nanos);
-                commitWrite.observeNanos(nanos);
+                commitDuration.observeNanos(nanos);
+                commitWriteDuration.observeNanos(nanos);
                 // These phases of a bbolt commit have no equivalent here.
-                commitRebalance.observe(0);
-                commitSpill.observe(0);
+                commitRebalanceDuration.observe(0);
+                commitSpillDuration.observe(0);
             }
         }
     }

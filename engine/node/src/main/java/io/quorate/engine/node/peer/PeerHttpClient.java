@@ -39,7 +39,7 @@ public final class PeerHttpClient implements AutoCloseable {
     private @Nullable HttpClient client;
     private boolean closed;
 
-    /** By member ID, the peer URL to try first, where it is not the member's first. */
+    /** The peer URL to try first, by member ID. Absent until the member's first URL has failed. */
     private final Map<Long, String> preferredUrls = new ConcurrentHashMap<>();
 
     /**
@@ -103,16 +103,17 @@ public final class PeerHttpClient implements AutoCloseable {
     }
 
     /**
-     * Tries the peer URLs of a member until one responds, beginning with the one that last did.
+     * Tries the peer URLs of a member until one responds, beginning with the URL that responded
+     * last time.
      *
      * @throws HttpStatusException for any status but 200
      * @throws IOException if no URL responds
      */
     public byte[] send(Member member, Request request) throws IOException {
         List<String> urls = new ArrayList<>(member.peerUrls());
-        String preferred = preferredUrls.get(member.id());
-        if (urls.remove(preferred)) urls.addFirst(preferred);
-        IOException last = new IOException("the member has no peer URL");
+        String preferredUrl = preferredUrls.get(member.id());
+        if (urls.remove(preferredUrl)) urls.addFirst(preferredUrl);
+        IOException lastError = new IOException("the member has no peer URL");
         for (int i = 0; i < urls.size() && !Thread.currentThread().isInterrupted(); i++) {
             if (i > 0) preferredUrls.put(member.id(), urls.get(i));
             try {
@@ -120,10 +121,10 @@ public final class PeerHttpClient implements AutoCloseable {
             } catch (HttpStatusException e) {
                 throw e;
             } catch (IOException e) {
-                last = e;
+                lastError = e;
             }
         }
-        throw last;
+        throw lastError;
     }
 
     /** Created on first use, so that a member without peers does not load the HTTP library. */

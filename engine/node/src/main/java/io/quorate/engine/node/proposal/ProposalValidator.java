@@ -90,12 +90,12 @@ public final class ProposalValidator {
      *
      * @return the reason to drop it; empty if it is valid
      */
-    public static Optional<String> rejection(Entry forwarded, StateMachine state) {
+    public static Optional<String> rejectionReason(Entry entry, StateMachine state) {
         try {
-            if (forwarded.type() != EntryType.NORMAL) {
-                validate(MembershipChangeCodec.decode(forwarded));
-            } else if (forwarded.data().length > 0) {
-                CommandCodec.Request request = EntryDecoder.parse(forwarded.data(), state);
+            if (entry.type() != EntryType.NORMAL) {
+                validate(MembershipChangeCodec.decode(entry));
+            } else if (entry.data().length > 0) {
+                CommandCodec.Request request = EntryDecoder.parse(entry.data(), state);
                 if (request.hasEffect()) validate(request.requireCommand());
             }
             return Optional.empty();

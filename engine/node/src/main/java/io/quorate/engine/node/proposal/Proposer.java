@@ -51,13 +51,13 @@ public final class Proposer {
     private final long memberId;
     private final StateMachine state;
     private final BackendQuota quota;
-    private final DiskSpaceMonitor disk;
-    private final RequestIdGenerator ids;
+    private final DiskSpaceMonitor diskMonitor;
+    private final RequestIdGenerator requestIds;
     private final int maxRequestBytes;
     private final long timeoutNanos;
-    private final LongSupplier backlog;
-    private final PendingProposals pending;
-    private final Consumer<RaftEvent> raft;
+    private final LongSupplier applyBacklog;
+    private final PendingProposals pendingProposals;
+    private final Consumer<RaftEvent> raftEventSink;
     private final NodeMetrics metrics;
     private final LongSupplier nanoTime;
     private final BooleanSupplier stopped;
@@ -67,9 +67,9 @@ public final class Proposer {
     /**
      * Creates a proposer.
      *
-     * @param backlog supplies the number of committed but unapplied entries
-     * @param pending tracks the proposals in flight
-     * @param raft receives the admitted proposals
+     * @param applyBacklog supplies the number of committed but unapplied entries
+     * @param pendingProposals tracks the proposals in flight
+     * @param raftEventSink receives the admitted proposals
      * @param stopped whether the member is stopping
      */
     public Proposer(
@@ -77,24 +77,24 @@ public final class Proposer {
             NodeConfig config,
             StateMachine state,
             BackendQuota quota,
-            DiskSpaceMonitor disk,
-            RequestIdGenerator ids,
-            LongSupplier backlog,
-            PendingProposals pending,
-            Consumer<RaftEvent> raft,
+            DiskSpaceMonitor diskMonitor,
+            RequestIdGenerator requestIds,
+            LongSupplier applyBacklog,
+            PendingProposals pendingProposals,
+            Consumer<RaftEvent> raftEventSink,
             NodeMetrics metrics,
             LongSupplier nanoTime,
             BooleanSupplier stopped) {
         this.memberId = memberId;
         this.state = state;
         this.quota = quota;
-        this.disk = disk;
-        this.ids = ids;
+        this.diskMonitor = diskMonitor;
+        this.requestIds = requestIds;
         this.maxRequestBytes = config.maxRequestBytes();
         this.timeoutNanos = config.requestTimeout().toNanos();
-        this.backlog = backlog;
-        this.pending = pending;
-        this.raft = raft;
+        this.applyBacklog = applyBacklog;
+        this.pendingProposals = pendingProposals;
+        this.raftEventSink = raftEventSink;
         this.metrics = metrics;
         this.nanoTime = nanoTime;
         this.stopped = stopped;
@@ -135,10 +135,10 @@ public final class Proposer {
         }
         try {
             ProposalValidator.validate(command);
-        } catch (EtcdException invalid) {
-            return CompletableFuture.failedFuture(invalid);
+        } catch (EtcdException e) {
+            return CompletableFuture.failedFuture(e);
         }
-        if (!disk.admits(command)) {
+        if (!diskMonitor.admits(command)) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
         if (!quota.admits(command)) {
@@ -147,7 +147,8 @@ public final class Proposer {
                         throw EtcdError.NO_SPACE.exception();
                     });
         }
-        if (backlog.getAsLong() > MAX_APPLY_BACKLOG || pending.bytes() > MAX_PENDING_BYTES) {
+        if (applyBacklog.getAsLong() > MAX_APPLY_BACKLOG
+                || pendingProposals.bytes() > MAX_PENDING_BYTES) {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         return state.compatibilityMode().isEtcdCompatible()
@@ -172,14 +173,14 @@ public final class Proposer {
         try {
             return post(
                     command, compatibility.checkBeforeProposal(command, caller), term, idempotent);
-        } catch (EtcdException rejected) {
-            return CompletableFuture.failedFuture(rejected);
+        } catch (EtcdException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 
     private CompletableFuture<Result> post(
             Command command, Caller caller, long term, boolean idempotent) {
-        long id = ids.next();
+        long id = requestIds.next();
         byte[] data =
                 MembershipChangeCodec.isMembershipChange(command)
                         ? ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(id, command))
@@ -199,8 +200,8 @@ public final class Proposer {
                         idempotent,
                         new CompletableFuture<>());
         recordLatency(proposal);
-        if (pending.add(proposal)) {
-            raft.accept(new RaftEvent.Propose(proposal));
+        if (pendingProposals.add(proposal)) {
+            raftEventSink.accept(new RaftEvent.Propose(proposal));
         }
         return proposal.future();
     }
@@ -215,7 +216,7 @@ public final class Proposer {
         var unused =
                 proposal.future()
                         .whenComplete((result, thrown) ->
-                                metrics.requestCompleted(
+                                metrics.recordRequest(
                                         type, thrown == null, nanoTime.getAsLong() - start));
     }
 
@@ -234,11 +235,11 @@ public final class Proposer {
 
     /** Returns the number of proposals in flight. */
     public int pendingCount() {
-        return pending.count();
+        return pendingProposals.count();
     }
 
     /** Fails all pending and future proposals with STOPPED. */
     public void close() {
-        pending.close();
+        pendingProposals.close();
     }
 }

@@ -14,14 +14,15 @@ import java.util.OptionalLong;
 public final class TimeoutClassifier {
     private final long requestTimeoutNanos;
     private final long electionTimeoutNanos;
-    private final RaftLoop raft;
-    private final ReconfigValidator members;
+    private final RaftLoop raftLoop;
+    private final ReconfigValidator reconfigValidator;
 
-    public TimeoutClassifier(NodeConfig config, RaftLoop raft, ReconfigValidator members) {
+    public TimeoutClassifier(
+            NodeConfig config, RaftLoop raftLoop, ReconfigValidator reconfigValidator) {
         this.requestTimeoutNanos = config.requestTimeout().toNanos();
         this.electionTimeoutNanos = config.electionTimeout().toNanos();
-        this.raft = raft;
-        this.members = members;
+        this.raftLoop = raftLoop;
+        this.reconfigValidator = reconfigValidator;
     }
 
     /**
@@ -31,16 +32,16 @@ public final class TimeoutClassifier {
      */
     public EtcdError classify(long deadline) {
         long start = deadline - requestTimeoutNanos;
-        OptionalLong elected = raft.leaderChangedAt();
+        OptionalLong electedAt = raftLoop.leaderChangedAt();
         // The previous leader failed at most two election timeouts before the new one was elected.
-        long earliestLeaderLoss = elected.orElse(0) - 2 * electionTimeoutNanos;
-        if (elected.isPresent()
+        long earliestLeaderLoss = electedAt.orElse(0) - 2 * electionTimeoutNanos;
+        if (electedAt.isPresent()
                 && start - earliestLeaderLoss > 0
-                && start - elected.getAsLong() < 0) {
+                && start - electedAt.getAsLong() < 0) {
             return EtcdError.TIMEOUT_LEADER_FAILURE;
         }
-        long leader = raft.view().leader();
-        boolean connected = leader == 0 || members.isConnectedSince(leader, start);
+        long leader = raftLoop.view().leader();
+        boolean connected = leader == 0 || reconfigValidator.isConnectedSince(leader, start);
         return connected ? EtcdError.TIMEOUT : EtcdError.TIMEOUT_CONNECTION_LOST;
     }
 }

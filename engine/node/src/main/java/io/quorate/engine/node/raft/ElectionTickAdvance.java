@@ -30,28 +30,28 @@ public final class ElectionTickAdvance implements AutoCloseable {
     private final String memberHex;
     private final int electionTicks;
     private final IntSupplier activePeers;
-    private final IntConsumer advance;
+    private final IntConsumer advanceTicks;
     private final LongSupplier nanoTime;
     private final long deadline;
-    private final Ticker.Handle polls;
+    private final Ticker.Handle pollHandle;
 
     /**
      * Starts polling.
      *
      * @param activePeers supplies the number of connected peers
-     * @param advance receives the number of ticks to skip; called at most once
+     * @param advanceTicks receives the number of ticks to skip; called at most once
      */
     public ElectionTickAdvance(
             long memberId,
             int electionTicks,
             IntSupplier activePeers,
-            IntConsumer advance,
+            IntConsumer advanceTicks,
             LongSupplier nanoTime,
             Ticker ticker) {
         this.memberHex = Long.toHexString(memberId);
         this.electionTicks = electionTicks;
         this.activePeers = activePeers;
-        this.advance = advance;
+        this.advanceTicks = advanceTicks;
         this.nanoTime = nanoTime;
         this.deadline = nanoTime.getAsLong() + MAX_WAIT.toNanos();
         LOG.log(
@@ -60,14 +60,14 @@ public final class ElectionTickAdvance implements AutoCloseable {
                 LogFields.of("election-ticks", electionTicks));
         // The lock delays the first poll until the handle is assigned.
         synchronized (this) {
-            this.polls = ticker.start(POLL_INTERVAL, this::poll);
+            this.pollHandle = ticker.start(POLL_INTERVAL, this::poll);
         }
     }
 
     private synchronized void poll() {
-        int active = activePeers.getAsInt();
-        if (active > 1) {
-            polls.close();
+        int activePeerCount = activePeers.getAsInt();
+        if (activePeerCount > 1) {
+            pollHandle.close();
             int ticks = electionTicks - REMAINING_TICKS;
             LOG.log(
                     INFO,
@@ -80,16 +80,16 @@ public final class ElectionTickAdvance implements AutoCloseable {
                             "election-ticks",
                             electionTicks,
                             "active-remote-members",
-                            active));
-            advance.accept(ticks);
+                            activePeerCount));
+            advanceTicks.accept(ticks);
         } else if (nanoTime.getAsLong() - deadline >= 0) {
-            polls.close();
+            pollHandle.close();
         }
     }
 
     /** Stops polling. */
     @Override
     public synchronized void close() {
-        polls.close();
+        pollHandle.close();
     }
 }

@@ -12,17 +12,18 @@ import java.util.function.Predicate;
  * known.
  *
  * <p>Raft drops them silently. Their senders cannot retry, because they do not know whether the
- * proposals reached the log, so each client would wait for its timeout. This member knows that they
- * did not. To the other members a buffered proposal looks like a delayed message.
+ * proposals reached the log, so each client would wait for its timeout. This member knows that the
+ * proposals were not appended, so it can safely resubmit them. To the other members a buffered
+ * proposal looks like a delayed message.
  *
  * <p>Confined to the Raft thread.
  */
 public final class ForwardedProposalBuffer {
     public static final long MAX_BYTES = 16 << 20;
 
-    private record Buffered(Message proposal, long bytes, long expiryTick) {}
+    private record BufferedProposal(Message proposal, long bytes, long expiryTick) {}
 
-    private final Deque<Buffered> buffered = new ArrayDeque<>();
+    private final Deque<BufferedProposal> proposals = new ArrayDeque<>();
     private final int maxTicks;
     private long bytes;
     private long ticks;
@@ -39,7 +40,7 @@ public final class ForwardedProposalBuffer {
     public void add(Message proposal) {
         long size = Entry.dataBytes(proposal.entries());
         if (bytes + size > MAX_BYTES) return;
-        buffered.add(new Buffered(proposal, size, ticks + maxTicks));
+        proposals.add(new BufferedProposal(proposal, size, ticks + maxTicks));
         bytes += size;
     }
 
@@ -51,15 +52,16 @@ public final class ForwardedProposalBuffer {
     /**
      * Resubmits the proposals, oldest first, until one is dropped again.
      *
-     * @param raft returns whether it accepted the proposal, which is then removed from the buffer
+     * @param submitter returns whether it accepted the proposal, which is then removed from the
+     *     buffer
      */
-    public void retry(Predicate<Message> raft) {
-        removeWhile(oldest -> raft.test(oldest.proposal));
+    public void retry(Predicate<Message> submitter) {
+        removeWhile(oldest -> submitter.test(oldest.proposal));
     }
 
-    private void removeWhile(Predicate<Buffered> condition) {
-        while (!buffered.isEmpty() && condition.test(buffered.peek())) {
-            bytes -= buffered.remove().bytes;
+    private void removeWhile(Predicate<BufferedProposal> condition) {
+        while (!proposals.isEmpty() && condition.test(proposals.peek())) {
+            bytes -= proposals.remove().bytes;
         }
     }
 }

@@ -30,7 +30,7 @@ public final class HeartbeatDelayDetector {
         lastSentNanos.clear();
     }
 
-    void sent(long to, long now) {
+    void onHeartbeatSent(long to, long now) {
         Long previous = lastSentNanos.put(to, now);
         long exceededNanos = previous == null ? 0 : now - previous - 2 * intervalNanos;
         if (exceededNanos <= 0) {
@@ -45,14 +45,14 @@ public final class HeartbeatDelayDetector {
                         "to",
                         Long.toHexString(to),
                         "heartbeat-interval",
-                        millis(intervalNanos),
+                        formatMillis(intervalNanos),
                         "expected-duration",
-                        millis(2 * intervalNanos),
+                        formatMillis(2 * intervalNanos),
                         "exceeded-duration",
-                        millis(exceededNanos)));
+                        formatMillis(exceededNanos)));
     }
 
-    private static String millis(long nanos) {
+    private static String formatMillis(long nanos) {
         return nanos / 1_000_000 + "ms";
     }
 }

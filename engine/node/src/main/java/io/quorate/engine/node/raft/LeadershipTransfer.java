@@ -21,22 +21,22 @@ public final class LeadershipTransfer {
 
     private final long memberId;
     private final Duration timeout;
-    private final ReconfigValidator members;
-    private final RaftLoop raft;
+    private final ReconfigValidator reconfigValidator;
+    private final RaftLoop raftLoop;
     private final RaftInbox inbox;
     private final LongSupplier nanoTime;
 
     public LeadershipTransfer(
             long memberId,
             Duration timeout,
-            ReconfigValidator members,
-            RaftLoop raft,
+            ReconfigValidator reconfigValidator,
+            RaftLoop raftLoop,
             RaftInbox inbox,
             LongSupplier nanoTime) {
         this.memberId = memberId;
         this.timeout = timeout;
-        this.members = members;
-        this.raft = raft;
+        this.reconfigValidator = reconfigValidator;
+        this.raftLoop = raftLoop;
         this.inbox = inbox;
         this.nanoTime = nanoTime;
     }
@@ -46,7 +46,7 @@ public final class LeadershipTransfer {
         if (!isLeader()) {
             return CompletableFuture.failedFuture(EtcdError.NOT_LEADER.exception());
         }
-        if (!members.isVoter(target)) {
+        if (!reconfigValidator.isVoter(target)) {
             return CompletableFuture.failedFuture(EtcdError.BAD_LEADER_TRANSFEREE.exception());
         }
         String self = Long.toHexString(memberId);
@@ -86,8 +86,8 @@ public final class LeadershipTransfer {
      * for an election timeout.
      */
     public void transferOnShutdown() {
-        OptionalLong transferee = members.longestConnectedVoter();
-        if (!isLeader() || members.isOnlyVoter() || transferee.isEmpty()) {
+        OptionalLong transferee = reconfigValidator.longestConnectedVoter();
+        if (!isLeader() || reconfigValidator.isOnlyVoter() || transferee.isEmpty()) {
             return;
         }
         try {
@@ -107,6 +107,6 @@ public final class LeadershipTransfer {
     }
 
     private boolean isLeader() {
-        return raft.view().leader() == memberId;
+        return raftLoop.view().leader() == memberId;
     }
 }

@@ -8,35 +8,37 @@ import java.util.List;
  * Decides when an idempotent proposal is submitted again, well before its request timeout.
  *
  * <p>Raft reports nothing about a proposal that the network drops, that a new leader overwrites, or
- * that reaches this member inside a snapshot. A client's proposal cannot be repeated, because it
- * must be applied at most once. The member's own idempotent proposals can.
+ * that reaches this member inside a snapshot. A client's proposal cannot be resubmitted, because it
+ * must be applied at most once. The member's own idempotent proposals can be.
  *
- * <p>Raft thread only.
+ * <p>Confined to the Raft thread.
  */
 public final class ProposalRetries {
     private record Attempt(PendingProposal proposal, long term, long dueTick) {}
 
     private final List<Attempt> attempts = new ArrayList<>();
-    private final int forwardTicks;
+    private final int forwardTimeoutTicks;
     private long ticks;
 
     /**
      * Creates an empty tracker.
      *
-     * @param forwardTicks the ticks after which a forwarded proposal is submitted again
+     * @param forwardTimeoutTicks the ticks after which a forwarded proposal is submitted again
      */
-    public ProposalRetries(int forwardTicks) {
-        this.forwardTicks = forwardTicks;
+    public ProposalRetries(int forwardTimeoutTicks) {
+        this.forwardTimeoutTicks = forwardTimeoutTicks;
     }
 
     /**
      * Records that Raft has accepted a proposal.
      *
-     * @param forwarded false if this member is the leader; then only a new term can lose it
+     * @param forwarded false if this member is the leader, in which case the proposal can be lost
+     *     only if the term changes
      */
-    void submitted(PendingProposal proposal, long term, boolean forwarded) {
+    void onSubmitted(PendingProposal proposal, long term, boolean forwarded) {
         attempts.add(
-                new Attempt(proposal, term, forwarded ? ticks + forwardTicks : Long.MAX_VALUE));
+                new Attempt(
+                        proposal, term, forwarded ? ticks + forwardTimeoutTicks : Long.MAX_VALUE));
     }
 
     /**
@@ -47,14 +49,14 @@ public final class ProposalRetries {
     List<PendingProposal> tick(long appliedTerm) {
         ticks++;
         attempts.removeIf(attempt -> attempt.proposal.future().isDone());
-        List<PendingProposal> due = new ArrayList<>();
+        List<PendingProposal> dueProposals = new ArrayList<>();
         for (Iterator<Attempt> iterator = attempts.iterator(); iterator.hasNext(); ) {
             Attempt attempt = iterator.next();
             if (attempt.term < appliedTerm || attempt.dueTick <= ticks) {
-                due.add(attempt.proposal);
+                dueProposals.add(attempt.proposal);
                 iterator.remove();
             }
         }
-        return due;
+        return dueProposals;
     }
 }

@@ -79,7 +79,7 @@ public final class RaftInbox {
     }
 
     /** Posts a message from a peer or a notification from the transport. */
-    public void fromPeer(RaftEvent event) {
+    public void postFromPeer(RaftEvent event) {
         mailbox.post(event);
         if (stopped.getAsBoolean()
                 && event instanceof RaftEvent.SnapshotReceived(ReceivedSnapshot snapshot)) {

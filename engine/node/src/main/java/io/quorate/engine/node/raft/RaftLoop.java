@@ -74,12 +74,12 @@ public final class RaftLoop implements EventLoop {
     private final LongSupplier nanoTime;
     private final Callbacks callbacks;
     private final LogCompactor compactor;
-    private final Deque<PendingProposal> waiting = new ArrayDeque<>();
+    private final Deque<PendingProposal> waitingProposals = new ArrayDeque<>();
     private final List<PendingLeaderTransfer> transfers = new ArrayList<>();
-    private final ForwardedProposalBuffer forwarded;
+    private final ForwardedProposalBuffer forwardedProposals;
     private final ProposalRetries retries;
     private final LogWriteQueue writes;
-    private final long startCommit;
+    private final long initialCommit;
     private final OutgoingSnapshots snapshots;
     private final SnapshotApplier snapshotApplier;
     private int snapshotsInFlight;
@@ -87,7 +87,7 @@ public final class RaftLoop implements EventLoop {
     // Whether the read-index round in flight was started while no leader was reachable.
     private boolean readUnsent;
     private boolean mayCampaign = true;
-    private long announcedTerm;
+    private long leaderReadyTerm;
     private boolean stopping;
     // The last leader seen since this member started, or 0.
     private long lastLeader;
@@ -102,7 +102,7 @@ public final class RaftLoop implements EventLoop {
      * @param raft a new node from which no Ready has been taken
      * @param conf the initial configuration
      * @param applied the position of the state
-     * @param disk notified when the log runs out of space
+     * @param diskMonitor notified when the log runs out of space
      * @param compactor compacts the log after checkpoints
      */
     public RaftLoop(
@@ -112,11 +112,11 @@ public final class RaftLoop implements EventLoop {
             ConfState conf,
             LogPosition applied,
             RaftLogStorage storage,
-            DiskSpaceMonitor disk,
+            DiskSpaceMonitor diskMonitor,
             LogCompactor compactor,
             ReadIndexQueue reads,
             PendingProposals proposals,
-            ForwardedProposalBuffer forwarded,
+            ForwardedProposalBuffer forwardedProposals,
             ProposalRetries retries,
             NodeMetrics metrics,
             OutgoingSnapshots snapshots,
@@ -131,12 +131,13 @@ public final class RaftLoop implements EventLoop {
         this.storage = storage;
         this.writes =
                 new LogWriteQueue(
-                        storage, disk, () -> mailbox.post(RaftEvent.Signal.WRITE_COMPLETED));
-        this.snapshotApplier = new SnapshotApplier(storage, disk, writes, callbacks::install);
+                        storage, diskMonitor, () -> mailbox.post(RaftEvent.Signal.WRITE_COMPLETED));
+        this.snapshotApplier =
+                new SnapshotApplier(storage, diskMonitor, writes, callbacks::install);
         this.compactor = compactor;
         this.reads = reads;
         this.proposals = proposals;
-        this.forwarded = forwarded;
+        this.forwardedProposals = forwardedProposals;
         this.retries = retries;
         this.metrics = metrics;
         this.snapshots = snapshots;
@@ -144,9 +145,9 @@ public final class RaftLoop implements EventLoop {
         this.heartbeatDetector = heartbeatDetector;
         this.nanoTime = nanoTime;
         this.callbacks = callbacks;
-        HardState start = raft.status().hardState();
-        this.startCommit = start.commit();
-        this.view = new View(0, false, start.term(), start.commit(), conf);
+        HardState initialHardState = raft.status().hardState();
+        this.initialCommit = initialHardState.commit();
+        this.view = new View(0, false, initialHardState.term(), initialHardState.commit(), conf);
         campaignIfSoleVoter();
     }
 
@@ -219,8 +220,8 @@ public final class RaftLoop implements EventLoop {
     }
 
     /**
-     * Installing a snapshot blocks on the log, whose own thread also submits work, so it must not
-     * run inline.
+     * Returns false while a snapshot is being installed. The installation blocks on the log, and
+     * the log's own thread also submits work, so such an iteration must not run inline.
      */
     @Override
     public boolean canRunInline() {
@@ -281,12 +282,12 @@ public final class RaftLoop implements EventLoop {
 
     private void handle(RaftEvent event) throws ProposalDroppedException {
         switch (event) {
-            case RaftEvent.Propose(PendingProposal proposal) -> waiting.add(proposal);
+            case RaftEvent.Propose(PendingProposal proposal) -> waitingProposals.add(proposal);
             case RaftEvent.Read(ReadIndexQueue.Waiter waiter) -> reads.add(waiter);
-            case RaftEvent.Step(List<Message> messages) -> messages.forEach(this::stepPeer);
+            case RaftEvent.Step(List<Message> messages) -> messages.forEach(this::stepPeerMessage);
             case RaftEvent.SnapshotReceived(ReceivedSnapshot snapshot) ->
-                    snapshotReceived(snapshot);
-            case RaftEvent.SnapshotInstalled(LogPosition position) -> snapshotInstalled(position);
+                    onSnapshotReceived(snapshot);
+            case RaftEvent.SnapshotInstalled(LogPosition position) -> onSnapshotInstalled(position);
             case RaftEvent.SnapshotSent(long to, boolean received) -> {
                 snapshotsInFlight--;
                 raft.reportSnapshot(to, received);
@@ -295,7 +296,7 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.TransferLeader(PendingLeaderTransfer transfer) -> transfer(transfer);
             case RaftEvent.AdvanceTicks(int ticks) -> handleAdvanceTicks(ticks);
             case RaftEvent.GetStatus(var future) -> future.complete(raft.status());
-            case RaftEvent.EntriesApplied report -> entriesApplied(report);
+            case RaftEvent.EntriesApplied report -> onEntriesApplied(report);
             // Do not compact while a snapshot is being sent, because its receiver needs the
             // following entries, or while one is being installed, because the state is then ahead
             // of the log.
@@ -311,9 +312,9 @@ public final class RaftLoop implements EventLoop {
         }
     }
 
-    private void stepPeer(Message message) {
+    private void stepPeerMessage(Message message) {
         if (!step(message)) {
-            forwarded.add(message);
+            forwardedProposals.add(message);
         }
     }
 
@@ -340,12 +341,12 @@ public final class RaftLoop implements EventLoop {
         long now = nanoTime.getAsLong();
         proposals.expire(now, callbacks::timeoutError);
         proposals.expireTermsBefore(applied.term());
-        waiting.addAll(retries.tick(applied.term()));
-        waiting.removeIf(proposal -> !proposals.isPending(proposal));
-        forwarded.tick();
+        waitingProposals.addAll(retries.tick(applied.term()));
+        waitingProposals.removeIf(proposal -> !proposals.isPending(proposal));
+        forwardedProposals.tick();
         // A failed leadership transfer ends without a leader change.
         if (view.isLeader) {
-            forwarded.retry(this::step);
+            forwardedProposals.retry(this::step);
         }
         snapshots.tick();
         reads.tick(raft, now);
@@ -355,7 +356,7 @@ public final class RaftLoop implements EventLoop {
         if (writes.isDiskFull() && view.isLeader) {
             transferLeadershipOnFullDisk();
         }
-        snapshotApplier.tick().ifPresent(this::snapshotInstalled);
+        snapshotApplier.tick().ifPresent(this::onSnapshotInstalled);
     }
 
     /**
@@ -376,15 +377,15 @@ public final class RaftLoop implements EventLoop {
                         .sorted(Comparator.comparing(member -> member.getValue().match()))
                         .map(Map.Entry::getKey)
                         .toList();
-        boolean majority = candidates.size() > status.conf().voters().size() / 2;
-        if (majority && status.leadTransferee() == 0) {
+        boolean hasMajority = candidates.size() > status.conf().voters().size() / 2;
+        if (hasMajority && status.leadTransferee() == 0) {
             raft.transferLeader(candidates.getLast());
         }
     }
 
     /**
-     * Stops as soon as a leader is known, because the election timer then measures that leader's
-     * silence.
+     * Fast-forwards the election timer. Stops as soon as a leader is known, because the timer then
+     * measures the time since that leader's last message.
      */
     private void handleAdvanceTicks(int ticks) {
         for (int i = 0; i < ticks && view.leader == 0; i++) {
@@ -392,11 +393,11 @@ public final class RaftLoop implements EventLoop {
         }
     }
 
-    private void entriesApplied(RaftEvent.EntriesApplied report) throws ProposalDroppedException {
+    private void onEntriesApplied(RaftEvent.EntriesApplied report) throws ProposalDroppedException {
         // Raft adopts a snapshot's configuration immediately, and that includes all earlier
         // changes.
-        if (report.position().index() > snapshotApplier.index()) {
-            report.changes().forEach(this::changeConf);
+        if (report.position().index() > snapshotApplier.lastAcceptedIndex()) {
+            report.changes().forEach(this::applyConfChange);
         }
         if (!report.changes().isEmpty()) {
             callbacks.onMembershipChanged();
@@ -411,16 +412,16 @@ public final class RaftLoop implements EventLoop {
         if (!report.changes().isEmpty() && !snapshotApplier.ownsLog()) {
             storage.saveCommit();
         }
-        reads.applied(applied.index());
+        reads.onApplied(applied.index());
         campaignIfSoleVoter();
         // Once a leader has applied an entry of its own term, it has applied all earlier entries.
-        if (view.isLeader && announcedTerm != view.term && applied.term() == view.term) {
-            announcedTerm = view.term;
+        if (view.isLeader && leaderReadyTerm != view.term && applied.term() == view.term) {
+            leaderReadyTerm = view.term;
             callbacks.onLeaderReady(view.term);
         }
     }
 
-    private void changeConf(ConfChange change) {
+    private void applyConfChange(ConfChange change) {
         ConfState conf = raft.applyConfChange(change);
         view = new View(view.leader, view.isLeader, view.term, view.commit, conf);
     }
@@ -431,7 +432,7 @@ public final class RaftLoop implements EventLoop {
      */
     private void campaignIfSoleVoter() {
         boolean soleVoter = view.conf.voters().equals(List.of(memberId));
-        if (mayCampaign && soleVoter && applied.index() >= startCommit) {
+        if (mayCampaign && soleVoter && applied.index() >= initialCommit) {
             mayCampaign = false;
             raft.campaign();
         }
@@ -445,16 +446,16 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void advanceRaft() throws ProposalDroppedException {
-        boolean again;
+        boolean writesCompleted;
         do {
             propose();
             startRead();
             while (raft.hasReady()) {
                 handleReady(raft.ready());
             }
-            again = finishWrites();
+            writesCompleted = finishWrites();
             // A confirmed ReadIndex round lets the reads that arrived meanwhile start the next one.
-        } while (again || reads.canStart() || mayResendRead());
+        } while (writesCompleted || reads.canStart() || mayResendRead());
     }
 
     private void startRead() {
@@ -483,14 +484,14 @@ public final class RaftLoop implements EventLoop {
     private void propose() {
         // Forwarding to a remote leader needs no local disk space.
         boolean writing = writes.hasPendingEntries() && (view.isLeader || !writes.isDiskFull());
-        if (waiting.isEmpty() || writing || proposalsPaused || !canReachLeader()) {
+        if (waitingProposals.isEmpty() || writing || proposalsPaused || !canReachLeader()) {
             return;
         }
-        List<Entry> entries = new ArrayList<>(waiting.size());
-        List<PendingProposal> batch = new ArrayList<>(waiting.size());
+        List<Entry> entries = new ArrayList<>(waitingProposals.size());
+        List<PendingProposal> batch = new ArrayList<>(waitingProposals.size());
         long bytes = 0;
-        while (!waiting.isEmpty() && (bytes < MAX_BATCH_BYTES || batch.isEmpty())) {
-            PendingProposal proposal = waiting.poll();
+        while (!waitingProposals.isEmpty() && (bytes < MAX_BATCH_BYTES || batch.isEmpty())) {
+            PendingProposal proposal = waitingProposals.poll();
             // Do not propose what has already timed out.
             if (!proposals.isPending(proposal)) {
                 continue;
@@ -514,22 +515,28 @@ public final class RaftLoop implements EventLoop {
             raft.propose(entries);
         } catch (ProposalDroppedException e) {
             // Nothing was appended, so retry at the next tick.
-            batch.reversed().forEach(waiting::addFirst);
+            batch.reversed().forEach(waitingProposals::addFirst);
             proposalsPaused = true;
             return;
         }
         for (PendingProposal proposal : batch) {
-            if (proposal.idempotent()) retries.submitted(proposal, view.term, !view.isLeader);
+            if (proposal.idempotent()) retries.onSubmitted(proposal, view.term, !view.isLeader);
         }
     }
 
     private void handleReady(Ready ready) {
         if (ready.softState() != null) {
-            leaderChanged(ready.softState());
+            onSoftStateChanged(ready.softState());
         }
         if (ready.hardState() != null) {
-            HardState hard = ready.hardState();
-            view = new View(view.leader, view.isLeader, hard.term(), hard.commit(), view.conf);
+            HardState hardState = ready.hardState();
+            view =
+                    new View(
+                            view.leader,
+                            view.isLeader,
+                            hardState.term(),
+                            hardState.commit(),
+                            view.conf);
         }
         for (var read : ready.readStates()) {
             reads.confirm(read, callbacks.appliedIndex(), nanoTime.getAsLong());
@@ -548,7 +555,7 @@ public final class RaftLoop implements EventLoop {
                         message, snapshots.removeView(message.requireSnapshot().index()));
             } else {
                 if (message.type() == MessageType.HEARTBEAT) {
-                    heartbeatDetector.sent(message.to(), nanoTime.getAsLong());
+                    heartbeatDetector.onHeartbeatSent(message.to(), nanoTime.getAsLong());
                 }
                 peers.send(message);
             }
@@ -586,29 +593,29 @@ public final class RaftLoop implements EventLoop {
         return write.withResponses(responses);
     }
 
-    private void leaderChanged(SoftState soft) {
-        boolean leading = soft.role() == RaftRole.LEADER;
-        if (soft.leader() != 0 && soft.leader() != view.leader) {
+    private void onSoftStateChanged(SoftState softState) {
+        boolean isLeader = softState.role() == RaftRole.LEADER;
+        if (softState.leader() != 0 && softState.leader() != view.leader) {
             metrics.leaderChanges.increment();
             heartbeatDetector.reset();
             proposalsPaused = false;
-            if (lastLeader != 0 && lastLeader != soft.leader()) {
-                reads.leaderChanged();
+            if (lastLeader != 0 && lastLeader != softState.leader()) {
+                reads.onLeaderChanged();
             }
-            lastLeader = soft.leader();
-            forwarded.retry(this::step);
-            transfers.removeIf(transfer -> transfer.completeIfLeader(soft.leader()));
+            lastLeader = softState.leader();
+            forwardedProposals.retry(this::step);
+            transfers.removeIf(transfer -> transfer.completeIfLeader(softState.leader()));
             leaderChangedAt = OptionalLong.of(nanoTime.getAsLong());
         }
-        if (view.isLeader && !leading) {
+        if (view.isLeader && !isLeader) {
             callbacks.onLeadershipLost();
         }
-        metrics.hasLeader.set(soft.leader() == 0 ? 0 : 1);
-        metrics.isLeader.set(leading ? 1 : 0);
-        view = new View(soft.leader(), leading, view.term, view.commit, view.conf);
+        metrics.hasLeader.set(softState.leader() == 0 ? 0 : 1);
+        metrics.isLeader.set(isLeader ? 1 : 0);
+        view = new View(softState.leader(), isLeader, view.term, view.commit, view.conf);
     }
 
-    private void snapshotReceived(ReceivedSnapshot snapshot) throws ProposalDroppedException {
+    private void onSnapshotReceived(ReceivedSnapshot snapshot) throws ProposalDroppedException {
         if (snapshotApplier.offer(snapshot)) {
             raft.step(snapshot.message());
             while (raft.hasReady()) {
@@ -618,13 +625,13 @@ public final class RaftLoop implements EventLoop {
         }
     }
 
-    private void snapshotInstalled(LogPosition position) {
+    private void onSnapshotInstalled(LogPosition position) {
         if (!snapshotApplier.resetLog(position)) {
             return;
         }
         applied = position;
         view = new View(view.leader, view.isLeader, view.term, view.commit, raft.status().conf());
-        reads.applied(position.index());
+        reads.onApplied(position.index());
         callbacks.onMembershipChanged();
         snapshotApplier.finish().forEach(this::write);
     }
@@ -641,7 +648,7 @@ public final class RaftLoop implements EventLoop {
 
     /** Delivers the responses of durable writes, in order. Returns false if there were none. */
     private boolean finishWrites() throws ProposalDroppedException {
-        boolean any = false;
+        boolean anyCompleted = false;
         for (List<Message> responses = writes.pollCompleted();
                 responses != null;
                 responses = writes.pollCompleted()) {
@@ -652,10 +659,10 @@ public final class RaftLoop implements EventLoop {
                     peers.send(response);
                 }
             }
-            any = true;
+            anyCompleted = true;
         }
         snapshotApplier.onWritesCompleted();
-        return any;
+        return anyCompleted;
     }
 
     /** Signals the loop to stop. */
@@ -670,10 +677,11 @@ public final class RaftLoop implements EventLoop {
          * Discards the entries up to the durable state, except for the catch-up entries for slow
          * followers. None are retained if the log exceeds its size limit or the disk is full.
          */
-        private void compact(RaftLogStorage storage, LogPosition durable, boolean diskFull) {
+        private void compact(
+                RaftLogStorage storage, LogPosition durablePosition, boolean diskFull) {
             boolean tooLarge = diskFull || storage.sizeOnDisk() > maxLogBytes;
-            long retained = tooLarge ? 0 : catchUpEntries;
-            long index = durable.index() - retained;
+            long retainedEntries = tooLarge ? 0 : catchUpEntries;
+            long index = durablePosition.index() - retainedEntries;
             if (index >= storage.firstIndex()) {
                 storage.saveCommit();
                 storage.compact(index);

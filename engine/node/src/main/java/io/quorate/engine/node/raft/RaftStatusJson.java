@@ -18,15 +18,15 @@ public final class RaftStatusJson {
                         status.hardState().vote(),
                         status.hardState().commit(),
                         status.softState().leader(),
-                        state(status),
+                        roleName(status),
                         status.applied(),
                         status.progress().entrySet().stream()
-                                .map(peer -> peer(peer.getKey(), peer.getValue()))
+                                .map(peer -> formatProgress(peer.getKey(), peer.getValue()))
                                 .collect(Collectors.joining(",")),
                         status.leadTransferee());
     }
 
-    private static String state(RaftStatus status) {
+    private static String roleName(RaftStatus status) {
         return switch (status.softState().role()) {
             case FOLLOWER -> "StateFollower";
             case PRE_CANDIDATE -> "StatePreCandidate";
@@ -35,7 +35,7 @@ public final class RaftStatusJson {
         };
     }
 
-    private static String peer(long id, RaftStatus.ProgressStatus progress) {
+    private static String formatProgress(long id, RaftStatus.ProgressStatus progress) {
         return "\"%x\":{\"match\":%d,\"next\":%d,\"state\":\"%s\"}"
                 .formatted(id, progress.match(), progress.next(), progress.state());
     }

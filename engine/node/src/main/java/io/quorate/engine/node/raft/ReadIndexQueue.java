@@ -31,9 +31,9 @@ public final class ReadIndexQueue {
     private static final int RETRY_TICKS = 5;
 
     private final NodeMetrics metrics;
-    private final Deque<Round> confirmed = new ArrayDeque<>();
-    private List<Waiter> queued = new ArrayList<>();
-    private List<Waiter> inFlight = List.of();
+    private final Deque<Round> confirmedRounds = new ArrayDeque<>();
+    private List<Waiter> queuedReads = new ArrayList<>();
+    private List<Waiter> inFlightReads = List.of();
 
     // The range of request IDs used for the round in flight.
     private long firstId;
@@ -51,19 +51,19 @@ public final class ReadIndexQueue {
     }
 
     void add(Waiter waiter) {
-        queued.add(waiter);
+        queuedReads.add(waiter);
     }
 
     /** Returns whether reads are queued and no round is in flight. */
     boolean canStart() {
-        return inFlight.isEmpty() && !queued.isEmpty();
+        return inFlightReads.isEmpty() && !queuedReads.isEmpty();
     }
 
     /** Starts the next round, if possible. */
     void start(RawNode raft) {
         if (canStart()) {
-            inFlight = queued;
-            queued = new ArrayList<>();
+            inFlightReads = queuedReads;
+            queuedReads = new ArrayList<>();
             firstId = lastId + 1;
             ticksInFlight = 0;
             raft.readIndex(nextContext());
@@ -72,7 +72,7 @@ public final class ReadIndexQueue {
 
     /** Requests the round in flight again, if there is one. */
     void resend(RawNode raft) {
-        if (!inFlight.isEmpty()) {
+        if (!inFlightReads.isEmpty()) {
             raft.readIndex(nextContext());
         }
     }
@@ -83,55 +83,55 @@ public final class ReadIndexQueue {
      * @param now the monotonic time in nanoseconds
      */
     void confirm(ReadState state, long applied, long now) {
-        if (inFlight.isEmpty() || !belongsToCurrentRound(state.context())) {
+        if (inFlightReads.isEmpty() || !belongsToCurrentRound(state.context())) {
             return;
         }
-        Round round = new Round(state.index(), now, inFlight);
-        inFlight = List.of();
+        Round round = new Round(state.index(), now, inFlightReads);
+        inFlightReads = List.of();
         if (round.index <= applied) {
             round.complete();
         } else {
             metrics.slowReadIndexes.increment();
-            confirmed.add(round);
+            confirmedRounds.add(round);
         }
     }
 
     /** Completes the reads whose index has been applied. */
-    void applied(long index) {
-        while (!confirmed.isEmpty() && confirmed.getFirst().index <= index) {
-            confirmed.removeFirst().complete();
+    void onApplied(long index) {
+        while (!confirmedRounds.isEmpty() && confirmedRounds.getFirst().index <= index) {
+            confirmedRounds.removeFirst().complete();
         }
     }
 
     /** Retries the round in flight if it is overdue, and fails reads that have timed out. */
     void tick(RawNode raft, long now) {
-        if (!inFlight.isEmpty() && ++ticksInFlight % RETRY_TICKS == 0) {
+        if (!inFlightReads.isEmpty() && ++ticksInFlight % RETRY_TICKS == 0) {
             raft.readIndex(nextContext());
         }
-        queued = failExpired(queued, now);
-        inFlight = failExpired(inFlight, now);
-        for (Round round : confirmed) {
-            long waited = now - round.confirmedAt;
+        queuedReads = failExpired(queuedReads, now);
+        inFlightReads = failExpired(inFlightReads, now);
+        for (Round round : confirmedRounds) {
+            long waitedNanos = now - round.confirmedAt;
             round.waiters =
                     failMatching(
                             round.waiters,
-                            waiter -> waited >= waiter.applyTimeoutNanos,
+                            waiter -> waitedNanos >= waiter.applyTimeoutNanos,
                             EtcdError.TIMEOUT_WAIT_APPLIED);
             round.waiters = failExpired(round.waiters, now);
         }
     }
 
     /** Fails the round in flight with LEADER_CHANGED, because the new leader does not know it. */
-    void leaderChanged() {
-        fail(inFlight, EtcdError.LEADER_CHANGED);
-        inFlight = List.of();
+    void onLeaderChanged() {
+        fail(inFlightReads, EtcdError.LEADER_CHANGED);
+        inFlightReads = List.of();
     }
 
     /** Fails all reads with STOPPED. */
     void close() {
-        fail(queued, EtcdError.STOPPED);
-        fail(inFlight, EtcdError.STOPPED);
-        for (Round round : confirmed) {
+        fail(queuedReads, EtcdError.STOPPED);
+        fail(inFlightReads, EtcdError.STOPPED);
+        for (Round round : confirmedRounds) {
             fail(round.waiters, EtcdError.STOPPED);
         }
     }

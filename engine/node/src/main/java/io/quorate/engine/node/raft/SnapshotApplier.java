@@ -48,7 +48,7 @@ final class SnapshotApplier {
     }
 
     private final RaftLogStorage storage;
-    private final DiskSpaceMonitor disk;
+    private final DiskSpaceMonitor diskMonitor;
     private final LogWriteQueue writes;
     private final Consumer<ReceivedSnapshot> replaceState;
     private final List<Message> deferred = new ArrayList<>();
@@ -57,10 +57,10 @@ final class SnapshotApplier {
     private @Nullable ReceivedSnapshot snapshot;
     // The STORAGE_APPEND message with the snapshot; set from WRITING onward.
     private @Nullable Message appendMessage;
-    private long index;
+    private long lastAcceptedIndex;
     // Both are used in DISK_FULL.
     private @Nullable LogPosition installedPosition;
-    private int ticksToRetry;
+    private int ticksUntilRetry;
 
     /**
      * Creates an idle applier.
@@ -69,11 +69,11 @@ final class SnapshotApplier {
      */
     SnapshotApplier(
             RaftLogStorage storage,
-            DiskSpaceMonitor disk,
+            DiskSpaceMonitor diskMonitor,
             LogWriteQueue writes,
             Consumer<ReceivedSnapshot> replaceState) {
         this.storage = storage;
-        this.disk = disk;
+        this.diskMonitor = diskMonitor;
         this.writes = writes;
         this.replaceState = replaceState;
     }
@@ -88,8 +88,8 @@ final class SnapshotApplier {
     }
 
     /** Returns the index of the last snapshot that Raft accepted, or 0. */
-    long index() {
-        return index;
+    long lastAcceptedIndex() {
+        return lastAcceptedIndex;
     }
 
     /**
@@ -109,12 +109,12 @@ final class SnapshotApplier {
     /** Starts installing the offered snapshot, which Raft has accepted. */
     void accept(Message message) {
         if (state != State.OFFERED
-                || offered().message().requireSnapshot().index()
+                || requireSnapshot().message().requireSnapshot().index()
                         != message.requireSnapshot().index()) {
             throw new IllegalStateException("Raft accepted a snapshot that was not offered");
         }
         appendMessage = message;
-        index = message.requireSnapshot().index();
+        lastAcceptedIndex = message.requireSnapshot().index();
         state = State.WRITING;
         writes.addBeforeSnapshot(requireNonNull(LogWriteQueue.hardState(message)));
     }
@@ -122,7 +122,7 @@ final class SnapshotApplier {
     /** Discards the offered snapshot if Raft ignored it as stale. */
     void discardIfIgnored() {
         if (state == State.OFFERED) {
-            offered().ignore();
+            requireSnapshot().ignore();
             clear();
         }
     }
@@ -136,7 +136,7 @@ final class SnapshotApplier {
     void onWritesCompleted() {
         if (state == State.WRITING && writes.isEmpty()) {
             state = State.REPLACING;
-            replaceState.accept(offered());
+            replaceState.accept(requireSnapshot());
         }
     }
 
@@ -147,19 +147,19 @@ final class SnapshotApplier {
         } catch (StorageException.NoSpaceException e) {
             state = State.DISK_FULL;
             installedPosition = position;
-            ticksToRetry = DiskSpaceMonitor.RETRY_TICKS;
-            disk.onNoSpace(DiskSpaceMonitor.Component.LOG, e);
+            ticksUntilRetry = DiskSpaceMonitor.RETRY_TICKS;
+            diskMonitor.onNoSpace(DiskSpaceMonitor.Component.LOG, e);
             return false;
         }
         if (state == State.DISK_FULL) {
-            disk.onSpaceAvailable(DiskSpaceMonitor.Component.LOG);
+            diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.LOG);
         }
         return true;
     }
 
     /** Returns the installed position if {@link #resetLog} is due for a retry. */
     Optional<LogPosition> tick() {
-        boolean due = state == State.DISK_FULL && --ticksToRetry == 0;
+        boolean due = state == State.DISK_FULL && --ticksUntilRetry == 0;
         return due ? Optional.of(requireNonNull(installedPosition)) : Optional.empty();
     }
 
@@ -169,7 +169,7 @@ final class SnapshotApplier {
      */
     List<Message> finish() {
         writes.add(List.of(), null, requireNonNull(appendMessage).responses());
-        offered().future().complete(null);
+        requireSnapshot().future().complete(null);
         clear();
         List<Message> deferredWrites = List.copyOf(deferred);
         deferred.clear();
@@ -177,7 +177,7 @@ final class SnapshotApplier {
     }
 
     /** Returns the snapshot in progress. Must not be called in IDLE. */
-    private ReceivedSnapshot offered() {
+    private ReceivedSnapshot requireSnapshot() {
         return requireNonNull(snapshot);
     }
 

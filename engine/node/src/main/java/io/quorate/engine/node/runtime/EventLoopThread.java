@@ -57,9 +57,9 @@ public final class EventLoopThread implements Workers.Worker {
      */
     private void runOnce() {
         runningThread = Thread.currentThread();
-        boolean more = loop.runOnce();
+        boolean keepRunning = loop.runOnce();
         runningThread = null;
-        if (more) {
+        if (keepRunning) {
             running.set(false);
         } else {
             terminated = true; // "running" stays set, so no further iteration starts

@@ -8,15 +8,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class TickRetry {
     private final AtomicBoolean scheduled = new AtomicBoolean();
-    private final Runnable attempt;
+    private final Runnable action;
 
     /**
      * Creates an idle retry.
      *
-     * @param attempt runs on the ticker thread and may schedule another retry
+     * @param action runs on the ticker thread and may schedule another retry
      */
-    public TickRetry(Runnable attempt) {
-        this.attempt = attempt;
+    public TickRetry(Runnable action) {
+        this.action = action;
     }
 
     /** Schedules one attempt. Further calls before the next tick have no effect. */
@@ -27,7 +27,7 @@ public final class TickRetry {
     /** Runs the attempt if it is scheduled. */
     public void tick() {
         if (scheduled.compareAndSet(true, false)) {
-            attempt.run();
+            action.run();
         }
     }
 }

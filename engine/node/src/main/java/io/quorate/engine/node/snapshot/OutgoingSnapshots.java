@@ -21,36 +21,36 @@ public final class OutgoingSnapshots {
     /** A view that Raft has not sent after this many ticks is closed. */
     private static final int MAX_AGE_TICKS = 10;
 
-    private final Supplier<ReadView> views;
+    private final Supplier<ReadView> viewSupplier;
     private final SnapshotFormat format;
-    private final Deque<PendingView> pending = new ArrayDeque<>();
+    private final Deque<PendingView> pendingViews = new ArrayDeque<>();
 
     /**
      * Creates an empty set of snapshots.
      *
-     * @param views opens a read view of the state
+     * @param viewSupplier opens a read view of the state
      */
-    public OutgoingSnapshots(Supplier<ReadView> views, SnapshotFormat format) {
+    public OutgoingSnapshots(Supplier<ReadView> viewSupplier, SnapshotFormat format) {
         this.format = format;
-        this.views = views;
+        this.viewSupplier = viewSupplier;
     }
 
     /** Creates a snapshot of the current state. */
     public Snapshot create() throws SnapshotPendingException {
-        ReadView view = views.get();
+        ReadView view = viewSupplier.get();
         LogPosition position = view.applied();
         if (position.index() == 0) {
             view.close();
             throw new SnapshotPendingException();
         }
-        pending.add(new PendingView(view));
+        pendingViews.add(new PendingView(view));
         return new Snapshot(
                 position.index(), position.term(), ConfStates.of(view), format.data(view));
     }
 
     /** Removes and returns the view of the snapshot at an index. The caller closes it. */
     public ReadView removeView(long index) {
-        for (Iterator<PendingView> iterator = pending.iterator(); iterator.hasNext(); ) {
+        for (Iterator<PendingView> iterator = pendingViews.iterator(); iterator.hasNext(); ) {
             ReadView view = iterator.next().view;
             if (view.applied().index() == index) {
                 iterator.remove();
@@ -61,23 +61,23 @@ public final class OutgoingSnapshots {
     }
 
     public void tick() {
-        for (Iterator<PendingView> iterator = pending.iterator(); iterator.hasNext(); ) {
-            PendingView next = iterator.next();
-            if (++next.age > MAX_AGE_TICKS) {
-                next.view.close();
+        for (Iterator<PendingView> iterator = pendingViews.iterator(); iterator.hasNext(); ) {
+            PendingView pendingView = iterator.next();
+            if (++pendingView.ageTicks > MAX_AGE_TICKS) {
+                pendingView.view.close();
                 iterator.remove();
             }
         }
     }
 
     public void close() {
-        pending.forEach(each -> each.view.close());
-        pending.clear();
+        pendingViews.forEach(pendingView -> pendingView.view.close());
+        pendingViews.clear();
     }
 
     private static final class PendingView {
         private final ReadView view;
-        private int age;
+        private int ageTicks;
 
         private PendingView(ReadView view) {
             this.view = view;

@@ -50,19 +50,19 @@ public final class SnapshotStreamCodec {
     /** Writes all records of a view. */
     public static void write(ReadView view, OutputStream target) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target, BUFFER_BYTES));
-        long records = 0;
+        long recordCount = 0;
         for (Keyspace keyspace : Keyspaces.ALL) {
             try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
                 while (cursor.next()) {
                     out.writeByte(keyspace.id());
                     write(out, cursor.key());
                     write(out, cursor.value());
-                    records++;
+                    recordCount++;
                 }
             }
         }
         out.writeByte(END);
-        out.writeLong(records);
+        out.writeLong(recordCount);
         out.flush();
     }
 
@@ -78,7 +78,7 @@ public final class SnapshotStreamCodec {
      */
     public static void read(InputStream source, SnapshotInstaller installer) throws IOException {
         DataInputStream in = new DataInputStream(new BufferedInputStream(source, BUFFER_BYTES));
-        long records = 0;
+        long recordCount = 0;
         for (int id = in.readUnsignedByte(); id != END; id = in.readUnsignedByte()) {
             Keyspace keyspace = BY_ID.get(id);
             if (keyspace == null) {
@@ -91,15 +91,15 @@ public final class SnapshotStreamCodec {
             }
             byte[] key = readField(in);
             put(installer, keyspace, key, readField(in));
-            records++;
+            recordCount++;
         }
         long expectedRecords = in.readLong();
-        if (expectedRecords != records || in.read() >= 0) {
+        if (expectedRecords != recordCount || in.read() >= 0) {
             throw new IOException(
                     "snapshot record count mismatch: expected "
                             + expectedRecords
                             + ", received "
-                            + records);
+                            + recordCount);
         }
     }
 

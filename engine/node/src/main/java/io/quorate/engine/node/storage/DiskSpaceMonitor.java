@@ -27,8 +27,8 @@ public final class DiskSpaceMonitor {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     /**
-     * Retry interval, one second by default. A write to a full disk can be slow to fail and blocks
-     * other work meanwhile.
+     * The retry interval in ticks, which is one second by default. A write to a full disk can be
+     * slow to fail and blocks other work meanwhile.
      */
     public static final int RETRY_TICKS = 10;
 
@@ -39,7 +39,7 @@ public final class DiskSpaceMonitor {
     private final Set<Component> fullComponents = EnumSet.noneOf(Component.class);
     private volatile boolean rejectingWrites;
     private volatile boolean alarmPending;
-    private CompletableFuture<?> attempt = CompletableFuture.completedFuture(null);
+    private CompletableFuture<?> alarmProposal = CompletableFuture.completedFuture(null);
     private int ticksWhileFull;
 
     /** The component whose write failed. */
@@ -98,7 +98,8 @@ public final class DiskSpaceMonitor {
 
     /** Reports that all failed writes of a component have now succeeded. */
     public void onSpaceAvailable(Component component) {
-        // The snapshot may postdate both the alarm and its disarming.
+        // The snapshot may already include both the alarm and its disarming, so do not raise the
+        // alarm again.
         if (component == Component.SNAPSHOT && !rejectingWrites) {
             alarmPending = false;
         }
@@ -131,11 +132,11 @@ public final class DiskSpaceMonitor {
      * replicated yet.
      */
     public List<Alarm> alarms() {
-        List<Alarm> all = activeAlarms.get();
-        if (!rejectingWrites || all.contains(alarm)) {
-            return all;
+        List<Alarm> currentAlarms = activeAlarms.get();
+        if (!rejectingWrites || currentAlarms.contains(alarm)) {
+            return currentAlarms;
         }
-        return Stream.concat(Stream.of(alarm), all.stream()).toList();
+        return Stream.concat(Stream.of(alarm), currentAlarms.stream()).toList();
     }
 
     /**
@@ -156,8 +157,8 @@ public final class DiskSpaceMonitor {
         // here.
         if (activeAlarms.get().contains(alarm)) {
             alarmPending = false;
-        } else if (attempt.isDone()) {
-            attempt = proposeAlarm.apply(alarm).thenRun(() -> alarmPending = false);
+        } else if (alarmProposal.isDone()) {
+            alarmProposal = proposeAlarm.apply(alarm).thenRun(() -> alarmPending = false);
         }
     }
 }

@@ -15,25 +15,25 @@ final class EntryCache {
     private static final int INITIAL_SLOTS = 1024;
 
     private Entry[] slots = new Entry[INITIAL_SLOTS];
-    private long first = 1;
-    private long end = 1;
+    private long firstIndex = 1;
+    private long endIndex = 1;
 
     /** Appends entries, replacing cached entries from the first new index onward. */
     void append(List<Entry> entries) {
         long start = entries.getFirst().index();
-        if (start < first || start > end) {
+        if (start < firstIndex || start > endIndex) {
             clear(start);
         }
-        for (long index = start; index < end; index++) {
+        for (long index = start; index < endIndex; index++) {
             slots[slot(index)] = null;
         }
-        end = start;
+        endIndex = start;
         for (Entry entry : entries) {
-            if (end - first == slots.length) {
+            if (endIndex - firstIndex == slots.length) {
                 grow();
             }
-            slots[slot(end)] = entry;
-            end++;
+            slots[slot(endIndex)] = entry;
+            endIndex++;
         }
     }
 
@@ -44,13 +44,13 @@ final class EntryCache {
 
     /** Evicts the entries up to and including the index. */
     void evictThrough(long index) {
-        for (; first <= index && first < end; first++) {
-            slots[slot(first)] = null;
+        for (; firstIndex <= index && firstIndex < endIndex; firstIndex++) {
+            slots[slot(firstIndex)] = null;
         }
     }
 
     boolean contains(long index) {
-        return index >= first && index < end;
+        return index >= firstIndex && index < endIndex;
     }
 
     Entry get(long index) {
@@ -77,16 +77,16 @@ final class EntryCache {
 
     private void clear(long start) {
         Arrays.fill(slots, null);
-        first = start;
-        end = start;
+        firstIndex = start;
+        endIndex = start;
     }
 
     private void grow() {
-        Entry[] larger = new Entry[slots.length * 2];
-        for (long index = first; index < end; index++) {
-            larger[(int) (index & larger.length - 1)] = get(index);
+        Entry[] newSlots = new Entry[slots.length * 2];
+        for (long index = firstIndex; index < endIndex; index++) {
+            newSlots[(int) (index & newSlots.length - 1)] = get(index);
         }
-        slots = larger;
+        slots = newSlots;
     }
 
     private int slot(long index) {

@@ -37,17 +37,17 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class LogWriteQueue {
     private final RaftLogStorage storage;
-    private final DiskSpaceMonitor disk;
+    private final DiskSpaceMonitor diskMonitor;
     private final Runnable onCompletion;
     // Writes submitted to the log, oldest first, and writes not yet submitted.
-    private final Deque<Write> inFlight = new ArrayDeque<>();
-    private final Deque<Write> waiting = new ArrayDeque<>();
+    private final Deque<Write> inFlightWrites = new ArrayDeque<>();
+    private final Deque<Write> waitingWrites = new ArrayDeque<>();
     private int writesWithEntries;
     private long lastIndex;
     // Set from a failed write until all failed and waiting writes are durable.
     private boolean diskFull;
     // No write is submitted while this is positive.
-    private int ticksToRetry;
+    private int ticksUntilRetry;
 
     /**
      * Creates an empty queue.
@@ -55,9 +55,10 @@ public final class LogWriteQueue {
      * @param onCompletion called on any thread when a write completes, so that {@link
      *     #pollCompleted} should be called
      */
-    public LogWriteQueue(RaftLogStorage storage, DiskSpaceMonitor disk, Runnable onCompletion) {
+    public LogWriteQueue(
+            RaftLogStorage storage, DiskSpaceMonitor diskMonitor, Runnable onCompletion) {
         this.storage = storage;
-        this.disk = disk;
+        this.diskMonitor = diskMonitor;
         this.onCompletion = onCompletion;
     }
 
@@ -98,22 +99,24 @@ public final class LogWriteQueue {
     }
 
     private void add(Write write) {
-        waiting.add(write);
+        waitingWrites.add(write);
         submitWaiting();
     }
 
     private void submitWaiting() {
-        while (!waiting.isEmpty() && ticksToRetry == 0 && canSubmit(waiting.peek())) {
-            submit(waiting.remove());
+        while (!waitingWrites.isEmpty()
+                && ticksUntilRetry == 0
+                && canSubmit(waitingWrites.peek())) {
+            submit(waitingWrites.remove());
         }
     }
 
     private boolean canSubmit(Write write) {
-        if (inFlight.isEmpty()) {
+        if (inFlightWrites.isEmpty()) {
             return true;
         }
-        boolean exclusive = inFlight.peek().truncates || truncatesLog(write);
-        return !exclusive && !inFlight.getLast().durable.isCompletedExceptionally();
+        boolean exclusive = inFlightWrites.peek().truncates || truncatesLog(write);
+        return !exclusive && !inFlightWrites.getLast().durable.isCompletedExceptionally();
     }
 
     private boolean truncatesLog(Write write) {
@@ -121,8 +124,8 @@ public final class LogWriteQueue {
     }
 
     private void submit(Write write) {
-        boolean first = inFlight.isEmpty();
-        inFlight.add(write);
+        boolean first = inFlightWrites.isEmpty();
+        inFlightWrites.add(write);
         write.truncates = truncatesLog(write);
         try {
             write.durable = storage.append(write.entries, first ? write.commit : 0);
@@ -140,46 +143,46 @@ public final class LogWriteQueue {
      * Removes the oldest write if it is durable and returns its messages; otherwise returns null.
      */
     public @Nullable List<Message> pollCompleted() {
-        Write first = inFlight.peek();
-        if (first == null || !first.durable.isDone()) {
+        Write oldestWrite = inFlightWrites.peek();
+        if (oldestWrite == null || !oldestWrite.durable.isDone()) {
             return null;
         }
-        if (first.durable.isCompletedExceptionally()
-                && first.durable.exceptionNow()
+        if (oldestWrite.durable.isCompletedExceptionally()
+                && oldestWrite.durable.exceptionNow()
                         instanceof StorageException.NoSpaceException noSpace) {
             onNoSpace(noSpace);
             return null;
         }
-        first.durable.join();
-        inFlight.remove();
-        writesWithEntries -= first.entries.isEmpty() ? 0 : 1;
+        oldestWrite.durable.join();
+        inFlightWrites.remove();
+        writesWithEntries -= oldestWrite.entries.isEmpty() ? 0 : 1;
         submitWaiting();
         if (diskFull && isEmpty()) {
             diskFull = false;
-            disk.onSpaceAvailable(DiskSpaceMonitor.Component.LOG);
+            diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.LOG);
         }
-        return first.responses;
+        return oldestWrite.responses;
     }
 
     /** Requeues all writes in flight: they were rolled back too, or must follow the failed one. */
     private void onNoSpace(StorageException.NoSpaceException cause) {
-        inFlight.reversed().forEach(waiting::addFirst);
-        inFlight.clear();
+        inFlightWrites.reversed().forEach(waitingWrites::addFirst);
+        inFlightWrites.clear();
         storage.onRollback();
         diskFull = true;
-        ticksToRetry = DiskSpaceMonitor.RETRY_TICKS;
-        disk.onNoSpace(DiskSpaceMonitor.Component.LOG, cause);
+        ticksUntilRetry = DiskSpaceMonitor.RETRY_TICKS;
+        diskMonitor.onNoSpace(DiskSpaceMonitor.Component.LOG, cause);
     }
 
     public void tick() {
-        if (ticksToRetry > 0) {
-            ticksToRetry--;
+        if (ticksUntilRetry > 0) {
+            ticksUntilRetry--;
             submitWaiting();
         }
     }
 
     public boolean isEmpty() {
-        return inFlight.isEmpty() && waiting.isEmpty();
+        return inFlightWrites.isEmpty() && waitingWrites.isEmpty();
     }
 
     /** Returns whether any queued write contains entries. */

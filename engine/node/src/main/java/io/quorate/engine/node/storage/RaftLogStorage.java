@@ -30,7 +30,8 @@ import java.util.function.LongConsumer;
  */
 public final class RaftLogStorage implements LogStorage {
     private static final EntryType[] TYPES = EntryType.values();
-    private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+    private static final CompletableFuture<Void> COMPLETED =
+            CompletableFuture.completedFuture(null);
 
     /** Size of an entry's index, term and type. */
     private static final int ENTRY_OVERHEAD_BYTES = Long.BYTES + Long.BYTES + Byte.BYTES;
@@ -75,17 +76,17 @@ public final class RaftLogStorage implements LogStorage {
     }
 
     /**
-     * Raises a stored commit index to the second to last membership change in the log.
+     * Raises a stored commit index to the second-to-last membership change in the log.
      *
      * <p>A leader appends a membership change only after the previous one is committed (Raft
-     * dissertation, section 4.1), so all but the last one in a log are. The stored commit index can
-     * lag behind that. A member that trusted it would campaign with a configuration that is two
-     * changes old, whose majority need not overlap the current one.
+     * dissertation, section 4.1), so every change in a log except the last is committed. The stored
+     * commit index can lag behind that. A member that trusted it would campaign with a
+     * configuration that is two changes old, whose majority need not overlap the current one.
      */
-    private static long inferCommit(RaftLog log, long stored) {
-        long commit = stored;
-        long lastChange = stored;
-        for (long next = Math.max(stored, log.baseIndex()) + 1; next <= log.lastIndex(); ) {
+    private static long inferCommit(RaftLog log, long storedCommit) {
+        long commit = storedCommit;
+        long lastChange = storedCommit;
+        for (long next = Math.max(storedCommit, log.baseIndex()) + 1; next <= log.lastIndex(); ) {
             for (LogEntry entry : log.read(next, log.lastIndex() + 1, SCAN_BYTES)) {
                 if (TYPES[entry.type()] != EntryType.NORMAL) {
                     commit = lastChange;
@@ -121,7 +122,7 @@ public final class RaftLogStorage implements LogStorage {
      */
     CompletableFuture<Void> append(List<Entry> entries, long commitOrZero) {
         boolean mustWrite = !entries.isEmpty() || termOrVoteChanged();
-        return mustWrite ? write(entries, Math.max(commitOrZero, applied())) : DONE;
+        return mustWrite ? write(entries, Math.max(commitOrZero, applied())) : COMPLETED;
     }
 
     private boolean termOrVoteChanged() {
@@ -130,7 +131,10 @@ public final class RaftLogStorage implements LogStorage {
                 || latest.vote() != written.vote();
     }
 
-    /** Must not be called while {@link #termOrVoteChanged} is true. */
+    /**
+     * Returns the commit index last written. Must not be called while {@link #termOrVoteChanged} is
+     * true.
+     */
     private long writtenCommit() {
         return requireNonNull(written).commit();
     }

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 /** Fuzz targets for the messages, log entries and snapshots that peers send. */
 class CodecFuzzTest {
     private static final byte[] KEY = {'k'};
-    private static final byte[] NONE = {};
+    private static final byte[] EMPTY = {};
 
     @FuzzTarget(rejects = IllegalArgumentException.class, saveGenerated = false)
     void message(byte[] input) {
@@ -51,8 +51,8 @@ class CodecFuzzTest {
     }
 
     static List<byte[]> messageSeeds() {
-        var entry = new Entry(2, 4, EntryType.NORMAL, NONE);
-        var snapshot = new Snapshot(9, 2, ConfState.ofVoters(List.of(1L, 2L)), NONE);
+        var entry = new Entry(2, 4, EntryType.NORMAL, EMPTY);
+        var snapshot = new Snapshot(9, 2, ConfState.ofVoters(List.of(1L, 2L)), EMPTY);
         return List.of(
                 encode(MessageType.APP, List.of(entry), null),
                 encode(MessageType.SNAP, List.of(), snapshot));
@@ -75,20 +75,22 @@ class CodecFuzzTest {
         CommandCodec.requestId(input);
         CommandCodec.Request request = CommandCodec.decode(input);
         if (!request.hasEffect()) return;
-        byte[] encoded = CommandCodec.encode(1, request.command(), request.caller());
+        byte[] encoded = CommandCodec.encode(1, request.decodeCommand(), request.caller());
         CommandCodec.Request decoded = assertDoesNotThrow(() -> CommandCodec.decode(encoded));
-        assertArrayEquals(encoded, CommandCodec.encode(1, decoded.command(), decoded.caller()));
+        assertArrayEquals(
+                encoded, CommandCodec.encode(1, decoded.decodeCommand(), decoded.caller()));
     }
 
     static List<byte[]> commandSeeds() {
         var put = new Command.Put(KEY, KEY, 7, true, false, false);
         var compare =
-                new Command.Compare(KEY, NONE, Command.Target.MOD, Command.Relation.LESS, 5, NONE);
+                new Command.Compare(
+                        KEY, EMPTY, Command.Target.MOD, Command.Relation.LESS, 5, EMPTY);
         var range = new Command.RangeOp(RangeQuery.single(KEY));
         var inner = new Command.Txn(List.of(), List.of(range), List.of());
         return Stream.<Command>of(
                         put,
-                        new Command.DeleteRange(KEY, NONE, true),
+                        new Command.DeleteRange(KEY, EMPTY, true),
                         new Command.Txn(
                                 List.of(compare),
                                 List.of(new Command.PutOp(put)),
@@ -100,7 +102,7 @@ class CodecFuzzTest {
                         new Command.V2Write(new V2Command.Set("/1/a", "b", false, 0, false, 1)),
                         new AuthCommand.UserAdd("alice", "", true),
                         new AuthCommand.RoleGrantPermission(
-                                "reader", Optional.of(new Permission(0, KEY, NONE))))
+                                "reader", Optional.of(new Permission(0, KEY, EMPTY))))
                 .map(command -> CommandCodec.encode(1, command, new Caller("root", 2)))
                 .toList();
     }
@@ -108,24 +110,24 @@ class CodecFuzzTest {
     @FuzzTarget(rejects = IOException.class)
     void snapshotStream(byte[] input) throws IOException {
         try (StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
-                SnapshotInstaller install = store.beginInstall(new LogPosition(1, 1))) {
-            SnapshotStreamCodec.read(new ByteArrayInputStream(input), install);
-            install.commit();
-            assertArrayEquals(input, stream(store));
+                SnapshotInstaller installer = store.beginInstall(new LogPosition(1, 1))) {
+            SnapshotStreamCodec.read(new ByteArrayInputStream(input), installer);
+            installer.commit();
+            assertArrayEquals(input, encodeSnapshot(store));
         }
     }
 
     static List<byte[]> snapshotStreamSeeds() throws IOException {
         try (StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
-                SnapshotInstaller install = store.beginInstall(new LogPosition(1, 1))) {
-            install.put(Keyspaces.KEY, KEY, KEY);
-            install.put(Keyspaces.V2_NODES, KEY, NONE);
-            install.commit();
-            return List.of(stream(store));
+                SnapshotInstaller installer = store.beginInstall(new LogPosition(1, 1))) {
+            installer.put(Keyspaces.KEY, KEY, KEY);
+            installer.put(Keyspaces.V2_NODES, KEY, EMPTY);
+            installer.commit();
+            return List.of(encodeSnapshot(store));
         }
     }
 
-    private static byte[] stream(StateStore store) throws IOException {
+    private static byte[] encodeSnapshot(StateStore store) throws IOException {
         var out = new ByteArrayOutputStream();
         try (ReadView view = store.view()) {
             SnapshotStreamCodec.write(view, out);

@@ -31,7 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 
-/** Reproduce a failure with {@code -Dcodec.seed=N}. */
+/** Round-trip tests with random commands. Reproduce a failure with {@code -Dcodec.seed=N}. */
 class CommandCodecTest {
     private final long seed = Long.getLong("codec.seed", new Random().nextLong());
     private final Random random = new Random(seed);
@@ -39,9 +39,9 @@ class CommandCodecTest {
     @Test
     void randomCommandsRoundTrip() throws Exception {
         for (int i = 0; i < 5_000; i++) {
-            Command command = command();
+            Command command = randomCommand();
             long id = random.nextLong();
-            Caller caller = caller();
+            Caller caller = randomCaller();
             byte[] data = CommandCodec.encode(id, command, caller);
             assertEquals(id, CommandCodec.requestId(data), () -> "seed " + seed);
             CommandCodec.Request decoded = CommandCodec.decode(data);
@@ -71,7 +71,7 @@ class CommandCodecTest {
         RequestValidator.check(txn, RequestValidator.MAX_TXN_OPS);
         byte[] data = CommandCodec.encode(7, txn, Caller.ANONYMOUS);
 
-        Command decoded = CommandCodec.decode(data).command();
+        Command decoded = CommandCodec.decode(data).decodeCommand();
 
         assertArrayEquals(data, CommandCodec.encode(7, decoded, Caller.ANONYMOUS));
     }
@@ -104,11 +104,11 @@ class CommandCodecTest {
                 () -> CommandCodec.encode(1, add, Caller.ANONYMOUS));
     }
 
-    private Command command() {
+    private Command randomCommand() {
         return switch (random.nextInt(14)) {
-            case 0 -> put();
-            case 1 -> delete();
-            case 2 -> txn(2);
+            case 0 -> randomPut();
+            case 1 -> randomDeleteRange();
+            case 2 -> randomTxn(2);
             case 3 -> new Command.Compact(random.nextLong(), random.nextBoolean());
             case 4 ->
                     new Command.MemberAttributes(
@@ -123,17 +123,17 @@ class CommandCodecTest {
             case 8 -> new Command.RaiseAlarm(new Alarm(random.nextLong(), random.nextInt(9)));
             case 9 -> new Command.ClearAlarm(new Alarm(random.nextLong(), random.nextInt(9)));
             case 10 -> new Command.Downgrade(new DowngradeInfo(random.nextBoolean(), "3.6.0"));
-            case 11 -> authCommand();
-            case 12 -> new Command.V2Write(treeCommand());
+            case 11 -> randomAuthCommand();
+            case 12 -> new Command.V2Write(randomV2Command());
             default -> new Command.ClusterVersion("3.7.0");
         };
     }
 
-    private Caller caller() {
+    private Caller randomCaller() {
         return random.nextBoolean() ? Caller.ANONYMOUS : new Caller("usér", random.nextLong());
     }
 
-    private AuthCommand authCommand() {
+    private AuthCommand randomAuthCommand() {
         return switch (random.nextInt(17)) {
             case 0 -> new AuthCommand.Enable();
             case 1 -> new AuthCommand.Disable();
@@ -154,14 +154,17 @@ class CommandCodecTest {
                             random.nextBoolean()
                                     ? Optional.empty()
                                     : Optional.of(
-                                            new Permission(random.nextInt(5), bytes(), bytes())));
-            case 14 -> new AuthCommand.RoleRevokePermission("r", bytes(), bytes());
+                                            new Permission(
+                                                    random.nextInt(5),
+                                                    randomBytes(),
+                                                    randomBytes())));
+            case 14 -> new AuthCommand.RoleRevokePermission("r", randomBytes(), randomBytes());
             case 15 -> new AuthCommand.RoleGet("r");
             default -> new AuthCommand.RoleList();
         };
     }
 
-    private V2Command treeCommand() {
+    private V2Command randomV2Command() {
         long time = random.nextLong();
         long expires = random.nextLong();
         var expected = new V2Command.Precondition("v", random.nextLong());
@@ -177,59 +180,59 @@ class CommandCodecTest {
         };
     }
 
-    private Command.Put put() {
+    private Command.Put randomPut() {
         return new Command.Put(
-                bytes(),
-                bytes(),
+                randomBytes(),
+                randomBytes(),
                 random.nextLong(),
                 random.nextBoolean(),
                 random.nextBoolean(),
                 random.nextBoolean());
     }
 
-    private Command.DeleteRange delete() {
-        return new Command.DeleteRange(bytes(), bytes(), random.nextBoolean());
+    private Command.DeleteRange randomDeleteRange() {
+        return new Command.DeleteRange(randomBytes(), randomBytes(), random.nextBoolean());
     }
 
-    private Command.Txn txn(int depth) {
+    private Command.Txn randomTxn(int depth) {
         List<Command.Compare> compares = new ArrayList<>();
         for (int i = random.nextInt(4); i > 0; i--) {
-            compares.add(compare());
+            compares.add(randomCompare());
         }
-        return new Command.Txn(compares, ops(depth), ops(depth));
+        return new Command.Txn(compares, randomOps(depth), randomOps(depth));
     }
 
-    private Command.Compare compare() {
+    private Command.Compare randomCompare() {
         Command.Target target = randomElement(Command.Target.values());
         boolean byValue = target == Command.Target.VALUE;
         return new Command.Compare(
-                bytes(),
-                bytes(),
+                randomBytes(),
+                randomBytes(),
                 target,
                 randomElement(Command.Relation.values()),
                 byValue ? 0 : random.nextLong(),
-                byValue ? bytes() : new byte[0]);
+                byValue ? randomBytes() : new byte[0]);
     }
 
-    private List<Command.Op> ops(int depth) {
+    private List<Command.Op> randomOps(int depth) {
         List<Command.Op> ops = new ArrayList<>();
         for (int i = random.nextInt(4); i > 0; i--) {
             ops.add(
                     switch (random.nextInt(depth == 0 ? 4 : 5)) {
-                        case 0 -> new Command.PutOp(put());
-                        case 1 -> new Command.DeleteRangeOp(delete());
-                        case 2 -> new Command.RangeOp(range());
+                        case 0 -> new Command.PutOp(randomPut());
+                        case 1 -> new Command.DeleteRangeOp(randomDeleteRange());
+                        case 2 -> new Command.RangeOp(randomRangeQuery());
                         case 3 -> new Command.EmptyOp();
-                        default -> new Command.TxnOp(txn(depth - 1));
+                        default -> new Command.TxnOp(randomTxn(depth - 1));
                     });
         }
         return ops;
     }
 
-    private RangeQuery range() {
+    private RangeQuery randomRangeQuery() {
         return new RangeQuery(
-                bytes(),
-                bytes(),
+                randomBytes(),
+                randomBytes(),
                 random.nextLong(),
                 random.nextLong(),
                 randomElement(RangeQuery.Order.values()),
@@ -242,7 +245,7 @@ class CommandCodecTest {
                 random.nextLong());
     }
 
-    private byte[] bytes() {
+    private byte[] randomBytes() {
         byte[] bytes = new byte[random.nextInt(20)];
         random.nextBytes(bytes);
         return bytes;

@@ -27,7 +27,7 @@ final class RaftMessageCodecTest {
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         for (int i = 0; i < 2000; i++) {
-            Message message = message(random);
+            Message message = randomMessage(random);
             byte[] bytes = RaftMessageCodec.encode(message);
             Message decoded = RaftMessageCodec.decode(bytes);
             assertEquals(message.type(), decoded.type());
@@ -98,54 +98,59 @@ final class RaftMessageCodecTest {
         return HexFormat.of().parseHex(digits.replace(" ", ""));
     }
 
-    private static Message message(Random random) {
+    private static Message randomMessage(Random random) {
         List<Entry> entries = new ArrayList<>();
         for (int i = random.nextInt(4); i > 0; i--) {
             EntryType type = EntryType.values()[random.nextInt(3)];
-            entries.add(new Entry(number(random), number(random), type, bytes(random, 3000)));
+            entries.add(
+                    new Entry(
+                            randomLong(random),
+                            randomLong(random),
+                            type,
+                            randomBytes(random, 3000)));
         }
         Snapshot snapshot =
                 random.nextBoolean()
                         ? null
                         : new Snapshot(
-                                number(random) | 1,
-                                number(random),
+                                randomLong(random) | 1,
+                                randomLong(random),
                                 new ConfState(
-                                        ids(random),
-                                        ids(random),
-                                        ids(random),
-                                        ids(random),
+                                        randomIds(random),
+                                        randomIds(random),
+                                        randomIds(random),
+                                        randomIds(random),
                                         random.nextBoolean()),
-                                bytes(random, 50));
+                                randomBytes(random, 50));
         MessageType[] types = MessageType.values();
         return new Message(
                 types[random.nextInt(types.length)],
                 random.nextLong(),
                 random.nextLong(),
-                number(random),
-                number(random),
-                number(random),
+                randomLong(random),
+                randomLong(random),
+                randomLong(random),
                 entries,
-                number(random),
+                randomLong(random),
                 random.nextLong(),
                 snapshot,
                 random.nextBoolean(),
-                number(random),
-                bytes(random, 20),
+                randomLong(random),
+                randomBytes(random, 20),
                 List.of());
     }
 
-    private static long number(Random random) {
+    private static long randomLong(Random random) {
         return random.nextLong() >>> random.nextInt(64);
     }
 
-    private static byte[] bytes(Random random, int max) {
+    private static byte[] randomBytes(Random random, int max) {
         byte[] bytes = new byte[random.nextInt(max)];
         random.nextBytes(bytes);
         return bytes;
     }
 
-    private static List<Long> ids(Random random) {
+    private static List<Long> randomIds(Random random) {
         return random.longs(random.nextInt(4)).boxed().toList();
     }
 }

@@ -37,14 +37,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
 
-/** A follower's lease requests to scripted leaders, over real sockets. */
+/** Tests how a follower forwards lease requests to fake leaders, over real sockets. */
 @Timeout(60)
 class LeaseForwardingTest {
     /** Longer than the test, so that no test passes because of a timeout. */
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    private final PeerHttpClient renewals = new PeerHttpClient(TIMEOUT, Optional.empty());
-    private final PeerHttpClient queries = new PeerHttpClient(TIMEOUT, Optional.empty());
+    private final PeerHttpClient renewalClient = new PeerHttpClient(TIMEOUT, Optional.empty());
+    private final PeerHttpClient queryClient = new PeerHttpClient(TIMEOUT, Optional.empty());
     private final List<ServerSocket> listeners = new ArrayList<>();
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicInteger requests = new AtomicInteger();
@@ -57,8 +57,8 @@ class LeaseForwardingTest {
                             () -> false,
                             () -> Optional.ofNullable(leader),
                             () -> CompletableFuture.completedFuture(null)),
-                    renewals,
-                    queries,
+                    renewalClient,
+                    queryClient,
                     Workers.threads(),
                     now::get,
                     TIMEOUT.toNanos(),
@@ -73,8 +73,8 @@ class LeaseForwardingTest {
     @AfterEach
     void close() throws IOException {
         follower.stop();
-        renewals.close();
-        queries.close();
+        renewalClient.close();
+        queryClient.close();
         for (ServerSocket listener : listeners) listener.close();
     }
 
@@ -86,7 +86,7 @@ class LeaseForwardingTest {
                         1,
                         serve((path, body) -> {
                             queued.await();
-                            return batch(body, id -> id + 1);
+                            return batchReply(body, id -> id + 1);
                         }));
         var ttls = LongStream.range(0, 10_000).mapToObj(follower::renew).toList();
         queued.countDown();
@@ -128,7 +128,7 @@ class LeaseForwardingTest {
                             resumed.await();
                             return notFound("");
                         }));
-        var time = follower.timeToLive(7);
+        var timeToLiveFuture = follower.timeToLive(7);
         var ttl = follower.renew(7);
         arrived.await();
 
@@ -142,10 +142,10 @@ class LeaseForwardingTest {
                                                 200,
                                                 LeaseMessageCodec.encodeTimeToLiveResponse(
                                                         timeToLive, List.of()))
-                                        : batch(body, id -> 10)));
+                                        : batchReply(body, id -> 10)));
 
         assertEquals(10, await(ttl));
-        assertEquals(Optional.of(timeToLive), await(time));
+        assertEquals(Optional.of(timeToLive), await(timeToLiveFuture));
         resumed.countDown();
     }
 
@@ -156,26 +156,26 @@ class LeaseForwardingTest {
                 member(
                         1,
                         serve((path, body) ->
-                                batch(body, id -> id == 8 ? 10 : revoked.get() ? 0 : -1)));
-        var expired = follower.renew(7);
+                                batchReply(body, id -> id == 8 ? 10 : revoked.get() ? 0 : -1)));
+        var expiredLeaseRenewal = follower.renew(7);
         assertEquals(10, await(follower.renew(8)));
-        assertFalse(expired.isDone());
+        assertFalse(expiredLeaseRenewal.isDone());
         revoked.set(true);
-        assertEquals(0, await(expired));
+        assertEquals(0, await(expiredLeaseRenewal));
     }
 
     @Test
     void unusablePeerUrlsAreSkippedAndTheWorkingOneIsRemembered() throws IOException {
-        AtomicInteger broken = new AtomicInteger();
-        String closing =
+        AtomicInteger failedRequests = new AtomicInteger();
+        String closingUrl =
                 serve((path, body) -> {
-                    broken.incrementAndGet();
+                    failedRequests.incrementAndGet();
                     throw new InterruptedException();
                 });
-        String working = serve((path, body) -> batch(body, id -> 10));
-        leader = member(1, "127.0.0.1:9", "http://127.0.0.1:1", closing, working);
+        String workingUrl = serve((path, body) -> batchReply(body, id -> 10));
+        leader = member(1, "127.0.0.1:9", "http://127.0.0.1:1", closingUrl, workingUrl);
         for (int i = 0; i < 5; i++) assertEquals(10, await(follower.renew(7)));
-        assertEquals(1, broken.get());
+        assertEquals(1, failedRequests.get());
     }
 
     @Test
@@ -201,7 +201,7 @@ class LeaseForwardingTest {
         return new Member(id, "m" + id, List.of(urls), List.of(), false);
     }
 
-    private static Reply batch(byte[] request, LongUnaryOperator ttl) {
+    private static Reply batchReply(byte[] request, LongUnaryOperator ttl) {
         long[] ttls =
                 Arrays.stream(LeaseMessageCodec.decodeBatchRequest(request)).map(ttl).toArray();
         return new Reply(200, LeaseMessageCodec.encodeBatch(ttls));

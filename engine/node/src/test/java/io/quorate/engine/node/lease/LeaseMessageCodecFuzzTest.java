@@ -39,18 +39,18 @@ class LeaseMessageCodecFuzzTest {
 
     static List<byte[]> messageSeeds() {
         return List.of(
-                typed(0, LeaseMessageCodec.encodeRenewRequest(7)),
-                typed(1, LeaseMessageCodec.encodeRenewResponse(7, 60)),
-                typed(2, LeaseMessageCodec.encodeTimeToLiveRequest(7)),
-                typed(
+                withTypePrefix(0, LeaseMessageCodec.encodeRenewRequest(7)),
+                withTypePrefix(1, LeaseMessageCodec.encodeRenewResponse(7, 60)),
+                withTypePrefix(2, LeaseMessageCodec.encodeTimeToLiveRequest(7)),
+                withTypePrefix(
                         3,
                         LeaseMessageCodec.encodeTimeToLiveResponse(
                                 new LeaseTimeToLive(7, 60, 30), List.of(new byte[1]))),
-                typed(4, LeaseMessageCodec.encodeBatch(new long[] {7, 8})),
-                typed(5, LeaseMessageCodec.encodeBatch(new long[] {60, -1})));
+                withTypePrefix(4, LeaseMessageCodec.encodeBatch(new long[] {7, 8})),
+                withTypePrefix(5, LeaseMessageCodec.encodeBatch(new long[] {60, -1})));
     }
 
-    private static byte[] typed(int type, byte[] body) {
+    private static byte[] withTypePrefix(int type, byte[] body) {
         return ByteBuffer.allocate(1 + body.length).put((byte) type).put(body).array();
     }
 }

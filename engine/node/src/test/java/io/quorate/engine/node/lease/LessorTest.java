@@ -68,16 +68,17 @@ class LessorTest {
         assertEquals(10, await(b.lessor.renew(7)));
         // The old leader resumes and finds the lease expired. It does not know that it was deposed.
         a.lessor.tick();
-        assertEquals(new Proposal(new Command.LeaseRevoke(7), 1), a.rejected());
+        assertEquals(new Proposal(new Command.LeaseRevoke(7), 1), a.takeRejectedProposal());
         assertTrue(b.state.lease(7).isPresent());
         assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 10)), await(b.lessor.timeToLive(7)));
-        // Before a renewal it asks for a quorum, which it does not get.
+        // Before it renews a lease, the old leader must confirm its leadership with a quorum, and
+        // it cannot.
         advanceClock(Duration.ofSeconds(1));
         CompletableFuture<Long> renewal = a.lessor.renew(7);
         assertFalse(renewal.isDone());
         a.lessor.demote();
         a.lessor.stop();
-        a.quorum.complete(null);
+        a.quorumConfirmation.complete(null);
         assertEquals(EtcdError.STOPPED, errorOf(renewal));
     }
 
@@ -98,17 +99,17 @@ class LessorTest {
     void renewalOnFollowerWaitsForLeadershipOrTimesOut() throws Exception {
         elect(a);
         grant(7, 10);
-        CompletableFuture<Long> early = b.lessor.renew(7);
+        CompletableFuture<Long> earlyRenewal = b.lessor.renew(7);
         CompletableFuture<Optional<LeaseTimeToLive>> query = b.lessor.timeToLive(7);
-        assertFalse(early.isDone());
+        assertFalse(earlyRenewal.isDone());
         elect(b);
-        assertEquals(10, await(early));
+        assertEquals(10, await(earlyRenewal));
         assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 10)), await(query));
         a.lessor.demote();
-        CompletableFuture<Long> late = a.lessor.renew(7);
+        CompletableFuture<Long> lateRenewal = a.lessor.renew(7);
         advanceClock(Duration.ofSeconds(8));
         a.lessor.tick();
-        assertEquals(EtcdError.TIMEOUT, errorOf(late));
+        assertEquals(EtcdError.TIMEOUT, errorOf(lateRenewal));
     }
 
     /** The grant may be committed but not yet applied. */
@@ -117,15 +118,15 @@ class LessorTest {
     void renewalOfUnknownLeaseWaitsForReadBarrier() {
         elect(a);
         a.lagging = true;
-        CompletableFuture<Long> early = a.lessor.renew(7);
-        CompletableFuture<Long> unknown = a.lessor.renew(8);
-        assertFalse(early.isDone());
+        CompletableFuture<Long> earlyRenewal = a.lessor.renew(7);
+        CompletableFuture<Long> unknownLeaseRenewal = a.lessor.renew(8);
+        assertFalse(earlyRenewal.isDone());
         grant(7, 10);
         assertEquals(10, await(a.lessor.renew(7)), "renewing a known lease needs no read barrier");
-        assertFalse(early.isDone());
-        a.quorum.complete(null);
-        assertEquals(10, await(early));
-        assertEquals(0, await(unknown));
+        assertFalse(earlyRenewal.isDone());
+        a.quorumConfirmation.complete(null);
+        assertEquals(10, await(earlyRenewal));
+        assertEquals(0, await(unknownLeaseRenewal));
     }
 
     @Test
@@ -138,7 +139,7 @@ class LessorTest {
         assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 11)), await(a.lessor.timeToLive(7)));
         advanceClock(Duration.ofSeconds(11));
         a.lessor.tick();
-        assertEquals(new Proposal(new Command.LeaseRevoke(7), 2), a.accepted());
+        assertEquals(new Proposal(new Command.LeaseRevoke(7), 2), a.takeAcceptedProposal());
         assertTrue(a.state.lease(7).isEmpty());
         assertTrue(b.state.lease(7).isEmpty());
     }
@@ -151,7 +152,7 @@ class LessorTest {
         a.injectedError = EtcdError.TOO_MANY_REQUESTS;
         advanceClock(Duration.ofSeconds(10));
         a.lessor.tick();
-        a.rejected();
+        a.takeRejectedProposal();
         // The renewal completes only after the revocation has been retried.
         advanceClock(Duration.ofSeconds(1));
         CompletableFuture<Long> renewal = a.lessor.renew(7);
@@ -175,7 +176,7 @@ class LessorTest {
 
     private void grant(long id, long ttl) {
         leader.propose(new Command.LeaseGrant(id, ttl), term).join();
-        leader.accepted.clear();
+        leader.acceptedProposals.clear();
     }
 
     private void advanceClock(Duration time) {
@@ -189,9 +190,9 @@ class LessorTest {
                 StateMachine.open(
                         new MemoryStorageProvider()
                                 .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
-        final LinkedBlockingQueue<Proposal> rejected = new LinkedBlockingQueue<>();
-        final LinkedBlockingQueue<Proposal> accepted = new LinkedBlockingQueue<>();
-        final CompletableFuture<Void> quorum = new CompletableFuture<>();
+        final LinkedBlockingQueue<Proposal> rejectedProposals = new LinkedBlockingQueue<>();
+        final LinkedBlockingQueue<Proposal> acceptedProposals = new LinkedBlockingQueue<>();
+        final CompletableFuture<Void> quorumConfirmation = new CompletableFuture<>();
         final CompletableFuture<Throwable> failure = new CompletableFuture<>();
         final Lessor lessor =
                 new Lessor(
@@ -208,10 +209,10 @@ class LessorTest {
         @Override
         public CompletableFuture<Result> propose(Command command, long proposalTerm) {
             synchronized (LessorTest.this) {
-                boolean leads = leader == this && term == proposalTerm;
-                EtcdError error = leads ? injectedError : EtcdError.NOT_LEADER;
+                boolean isLeader = leader == this && term == proposalTerm;
+                EtcdError error = isLeader ? injectedError : EtcdError.NOT_LEADER;
                 if (error != null) {
-                    rejected.add(new Proposal(command, proposalTerm));
+                    rejectedProposals.add(new Proposal(command, proposalTerm));
                     return CompletableFuture.failedFuture(error.exception());
                 }
                 index++;
@@ -222,28 +223,30 @@ class LessorTest {
                 } catch (EtcdException e) {
                     return CompletableFuture.failedFuture(e);
                 } finally {
-                    accepted.add(new Proposal(command, proposalTerm));
+                    acceptedProposals.add(new Proposal(command, proposalTerm));
                 }
             }
         }
 
         private Result apply(Command command) {
             Result result = state.apply(command, new LogPosition(index, term));
-            lessor.applied(command);
+            lessor.onApplied(command);
             return result;
         }
 
         @Override
         public CompletableFuture<Void> readBarrier() {
-            return leader == this && !lagging ? CompletableFuture.completedFuture(null) : quorum;
+            return leader == this && !lagging
+                    ? CompletableFuture.completedFuture(null)
+                    : quorumConfirmation;
         }
 
-        Proposal rejected() throws InterruptedException {
-            return rejected.poll(60, TimeUnit.SECONDS);
+        Proposal takeRejectedProposal() throws InterruptedException {
+            return rejectedProposals.poll(60, TimeUnit.SECONDS);
         }
 
-        Proposal accepted() throws InterruptedException {
-            return accepted.poll(60, TimeUnit.SECONDS);
+        Proposal takeAcceptedProposal() throws InterruptedException {
+            return acceptedProposals.poll(60, TimeUnit.SECONDS);
         }
 
         void stop() throws InterruptedException {

@@ -23,7 +23,7 @@ class AutoCompactorTest {
     private long revision = 1;
     private long tick;
     private boolean isLeader = true;
-    private CompletableFuture<Object> outcome = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Object> compactionResult = CompletableFuture.completedFuture(null);
 
     private final AutoCompactor.Host host =
             new AutoCompactor.Host(
@@ -31,7 +31,7 @@ class AutoCompactorTest {
                     () -> isLeader,
                     to -> {
                         compactions.add(tick + ":" + to);
-                        return outcome;
+                        return compactionResult;
                     });
 
     private AutoCompactor periodic(Duration period) {
@@ -39,7 +39,7 @@ class AutoCompactorTest {
     }
 
     /** At tick n the revision is n * 100 + 1. */
-    private void ticks(AutoCompactor compactor, int count) {
+    private void advanceTicks(AutoCompactor compactor, int count) {
         for (int i = 0; i < count; i++) {
             tick++;
             revision = tick * 100 + 1;
@@ -52,7 +52,7 @@ class AutoCompactorTest {
     void shortPeriodCompactsOncePerPeriod() {
         AutoCompactor compactor = periodic(Duration.ofMinutes(5));
         assertEquals(Duration.ofSeconds(30), compactor.interval());
-        ticks(compactor, 31);
+        advanceTicks(compactor, 31);
         assertEquals(List.of("10:1", "20:901", "30:1901"), compactions);
     }
 
@@ -61,7 +61,7 @@ class AutoCompactorTest {
     void longPeriodCompactsHourly() {
         AutoCompactor compactor = periodic(Duration.ofMinutes(100));
         assertEquals(Duration.ofMinutes(6), compactor.interval());
-        ticks(compactor, 40);
+        advanceTicks(compactor, 40);
         assertEquals(List.of("17:1", "27:1001", "37:2001"), compactions);
     }
 
@@ -69,10 +69,10 @@ class AutoCompactorTest {
     @Tag("SE-60")
     void failedCompactionIsRetriedAtNextTick() {
         AutoCompactor compactor = periodic(Duration.ofMinutes(5));
-        outcome = CompletableFuture.failedFuture(EtcdError.TIMEOUT.exception());
-        ticks(compactor, 11);
-        outcome = CompletableFuture.completedFuture(null);
-        ticks(compactor, 11);
+        compactionResult = CompletableFuture.failedFuture(EtcdError.TIMEOUT.exception());
+        advanceTicks(compactor, 11);
+        compactionResult = CompletableFuture.completedFuture(null);
+        advanceTicks(compactor, 11);
         assertEquals(List.of("10:1", "11:1", "12:101", "22:1101"), compactions);
     }
 
@@ -90,18 +90,18 @@ class AutoCompactorTest {
     @Tag("SE-64")
     void alreadyCompactedCountsAsSuccess() {
         AutoCompactor compactor = periodic(Duration.ofMinutes(5));
-        outcome = CompletableFuture.failedFuture(EtcdError.COMPACTED.exception());
-        ticks(compactor, 19);
+        compactionResult = CompletableFuture.failedFuture(EtcdError.COMPACTED.exception());
+        advanceTicks(compactor, 19);
         assertEquals(List.of("10:1"), compactions);
     }
 
     @Test
     void compactionsDoNotOverlap() {
         AutoCompactor compactor = periodic(Duration.ofMinutes(5));
-        outcome = new CompletableFuture<>();
-        ticks(compactor, 14);
-        outcome.complete(null);
-        ticks(compactor, 10);
+        compactionResult = new CompletableFuture<>();
+        advanceTicks(compactor, 14);
+        compactionResult.complete(null);
+        advanceTicks(compactor, 10);
         assertEquals(List.of("10:1", "24:1301"), compactions);
     }
 
@@ -110,9 +110,9 @@ class AutoCompactorTest {
     void followerOnlySamplesAndCompactsOnceLeader() {
         AutoCompactor compactor = periodic(Duration.ofMinutes(5));
         isLeader = false;
-        ticks(compactor, 25);
+        advanceTicks(compactor, 25);
         isLeader = true;
-        ticks(compactor, 1);
+        advanceTicks(compactor, 1);
         assertEquals(List.of("26:1501"), compactions);
     }
 
@@ -122,7 +122,7 @@ class AutoCompactorTest {
         AutoCompactor compactor =
                 new RevisionCompactor(new AutoCompaction.Revisions(250), host, () -> 0);
         assertEquals(Duration.ofMinutes(5), compactor.interval());
-        ticks(compactor, 4);
+        advanceTicks(compactor, 4);
         assertEquals(List.of("3:51", "4:151"), compactions);
         compactor.tick();
         assertEquals(2, compactions.size(), "the revision has not changed");

@@ -52,7 +52,7 @@ class CorruptionCheckerTest {
                     new V2StoreChecker(1, v2Store, index -> peerV2Hashes, () -> {}),
                     alarms::add);
 
-    private void peers(long revision, PeerHash... peers) {
+    private void setPeerResponses(long revision, PeerHash... peers) {
         responses = Map.of(revision, List.of(peers));
     }
 
@@ -61,9 +61,10 @@ class CorruptionCheckerTest {
     void initialCheckFailsOnMismatchAtSameRevisions() {
         localHashes.add(HASH);
         checker.initialCheck();
-        peers(10, new Available(2, new KvHash(8, 4, 10, 10)), new Unavailable(3, "future"));
+        setPeerResponses(
+                10, new Available(2, new KvHash(8, 4, 10, 10)), new Unavailable(3, "future"));
         checker.initialCheck();
-        peers(10, new Available(2, HASH), new Available(3, new KvHash(8, 3, 10, 12)));
+        setPeerResponses(10, new Available(2, HASH), new Available(3, new KvHash(8, 3, 10, 12)));
         assertThrows(StorageException.CorruptionException.class, checker::initialCheck);
         assertEquals(List.of(), alarms);
     }
@@ -72,7 +73,7 @@ class CorruptionCheckerTest {
     @Tag("SE-65")
     void matchingHashesRaiseNoAlarm() {
         localHashes.add(HASH);
-        peers(
+        setPeerResponses(
                 10,
                 new Available(2, HASH),
                 new Available(3, new KvHash(9, 2, 10, 10)),
@@ -85,7 +86,7 @@ class CorruptionCheckerTest {
     @Tag("SE-65")
     void periodicCheckRaisesAlarmForFirstMismatch() {
         localHashes.add(HASH);
-        peers(
+        setPeerResponses(
                 10,
                 new Available(2, HASH),
                 new Available(3, new KvHash(8, 3, 10, 10)),
@@ -98,9 +99,9 @@ class CorruptionCheckerTest {
     @Tag("SE-65")
     void followerAheadOfLeaderRaisesAlarm() {
         localHashes.add(HASH);
-        peers(10, new Available(2, new KvHash(7, 3, 10, 11)));
+        setPeerResponses(10, new Available(2, new KvHash(7, 3, 10, 11)));
         checker.periodicCheck();
-        peers(10, new Available(3, new KvHash(7, 4, 10, 10)));
+        setPeerResponses(10, new Available(3, new KvHash(7, 4, 10, 10)));
         checker.periodicCheck();
         assertEquals(List.of(2L, 3L), alarms);
     }
@@ -121,14 +122,14 @@ class CorruptionCheckerTest {
     @Test
     @Tag("SE-67")
     void compactionCheckStopsAtNewestHashKnownToAllPeers() {
-        KvHash older = new KvHash(5, 3, 8, 10);
-        addCompactionHashes(older, HASH);
+        KvHash olderHash = new KvHash(5, 3, 8, 10);
+        addCompactionHashes(olderHash, HASH);
         responses =
                 Map.of(
                         10L,
                         List.of(new Available(2, HASH), new Unavailable(3, "future")),
                         8L,
-                        List.of(new Available(2, older), new Available(3, older)));
+                        List.of(new Available(2, olderHash), new Available(3, olderHash)));
         checker.compactionCheck();
         assertEquals(List.of(10L, 8L), requestedRevisions);
         checker.compactionCheck();
@@ -141,12 +142,12 @@ class CorruptionCheckerTest {
     @Tag("SE-67")
     void minorityHashRaisesAlarm() {
         addCompactionHashes(HASH);
-        KvHash wrong = new KvHash(8, 3, 10, 10);
-        peers(10, new Available(2, HASH), new Available(3, wrong));
+        KvHash wrongHash = new KvHash(8, 3, 10, 10);
+        setPeerResponses(10, new Available(2, HASH), new Available(3, wrongHash));
         checker.compactionCheck();
         assertEquals(List.of(3L), alarms);
         alarms.clear();
-        peers(10, new Available(2, wrong), new Available(3, wrong));
+        setPeerResponses(10, new Available(2, wrongHash), new Available(3, wrongHash));
         checker.compactionCheck();
         assertEquals(List.of(1L), alarms);
     }
@@ -155,7 +156,7 @@ class CorruptionCheckerTest {
     @Tag("SE-67")
     void noMajorityRaisesAlarmForWholeCluster() {
         addCompactionHashes(HASH);
-        peers(10, new Available(2, new KvHash(8, 3, 10, 10)));
+        setPeerResponses(10, new Available(2, new KvHash(8, 3, 10, 10)));
         checker.compactionCheck();
         assertEquals(List.of(0L), alarms);
     }
@@ -164,7 +165,7 @@ class CorruptionCheckerTest {
     @Tag("SE-67")
     void hashWithDifferentCompactRevisionIsIgnored() {
         addCompactionHashes(HASH);
-        peers(10, new Available(2, new KvHash(8, 2, 10, 10)));
+        setPeerResponses(10, new Available(2, new KvHash(8, 2, 10, 10)));
         checker.compactionCheck();
         assertEquals(List.of(), alarms);
     }

@@ -21,20 +21,20 @@ class V2KeyExpirerTest {
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(START.getEpochSecond());
 
     private final V2Store store = new V2Store();
-    private final List<Long> proposed = new ArrayList<>();
+    private final List<Long> proposalSeconds = new ArrayList<>();
     private Instant now = START;
     private boolean isLeader = true;
-    private CompletableFuture<?> outcome = CompletableFuture.completedFuture(null);
+    private CompletableFuture<?> proposalResult = CompletableFuture.completedFuture(null);
     private final V2KeyExpirer expirer =
             new V2KeyExpirer(store, () -> isLeader, () -> now, this::propose);
 
     private CompletableFuture<?> propose(Command command) {
         V2Command change = ((Command.V2Write) command).command();
-        proposed.add(TimeUnit.NANOSECONDS.toSeconds(change.time() - START_NANOS));
-        if (outcome.isDone() && !outcome.isCompletedExceptionally()) {
+        proposalSeconds.add(TimeUnit.NANOSECONDS.toSeconds(change.time() - START_NANOS));
+        if (proposalResult.isDone() && !proposalResult.isCompletedExceptionally()) {
             store.apply(change, V2RecordSink.DISCARD);
         }
-        return outcome;
+        return proposalResult;
     }
 
     private void setWithTtl(String path, long seconds) {
@@ -56,20 +56,20 @@ class V2KeyExpirerTest {
         tickAt(4);
         isLeader = false;
         tickAt(6);
-        assertEquals(List.of(), proposed);
+        assertEquals(List.of(), proposalSeconds);
         isLeader = true;
         tickAt(7);
         tickAt(8);
-        assertEquals(List.of(7L), proposed);
+        assertEquals(List.of(7L), proposalSeconds);
     }
 
     @Test
     void failedProposalIsRetriedAfterBackoff() {
         setWithTtl("/1/a", 5);
-        outcome = CompletableFuture.failedFuture(new IllegalStateException("no majority"));
+        proposalResult = CompletableFuture.failedFuture(new IllegalStateException("no majority"));
         for (int tick = 0; tick < 12; tick++) {
             tickAt(10 + tick);
         }
-        assertEquals(List.of(10L, 21L), proposed);
+        assertEquals(List.of(10L, 21L), proposalSeconds);
     }
 }

@@ -15,14 +15,15 @@ import java.util.TreeMap;
 
 /** Member 1 compares its v2 store with those of members 2 and 3. */
 class V2StoreCheckerTest {
-    private final V2Store local = new V2Store();
-    private final Map<Long, V2Store> peers =
+    private final V2Store localStore = new V2Store();
+    private final Map<Long, V2Store> peerStores =
             new TreeMap<>(Map.of(2L, new V2Store(), 3L, new V2Store()));
-    private final V2StoreChecker checker = new V2StoreChecker(1, local, this::hashes, () -> {});
+    private final V2StoreChecker checker =
+            new V2StoreChecker(1, localStore, this::peerHashes, () -> {});
 
-    private Map<Long, V2StoreHash> hashes(long index) {
+    private Map<Long, V2StoreHash> peerHashes(long index) {
         Map<Long, V2StoreHash> hashes = new TreeMap<>();
-        peers.forEach((id, store) -> {
+        peerStores.forEach((id, store) -> {
             if (index == 0) {
                 hashes.put(id, store.hash());
             } else {
@@ -37,35 +38,35 @@ class V2StoreCheckerTest {
     }
 
     private void setEverywhere(String path, String value) {
-        set(local, path, value);
-        peers.values().forEach(store -> set(store, path, value));
+        set(localStore, path, value);
+        peerStores.values().forEach(store -> set(store, path, value));
     }
 
     @Test
     void comparesMembersAtDifferentIndexes() {
         setEverywhere("/1/a", "1");
-        set(local, "/1/a", "2");
-        set(peers.get(2L), "/1/a", "2");
-        set(local, "/1/a", "3");
+        set(localStore, "/1/a", "2");
+        set(peerStores.get(2L), "/1/a", "2");
+        set(localStore, "/1/a", "3");
         assertEquals(List.of(), checker.findMismatches());
-        set(peers.get(3L), "/1/a", "other");
+        set(peerStores.get(3L), "/1/a", "other");
         assertEquals(List.of(3L), checker.findMismatches());
     }
 
     @Test
     void reportsItselfIfMostPeersDiffer() {
         setEverywhere("/1/a", "1");
-        set(local, "/1/b", "x");
-        peers.values().forEach(store -> set(store, "/1/b", "y"));
+        set(localStore, "/1/b", "x");
+        peerStores.values().forEach(store -> set(store, "/1/b", "y"));
         assertEquals(List.of(1L), checker.findMismatches());
     }
 
     @Test
     void startupCheckComparesAtLocalIndex() {
         setEverywhere("/1/a", "1");
-        peers.values().forEach(store -> set(store, "/1/a", "2"));
+        peerStores.values().forEach(store -> set(store, "/1/a", "2"));
         assertEquals(List.of(), checker.findMismatchesAtStartup());
-        set(local, "/1/a", "other");
+        set(localStore, "/1/a", "other");
         assertEquals(List.of(2L, 3L), checker.findMismatchesAtStartup());
     }
 }

@@ -22,46 +22,46 @@ class MemberIdsTest {
     @Tag("ID-02")
     @Tag("ID-03")
     void matchesEtcdIdsOfThreeMemberCluster() {
-        long first = MemberIds.member(List.of("http://192.168.99.100:2380"), "docker-etcd");
-        long second = MemberIds.member(List.of("http://192.168.99.101:2380"), "docker-etcd");
-        long third = MemberIds.member(List.of("http://192.168.99.102:2380"), "docker-etcd");
+        long first = MemberIds.memberId(List.of("http://192.168.99.100:2380"), "docker-etcd");
+        long second = MemberIds.memberId(List.of("http://192.168.99.101:2380"), "docker-etcd");
+        long third = MemberIds.memberId(List.of("http://192.168.99.102:2380"), "docker-etcd");
         assertEquals("c88e2cccbb287a01", Long.toHexString(first));
         assertEquals("773d30c9fc6640b4", Long.toHexString(second));
         assertEquals("cbd7fa8d01297113", Long.toHexString(third));
         assertEquals(
                 "f84185fa5f91bdf6",
-                Long.toHexString(MemberIds.cluster(List.of(first, second, third))));
+                Long.toHexString(MemberIds.clusterId(List.of(first, second, third))));
     }
 
     @Test
     @Tag("ID-04")
     void matchesEtcdIdsOfDefaultMember() {
-        long id = MemberIds.member(List.of("http://localhost:2380"), "etcd-cluster");
+        long id = MemberIds.memberId(List.of("http://localhost:2380"), "etcd-cluster");
         assertEquals("8e9e05c52164694d", Long.toHexString(id));
-        assertEquals("cdf818194e3a8c32", Long.toHexString(MemberIds.cluster(List.of(id))));
+        assertEquals("cdf818194e3a8c32", Long.toHexString(MemberIds.clusterId(List.of(id))));
     }
 
     @Test
     @Tag("ID-01")
     void memberIdIgnoresPeerUrlOrder() {
         assertEquals(
-                MemberIds.member(List.of("http://a:1", "http://b:2"), "t"),
-                MemberIds.member(List.of("http://b:2", "http://a:1"), "t"));
+                MemberIds.memberId(List.of("http://a:1", "http://b:2"), "t"),
+                MemberIds.memberId(List.of("http://b:2", "http://a:1"), "t"));
     }
 
     @Test
     @Tag("ID-01")
     void joiningMemberIdUsesTimeInsteadOfToken() {
         assertEquals(
-                MemberIds.member(List.of("http://a:1"), "1700000000"),
-                MemberIds.joiningMember(List.of("http://a:1"), 1_700_000_000));
+                MemberIds.memberId(List.of("http://a:1"), "1700000000"),
+                MemberIds.joiningMemberId(List.of("http://a:1"), 1_700_000_000));
     }
 
     @Test
     @Tag("CS-05")
     void initialMembersAreSortedById() {
         NodeConfig config =
-                TestMember.named(
+                TestMember.memberConfig(
                         "a",
                         Map.of(
                                 "a", List.of("http://192.168.99.100:2380"),

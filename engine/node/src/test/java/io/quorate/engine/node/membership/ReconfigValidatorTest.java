@@ -44,7 +44,7 @@ final class ReconfigValidatorTest {
             StateMachine.open(
                     new MemoryStorageProvider()
                             .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
-    private final Map<Long, Long> connected = new HashMap<>();
+    private final Map<Long, Long> connectedSinceNanos = new HashMap<>();
     private final Map<Long, ProgressStatus> progress = new TreeMap<>();
     private long index;
 
@@ -58,62 +58,62 @@ final class ReconfigValidatorTest {
     @Test
     @Tag("RC-01")
     void singleMemberClusterMayAddOneUnstartedVoter() {
-        started(1);
-        assertEquals(Optional.empty(), add(false));
-        unstarted(2);
-        assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), add(false));
+        addStartedMember(1);
+        assertEquals(Optional.empty(), validateAdd(false));
+        addUnstartedMember(2);
+        assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), validateAdd(false));
     }
 
     @Test
     @Tag("RC-01")
     void addRequiresStartedQuorumOfNewSize() {
-        started(1);
-        started(2);
-        unstarted(3);
+        addStartedMember(1);
+        addStartedMember(2);
+        addUnstartedMember(3);
         connect(LONG_AGO, 2, 3);
         // Two of four are not a quorum.
-        assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), add(false));
-        started(3);
-        assertEquals(Optional.empty(), add(false));
-        unstarted(4);
+        assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), validateAdd(false));
+        addStartedMember(3);
+        assertEquals(Optional.empty(), validateAdd(false));
+        addUnstartedMember(4);
         connect(LONG_AGO, 4);
         // Three of five are a quorum.
-        assertEquals(Optional.empty(), add(false));
+        assertEquals(Optional.empty(), validateAdd(false));
     }
 
     @Test
     @Tag("RC-04")
     @Tag("T16")
     void addRequiresQuorumConnectedForFiveSeconds() {
-        for (long id = 1; id <= 3; id++) started(id);
+        for (long id = 1; id <= 3; id++) addStartedMember(id);
         connect(LONG_AGO, 2);
         // Two healthy members of four are not a quorum.
-        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), add(false));
+        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), validateAdd(false));
         connect(JUST_NOW, 3);
-        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), add(false));
-        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), add(true));
+        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), validateAdd(false));
+        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), validateAdd(true));
         connect(LONG_AGO, 3);
-        assertEquals(Optional.empty(), add(false));
-        started(4);
+        assertEquals(Optional.empty(), validateAdd(false));
+        addStartedMember(4);
         // Three of five are enough, although member 4 is disconnected.
-        assertEquals(Optional.empty(), add(false));
+        assertEquals(Optional.empty(), validateAdd(false));
     }
 
     @Test
     @Tag("RC-06")
     void addEnforcesLearnerLimit() {
-        started(1);
-        assertEquals(Optional.empty(), add(true));
+        addStartedMember(1);
+        assertEquals(Optional.empty(), validateAdd(true));
         apply(new Command.MemberAdd(member(2, true)));
-        assertEquals(Optional.of(EtcdError.TOO_MANY_LEARNERS), add(true));
-        assertEquals(Optional.empty(), add(false), "the limit does not apply to voters");
+        assertEquals(Optional.of(EtcdError.TOO_MANY_LEARNERS), validateAdd(true));
+        assertEquals(Optional.empty(), validateAdd(false), "the limit does not apply to voters");
     }
 
     @Test
     @Tag("CL-03")
     @Tag("RC-06")
     void duplicateLearnerIsNotRejectedByLearnerLimit() {
-        started(1);
+        addStartedMember(1);
         apply(new Command.MemberAdd(member(2, true)));
         Member sameAddress = new Member(99, "", member(1, false).peerUrls(), List.of(), true);
         assertEquals(
@@ -128,43 +128,43 @@ final class ReconfigValidatorTest {
     @Test
     @Tag("RC-03")
     void removeRequiresStartedQuorumOfRemainingMembers() {
-        started(1);
-        started(2);
-        unstarted(3);
+        addStartedMember(1);
+        addStartedMember(2);
+        addUnstartedMember(3);
         connect(LONG_AGO, 2);
         // One of two is not a quorum. The unstarted member may be removed.
-        assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), remove(2));
-        assertEquals(Optional.empty(), remove(3));
+        assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), validateRemove(2));
+        assertEquals(Optional.empty(), validateRemove(3));
     }
 
     @Test
     @Tag("RC-03")
     void removeIsRejectedIfItBreaksActiveQuorum() {
-        for (long id = 1; id <= 3; id++) started(id);
+        for (long id = 1; id <= 3; id++) addStartedMember(id);
         connect(LONG_AGO, 2);
         // Two members are connected; removing one would leave one of the two required.
-        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), remove(2));
-        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), remove(1), "itself");
-        assertEquals(Optional.empty(), remove(3), "a disconnected member may be removed");
+        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), validateRemove(2));
+        assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), validateRemove(1), "itself");
+        assertEquals(Optional.empty(), validateRemove(3), "a disconnected member may be removed");
         connect(JUST_NOW, 3);
         assertEquals(
                 Optional.of(EtcdError.UNHEALTHY_CLUSTER),
-                remove(3),
+                validateRemove(3),
                 "a member that has just connected is not healthy yet");
         connect(LONG_AGO, 3);
-        assertEquals(Optional.empty(), remove(2));
-        assertEquals(Optional.empty(), remove(1));
+        assertEquals(Optional.empty(), validateRemove(2));
+        assertEquals(Optional.empty(), validateRemove(1));
     }
 
     @Test
     @Tag("RC-03")
     void learnerCanAlwaysBeRemoved() {
-        started(1);
-        started(2);
+        addStartedMember(1);
+        addStartedMember(2);
         apply(new Command.MemberAdd(member(3, true)));
-        assertEquals(Optional.empty(), remove(3));
+        assertEquals(Optional.empty(), validateRemove(3));
         connect(LONG_AGO, 2, 3);
-        assertEquals(Optional.empty(), remove(3));
+        assertEquals(Optional.empty(), validateRemove(3));
     }
 
     // ---- promote
@@ -173,21 +173,21 @@ final class ReconfigValidatorTest {
     @Tag("RC-05")
     @Tag("RC-07")
     void promoteRequiresNinetyPercentOfLogAndStartedQuorum() {
-        started(1);
-        unstarted(2);
-        unstarted(3);
+        addStartedMember(1);
+        addUnstartedMember(2);
+        addUnstartedMember(3);
         apply(new Command.MemberAdd(member(4, true)));
-        progress(1, 100);
-        progress(4, 89);
-        assertEquals(Optional.of(EtcdError.LEARNER_NOT_READY), promote(4));
-        progress(4, 90);
+        setMatchIndex(1, 100);
+        setMatchIndex(4, 89);
+        assertEquals(Optional.of(EtcdError.LEARNER_NOT_READY), validatePromote(4));
+        setMatchIndex(4, 90);
         // This member and the learner are only two of four.
-        assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), promote(4));
-        started(2);
-        assertEquals(Optional.empty(), promote(4));
-        assertEquals(Optional.of(EtcdError.MEMBER_NOT_FOUND), promote(5));
+        assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), validatePromote(4));
+        addStartedMember(2);
+        assertEquals(Optional.empty(), validatePromote(4));
+        assertEquals(Optional.of(EtcdError.MEMBER_NOT_FOUND), validatePromote(5));
         progress.clear();
-        assertEquals(Optional.of(EtcdError.NOT_LEADER), promote(4));
+        assertEquals(Optional.of(EtcdError.NOT_LEADER), validatePromote(4));
     }
 
     @Test
@@ -195,37 +195,39 @@ final class ReconfigValidatorTest {
     @Tag("RC-03")
     @Tag("RC-07")
     void unsafeChangesPassWithoutStrictCheck() {
-        started(1);
-        unstarted(2);
+        addStartedMember(1);
+        addUnstartedMember(2);
         apply(new Command.MemberAdd(member(4, true)));
-        progress(1, 100);
-        progress(4, 100);
-        ReconfigValidator lenient = validator(false);
-        assertEquals(Optional.empty(), validate(lenient, new Command.MemberAdd(member(9, false))));
-        assertEquals(Optional.empty(), validate(lenient, new Command.MemberRemove(1)));
-        assertEquals(Optional.empty(), validate(lenient, new Command.MemberPromote(4)));
+        setMatchIndex(1, 100);
+        setMatchIndex(4, 100);
+        ReconfigValidator lenientValidator = validator(false);
+        assertEquals(
+                Optional.empty(),
+                validate(lenientValidator, new Command.MemberAdd(member(9, false))));
+        assertEquals(Optional.empty(), validate(lenientValidator, new Command.MemberRemove(1)));
+        assertEquals(Optional.empty(), validate(lenientValidator, new Command.MemberPromote(4)));
     }
 
     // ---- helpers
 
-    private Optional<EtcdError> add(boolean learner) {
+    private Optional<EtcdError> validateAdd(boolean learner) {
         return validate(validator(true), new Command.MemberAdd(member(99, learner)));
     }
 
-    private Optional<EtcdError> remove(long id) {
+    private Optional<EtcdError> validateRemove(long id) {
         return validate(validator(true), new Command.MemberRemove(id));
     }
 
-    private Optional<EtcdError> promote(long id) {
+    private Optional<EtcdError> validatePromote(long id) {
         return validate(validator(true), new Command.MemberPromote(id));
     }
 
     private Optional<EtcdError> validate(ReconfigValidator validator, Command change) {
-        CompletableFuture<Void> checked =
+        CompletableFuture<Void> result =
                 validator.check(change, () -> CompletableFuture.completedFuture(raftStatus()));
-        assertTrue(checked.isDone());
-        if (checked.isCompletedExceptionally()) return Optional.of(errorOf(checked));
-        await(checked);
+        assertTrue(result.isDone());
+        if (result.isCompletedExceptionally()) return Optional.of(errorOf(result));
+        await(result);
         return Optional.empty();
     }
 
@@ -239,7 +241,7 @@ final class ReconfigValidatorTest {
     }
 
     private OptionalLong connectedSince(long id) {
-        Long since = connected.get(id);
+        Long since = connectedSinceNanos.get(id);
         return since == null ? OptionalLong.empty() : OptionalLong.of(since);
     }
 
@@ -254,7 +256,7 @@ final class ReconfigValidatorTest {
                 0);
     }
 
-    private void progress(long id, long match) {
+    private void setMatchIndex(long id, long match) {
         progress.put(
                 id,
                 new ProgressStatus(
@@ -262,15 +264,15 @@ final class ReconfigValidatorTest {
     }
 
     private void connect(long since, long... ids) {
-        for (long id : ids) connected.put(id, since);
+        for (long id : ids) connectedSinceNanos.put(id, since);
     }
 
-    private void unstarted(long id) {
+    private void addUnstartedMember(long id) {
         apply(new Command.MemberAdd(member(id, false)));
     }
 
-    private void started(long id) {
-        if (state.members().stream().noneMatch(member -> member.id() == id)) unstarted(id);
+    private void addStartedMember(long id) {
+        if (state.members().stream().noneMatch(member -> member.id() == id)) addUnstartedMember(id);
         apply(new Command.MemberAttributes(id, "m" + id, List.of("http://client:" + id)));
     }
 

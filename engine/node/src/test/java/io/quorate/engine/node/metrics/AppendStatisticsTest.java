@@ -39,7 +39,7 @@ final class AppendStatisticsTest {
     @Tag("VM-13")
     void lostMessageIsNotSampled() {
         append(5);
-        statistics.failed(2);
+        statistics.recordFailure(2);
         millis += 1_000;
         append(5);
         millis += 1;

@@ -13,12 +13,13 @@ import java.time.Duration;
 
 @Tag("ME-05")
 final class HeartbeatDelayDetectorTest {
-    private static final String NAME = "etcd_server_heartbeat_send_failures_total";
+    private static final String METRIC_NAME = "etcd_server_heartbeat_send_failures_total";
 
     private final MetricRegistry metrics = new MetricRegistry();
-    private final Counter late = metrics.counter(NAME, "Heartbeats that were late.");
+    private final Counter lateHeartbeats =
+            metrics.counter(METRIC_NAME, "Heartbeats that were late.");
     private final HeartbeatDelayDetector detector =
-            new HeartbeatDelayDetector(Duration.ofMillis(100), late);
+            new HeartbeatDelayDetector(Duration.ofMillis(100), lateHeartbeats);
     private long millis = 5_000;
 
     @Test
@@ -51,13 +52,15 @@ final class HeartbeatDelayDetectorTest {
     }
 
     private void send(long to) {
-        detector.sent(to, Duration.ofMillis(millis).toNanos());
+        detector.onHeartbeatSent(to, Duration.ofMillis(millis).toNanos());
     }
 
     private void assertLate(int count) throws IOException {
         StringBuilder text = new StringBuilder();
         metrics.writeText(text);
         assertEquals(
-                NAME + " " + count, text.toString().lines().toList().getLast(), text.toString());
+                METRIC_NAME + " " + count,
+                text.toString().lines().toList().getLast(),
+                text.toString());
     }
 }

@@ -66,9 +66,9 @@ class EventLoopThreadTest {
         start(inline);
         int writers = 4;
         int tasksPerWriter = 30_000;
-        AtomicInteger inside = new AtomicInteger();
-        int[] done = new int[1]; // accessed only by the loop
-        CountDownLatch all = new CountDownLatch(writers * tasksPerWriter);
+        AtomicInteger activeTasks = new AtomicInteger();
+        int[] completedTasks = new int[1]; // accessed only by the loop
+        CountDownLatch allCompleted = new CountDownLatch(writers * tasksPerWriter);
         List<Thread> threads = new ArrayList<>();
         for (int writer = 0; writer < writers; writer++) {
             threads.add(
@@ -76,16 +76,16 @@ class EventLoopThreadTest {
                             .start(() -> {
                                 for (int i = 0; i < tasksPerWriter; i++) {
                                     loop.mailbox.post(() -> {
-                                        assertEquals(1, inside.incrementAndGet());
-                                        done[0]++;
-                                        inside.decrementAndGet();
-                                        all.countDown();
+                                        assertEquals(1, activeTasks.incrementAndGet());
+                                        completedTasks[0]++;
+                                        activeTasks.decrementAndGet();
+                                        allCompleted.countDown();
                                     });
                                 }
                             }));
         }
-        all.await();
-        assertEquals(writers * tasksPerWriter, done[0]);
+        allCompleted.await();
+        assertEquals(writers * tasksPerWriter, completedTasks[0]);
         assertTrue(loop.failures.isEmpty(), loop.failures.toString());
         for (Thread thread : threads) {
             thread.join();
@@ -139,16 +139,16 @@ class EventLoopThreadTest {
         @Override
         public boolean runOnce() {
             mailbox.drainTo(tasks);
-            boolean more = true;
+            boolean keepRunning = true;
             for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-                more &= task != STOP;
+                keepRunning &= task != STOP;
                 try {
                     task.run();
                 } catch (Throwable t) {
                     failures.add(t);
                 }
             }
-            return more;
+            return keepRunning;
         }
 
         @Override

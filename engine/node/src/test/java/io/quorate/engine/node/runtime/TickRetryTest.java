@@ -6,12 +6,12 @@ import org.junit.jupiter.api.Test;
 
 final class TickRetryTest {
     private int attempts;
-    private boolean fails;
+    private boolean shouldFail;
     private final TickRetry retry = new TickRetry(this::attempt);
 
     private void attempt() {
         attempts++;
-        if (fails) {
+        if (shouldFail) {
             retry.schedule();
         }
     }
@@ -20,7 +20,7 @@ final class TickRetryTest {
     void retriesOncePerTickUntilSuccess() {
         retry.tick();
         assertEquals(0, attempts, "no attempt was scheduled");
-        fails = true;
+        shouldFail = true;
         retry.schedule();
         retry.schedule();
         assertEquals(0, attempts, "the attempt must wait for the tick");
@@ -28,7 +28,7 @@ final class TickRetryTest {
         assertEquals(1, attempts, "two requests cause one attempt");
         retry.tick();
         assertEquals(2, attempts, "a failed attempt schedules the next");
-        fails = false;
+        shouldFail = false;
         retry.tick();
         retry.tick();
         assertEquals(3, attempts);

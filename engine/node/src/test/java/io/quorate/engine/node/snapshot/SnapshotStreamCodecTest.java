@@ -32,7 +32,7 @@ final class SnapshotStreamCodecTest {
     @Test
     void transfersAllRecordsOfAllKeyspaces() throws IOException {
         byte[] stream = sampleStream();
-        try (StateStore target = store()) {
+        try (StateStore target = newStore()) {
             SnapshotInstaller installer = target.beginInstall(POSITION);
             SnapshotStreamCodec.read(new ByteArrayInputStream(stream), installer);
             installer.commit();
@@ -102,7 +102,7 @@ final class SnapshotStreamCodecTest {
     }
 
     private static IOException assertRejected(byte[] stream) {
-        try (StateStore target = store();
+        try (StateStore target = newStore();
                 SnapshotInstaller installer = target.beginInstall(POSITION)) {
             return assertThrows(
                     IOException.class,
@@ -112,7 +112,7 @@ final class SnapshotStreamCodecTest {
 
     /** Returns the stream of a state with two records in each keyspace. */
     private static byte[] sampleStream() throws IOException {
-        try (StateStore store = store()) {
+        try (StateStore store = newStore()) {
             WriteBatch batch = new WriteBatch();
             for (Keyspace keyspace : Keyspaces.ALL) {
                 batch.put(keyspace, key(1), value(keyspace));
@@ -139,7 +139,7 @@ final class SnapshotStreamCodecTest {
         return keyspace.toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    private static StateStore store() {
+    private static StateStore newStore() {
         return new MemoryStorageProvider().openState(TestStorage.env(null));
     }
 }

@@ -16,51 +16,51 @@ import java.util.concurrent.TimeoutException;
 /** Tests when the NOSPACE alarm is proposed after a failed write. */
 @Tag("T22")
 class DiskSpaceMonitorTest {
-    private static final StorageException.NoSpaceException FULL =
+    private static final StorageException.NoSpaceException NO_SPACE =
             new StorageException.NoSpaceException("the simulated disk is full", null);
 
-    private final List<Alarm> raised = new ArrayList<>();
-    private final List<CompletableFuture<Void>> attempts = new ArrayList<>();
-    private final DiskSpaceMonitor disk =
+    private final List<Alarm> activeAlarms = new ArrayList<>();
+    private final List<CompletableFuture<Void>> alarmProposals = new ArrayList<>();
+    private final DiskSpaceMonitor monitor =
             new DiskSpaceMonitor(
                     7,
-                    () -> raised,
+                    () -> activeAlarms,
                     alarm -> {
-                        attempts.add(new CompletableFuture<>());
-                        return attempts.getLast();
+                        alarmProposals.add(new CompletableFuture<>());
+                        return alarmProposals.getLast();
                     },
                     () -> {});
 
     @Test
     void failedAlarmProposalIsRetried() {
-        disk.onNoSpace(DiskSpaceMonitor.Component.LOG, FULL);
-        disk.tick();
-        disk.tick();
-        assertEquals(1, attempts.size(), "only one proposal may be in flight");
-        attempts.getFirst().completeExceptionally(new TimeoutException());
-        disk.tick();
-        attempts.getLast().complete(null);
-        disk.tick();
-        assertEquals(2, attempts.size());
+        monitor.onNoSpace(DiskSpaceMonitor.Component.LOG, NO_SPACE);
+        monitor.tick();
+        monitor.tick();
+        assertEquals(1, alarmProposals.size(), "only one proposal may be in flight");
+        alarmProposals.getFirst().completeExceptionally(new TimeoutException());
+        monitor.tick();
+        alarmProposals.getLast().complete(null);
+        monitor.tick();
+        assertEquals(2, alarmProposals.size());
     }
 
     @Test
     void alarmFromSnapshotIsNotRaisedAgainAfterDisarm() {
-        disk.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, FULL);
-        disk.tick();
-        raised.add(new Alarm(7, Alarm.NOSPACE));
-        disk.tick();
-        raised.clear();
-        attempts.getFirst().completeExceptionally(new TimeoutException());
-        disk.tick();
-        assertEquals(1, attempts.size());
+        monitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, NO_SPACE);
+        monitor.tick();
+        activeAlarms.add(new Alarm(7, Alarm.NOSPACE));
+        monitor.tick();
+        activeAlarms.clear();
+        alarmProposals.getFirst().completeExceptionally(new TimeoutException());
+        monitor.tick();
+        assertEquals(1, alarmProposals.size());
     }
 
     @Test
     void storedSnapshotCancelsPendingAlarm() {
-        disk.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, FULL);
-        disk.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
-        disk.tick();
-        assertEquals(List.of(), attempts);
+        monitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, NO_SPACE);
+        monitor.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
+        monitor.tick();
+        assertEquals(List.of(), alarmProposals);
     }
 }

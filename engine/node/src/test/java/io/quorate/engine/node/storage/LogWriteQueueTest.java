@@ -50,7 +50,7 @@ class LogWriteQueueTest {
         }
     }
 
-    private void retry() {
+    private void tickUntilRetry() {
         for (int i = 0; i < DiskSpaceMonitor.RETRY_TICKS; i++) {
             writes.tick();
         }
@@ -70,7 +70,7 @@ class LogWriteQueueTest {
         until(() -> writes.pollCompleted() == null && writes.isDiskFull());
         assertEquals(5, log.term(9), "the truncation must wait for the failed write");
 
-        retry();
+        tickUntilRetry();
         awaitWrites(2);
         assertFalse(writes.isDiskFull());
         assertTrue(writes.isEmpty());

@@ -53,8 +53,8 @@ class RaftLogStorageTest {
     }
 
     /**
-     * The vote's own write is queued behind another one. If saveCommit wrote the vote, that write
-     * would complete early.
+     * The write of the vote is queued behind another write. If saveCommit wrote the vote first, the
+     * queued write would complete too early.
      */
     @Test
     void saveCommitDoesNotWriteQueuedVote() {

@@ -115,9 +115,9 @@ public final class ConfChanger {
         if (isJoint()) {
             throw new InvalidChangeException("can't apply simple config change in joint config");
         }
-        var before = incoming;
+        var previousVoters = incoming;
         applySteps(steps);
-        if (before.symmetricDifferenceSize(incoming) > 1) {
+        if (previousVoters.symmetricDifferenceSize(incoming) > 1) {
             throw new InvalidChangeException(
                     "more than one voter changed without entering joint config");
         }
@@ -197,7 +197,8 @@ public final class ConfChanger {
         if (member.isLearner()) return;
         incoming = incoming.without(id);
         if (outgoing.contains(id)) {
-            // It is still an outgoing voter, and a member cannot be both voter and learner.
+            // The member is still an outgoing voter and cannot also be a learner, so it is demoted
+            // when the joint configuration is left.
             learnersNext = learnersNext.with(id);
         } else {
             member.setLearner(true);
@@ -215,7 +216,8 @@ public final class ConfChanger {
 
     private Progress newMember(long id, boolean learner) {
         var member = new Progress(id, Math.max(lastIndex, 1), tracker.newInflights(), learner);
-        // It has had no chance to respond yet, so check-quorum must not count it as inactive.
+        // A new member has had no chance to respond yet, so check-quorum must not count it as
+        // inactive.
         member.setRecentlyActive(true);
         return member;
     }

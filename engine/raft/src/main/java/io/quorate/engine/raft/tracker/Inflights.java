@@ -61,14 +61,14 @@ public final class Inflights {
     }
 
     private void grow() {
-        indexes = unrolled(indexes);
-        sizes = unrolled(sizes);
+        indexes = growRing(indexes);
+        sizes = growRing(sizes);
         start = 0;
     }
 
-    private long[] unrolled(long[] ring) {
-        var longer = Arrays.copyOfRange(ring, start, start + 2 * ring.length);
-        System.arraycopy(ring, 0, longer, ring.length - start, start);
-        return longer;
+    private long[] growRing(long[] ring) {
+        var grown = Arrays.copyOfRange(ring, start, start + 2 * ring.length);
+        System.arraycopy(ring, 0, grown, ring.length - start, start);
+        return grown;
     }
 }

@@ -47,7 +47,7 @@ public class ConfChangeTest {
          * leave-joint}.
          */
         public String run(Transcript.Command command) {
-            var steps = steps(command.input());
+            var steps = parseSteps(command.input());
             try {
                 switchTo(
                         switch (command.name()) {
@@ -71,25 +71,25 @@ public class ConfChangeTest {
         }
 
         String simple(String steps) throws ConfChanger.InvalidChangeException {
-            switchTo(changer().simple(steps(steps)));
+            switchTo(changer().simple(parseSteps(steps)));
             return membership().toString();
         }
 
-        String joint(String steps) throws ConfChanger.InvalidChangeException {
-            switchTo(changer().enterJoint(true, steps(steps)));
+        String enterJoint(String steps) throws ConfChanger.InvalidChangeException {
+            switchTo(changer().enterJoint(true, parseSteps(steps)));
             return membership().toString();
         }
 
-        String leave() throws ConfChanger.InvalidChangeException {
+        String leaveJoint() throws ConfChanger.InvalidChangeException {
             switchTo(changer().leaveJoint());
             return membership().toString();
         }
     }
 
-    private static List<ConfChange.Step> steps(String text) {
+    private static List<ConfChange.Step> parseSteps(String text) {
         return Arrays.stream(text.strip().split(" +"))
                 .filter(token -> !token.isEmpty())
-                .map(TranscriptGroup::step)
+                .map(TranscriptGroup::parseStep)
                 .toList();
     }
 
@@ -118,19 +118,19 @@ public class ConfChangeTest {
     @Test
     void jointChangeMayAffectSeveralVoters() throws Exception {
         fixture.simple("v1");
-        assertEquals("voters=(2 3)&&(1) autoleave", fixture.joint("r1 v2 v3"));
+        assertEquals("voters=(2 3)&&(1) autoleave", fixture.enterJoint("r1 v2 v3"));
         assertThrows(ConfChanger.InvalidChangeException.class, () -> fixture.simple("v4"));
-        assertThrows(ConfChanger.InvalidChangeException.class, () -> fixture.joint("v4"));
-        assertEquals("voters=(2 3)", fixture.leave());
-        assertThrows(ConfChanger.InvalidChangeException.class, fixture::leave);
+        assertThrows(ConfChanger.InvalidChangeException.class, () -> fixture.enterJoint("v4"));
+        assertEquals("voters=(2 3)", fixture.leaveJoint());
+        assertThrows(ConfChanger.InvalidChangeException.class, fixture::leaveJoint);
     }
 
     @Test
     void demotedVoterVotesUntilJointConfigIsLeft() throws Exception {
         fixture.simple("v1");
         fixture.simple("v2");
-        assertEquals("voters=(1)&&(1 2) learners_next=(2) autoleave", fixture.joint("l2"));
-        assertEquals("voters=(1) learners=(2)", fixture.leave());
+        assertEquals("voters=(1)&&(1 2) learners_next=(2) autoleave", fixture.enterJoint("l2"));
+        assertEquals("voters=(1) learners=(2)", fixture.leaveJoint());
     }
 
     @Test
@@ -183,12 +183,12 @@ public class ConfChangeTest {
     @Test
     void stepsAndTransitionDetermineJointConsensus() {
         var auto = ConfChange.Transition.AUTO;
-        var one = new ConfChange(auto, steps("v1"), new byte[0]);
-        assertFalse(one.entersJoint() || one.leavesJoint());
-        var two = new ConfChange(auto, steps("v1 v2"), new byte[0]);
-        assertTrue(two.entersJoint() && two.autoLeave());
+        var singleStep = new ConfChange(auto, parseSteps("v1"), new byte[0]);
+        assertFalse(singleStep.entersJoint() || singleStep.leavesJoint());
+        var twoSteps = new ConfChange(auto, parseSteps("v1 v2"), new byte[0]);
+        assertTrue(twoSteps.entersJoint() && twoSteps.autoLeave());
         var explicit =
-                new ConfChange(ConfChange.Transition.JOINT_EXPLICIT, steps("v1"), new byte[0]);
+                new ConfChange(ConfChange.Transition.JOINT_EXPLICIT, parseSteps("v1"), new byte[0]);
         assertTrue(explicit.entersJoint() && !explicit.autoLeave());
         assertTrue(new ConfChange(auto, List.of(), new byte[0]).leavesJoint());
     }
@@ -214,7 +214,7 @@ public class ConfChangeTest {
         var change =
                 new ConfChange(
                         ConfChange.Transition.JOINT_EXPLICIT,
-                        steps("v1 r2"),
+                        parseSteps("v1 r2"),
                         "ctx".getBytes(UTF_8));
         var bytes = ConfChangeCodec.encode(change);
         assertEquals("080212021001120408011002" + "1a03637478", HexFormat.of().formatHex(bytes));
@@ -235,12 +235,13 @@ public class ConfChangeTest {
         // Field 9 is a varint, 10 is length-delimited, and 11 and 12 have fixed sizes.
         var unknownFields =
                 HexFormat.of().parseHex("4805" + "520201ff" + "5d01020304" + "610102030405060708");
-        var known =
+        var knownFields =
                 ConfChangeCodec.encode(
                         ConfChange.single(1, ConfChange.Kind.ADD_NODE, 2, new byte[0]));
-        var all = Arrays.copyOf(unknownFields, unknownFields.length + known.length);
-        System.arraycopy(known, 0, all, unknownFields.length, known.length);
-        assertEquals(steps("v2"), ConfChangeCodec.decode(EntryType.CONF_CHANGE, all).steps());
+        var encoded = Arrays.copyOf(unknownFields, unknownFields.length + knownFields.length);
+        System.arraycopy(knownFields, 0, encoded, unknownFields.length, knownFields.length);
+        assertEquals(
+                parseSteps("v2"), ConfChangeCodec.decode(EntryType.CONF_CHANGE, encoded).steps());
     }
 
     @Test
@@ -270,7 +271,7 @@ public class ConfChangeTest {
                 () ->
                         new ConfChange(
                                 ConfChange.Transition.AUTO,
-                                steps("v1 v2"),
+                                parseSteps("v1 v2"),
                                 new byte[0],
                                 0,
                                 EntryType.CONF_CHANGE));
@@ -279,7 +280,7 @@ public class ConfChangeTest {
                 () ->
                         new ConfChange(
                                 ConfChange.Transition.AUTO,
-                                steps("v1"),
+                                parseSteps("v1"),
                                 new byte[0],
                                 5,
                                 EntryType.CONF_CHANGE_V2));

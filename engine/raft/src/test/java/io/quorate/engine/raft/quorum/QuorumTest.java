@@ -18,28 +18,31 @@ public class QuorumTest {
         return new MajorityConfig(IdSet.of(ids));
     }
 
-    private static long committed(JointConfig config, Map<Long, Long> acknowledged) {
+    private static long committedIndex(JointConfig config, Map<Long, Long> acknowledged) {
         return config.committedIndex(voter -> acknowledged.getOrDefault(voter, 0L));
     }
 
-    private static JointConfig single(long... ids) {
+    private static JointConfig simpleConfig(long... ids) {
         return new JointConfig(majority(ids), MajorityConfig.EMPTY);
     }
 
     @Test
     void commitIndexIsHighestIndexOnMajority() {
-        assertEquals(100, committed(single(1, 2, 3), Map.of(1L, 100L, 2L, 101L, 3L, 99L)));
-        assertEquals(99, committed(single(1, 2), Map.of(1L, 100L, 2L, 99L)));
-        assertEquals(0, committed(single(1, 2, 3), Map.of(1L, 100L)));
-        assertEquals(7, committed(single(1), Map.of(1L, 7L)));
-        assertEquals(3, committed(single(1, 2, 3, 4), Map.of(1L, 9L, 2L, 8L, 3L, 3L, 4L, 1L)));
+        assertEquals(
+                100, committedIndex(simpleConfig(1, 2, 3), Map.of(1L, 100L, 2L, 101L, 3L, 99L)));
+        assertEquals(99, committedIndex(simpleConfig(1, 2), Map.of(1L, 100L, 2L, 99L)));
+        assertEquals(0, committedIndex(simpleConfig(1, 2, 3), Map.of(1L, 100L)));
+        assertEquals(7, committedIndex(simpleConfig(1), Map.of(1L, 7L)));
+        assertEquals(
+                3,
+                committedIndex(simpleConfig(1, 2, 3, 4), Map.of(1L, 9L, 2L, 8L, 3L, 3L, 4L, 1L)));
     }
 
     @Test
     void jointConfigNeedsBothMajorities() {
         var joint = new JointConfig(majority(1, 2, 3), majority(3, 4, 5));
-        assertEquals(0, committed(joint, Map.of(1L, 9L, 2L, 9L, 3L, 9L)));
-        assertEquals(4, committed(joint, Map.of(1L, 9L, 2L, 9L, 3L, 9L, 4L, 4L)));
+        assertEquals(0, committedIndex(joint, Map.of(1L, 9L, 2L, 9L, 3L, 9L)));
+        assertEquals(4, committedIndex(joint, Map.of(1L, 9L, 2L, 9L, 3L, 9L, 4L, 4L)));
         var votes = new HashMap<>(Map.of(1L, true, 2L, true));
         assertEquals(VoteResult.PENDING, joint.voteResult(votes));
         votes.putAll(Map.of(4L, false, 5L, false));
@@ -50,7 +53,7 @@ public class QuorumTest {
 
     @Test
     void emptyConfigDoesNotAffectResult() {
-        assertEquals(MajorityConfig.INFINITE, committed(JointConfig.EMPTY, Map.of()));
+        assertEquals(MajorityConfig.INFINITE, committedIndex(JointConfig.EMPTY, Map.of()));
         assertEquals(VoteResult.WON, JointConfig.EMPTY.voteResult(Map.of()));
     }
 
@@ -80,7 +83,7 @@ public class QuorumTest {
             }
             assertEquals(
                     best,
-                    committed(
+                    committedIndex(
                             new JointConfig(new MajorityConfig(set), MajorityConfig.EMPTY),
                             acknowledged));
         }
@@ -94,25 +97,28 @@ public class QuorumTest {
      * Values are assigned to the voters in order of first appearance.
      */
     public static String run(Transcript.Command command) {
-        var first = ids(command.values("cfg"));
-        var second =
+        var incoming = ids(command.values("cfg"));
+        var outgoing =
                 command.values("cfgj").equals(List.of("zero"))
                         ? List.<Long>of()
                         : ids(command.values("cfgj"));
-        var order = new ArrayList<Long>(first);
-        second.stream().filter(id -> !order.contains(id)).forEach(order::add);
+        var voterOrder = new ArrayList<Long>(incoming);
+        outgoing.stream().filter(id -> !voterOrder.contains(id)).forEach(voterOrder::add);
         var values = command.values(command.name().equals("vote") ? "votes" : "idx");
-        if (values.size() != order.size()) {
+        if (values.size() != voterOrder.size()) {
             return "error: mismatched input (explicit or _) for voters %s: %s\n"
-                    .formatted(order, values);
+                    .formatted(voterOrder, values);
         }
         var config =
                 new JointConfig(
-                        new MajorityConfig(IdSet.of(first)), new MajorityConfig(IdSet.of(second)));
+                        new MajorityConfig(IdSet.of(incoming)),
+                        new MajorityConfig(IdSet.of(outgoing)));
         if (command.name().equals("vote")) {
             Map<Long, Boolean> votes = new HashMap<>();
             for (int i = 0; i < values.size(); i++) {
-                if (!values.get(i).equals("_")) votes.put(order.get(i), values.get(i).equals("y"));
+                if (!values.get(i).equals("_")) {
+                    votes.put(voterOrder.get(i), values.get(i).equals("y"));
+                }
             }
             var swapped = new JointConfig(config.outgoing(), config.incoming());
             assertEquals(config.voteResult(votes), swapped.voteResult(votes));
@@ -121,10 +127,10 @@ public class QuorumTest {
         Map<Long, Long> acknowledged = new HashMap<>();
         for (int i = 0; i < values.size(); i++) {
             if (!values.get(i).equals("_")) {
-                acknowledged.put(order.get(i), Long.parseLong(values.get(i)));
+                acknowledged.put(voterOrder.get(i), Long.parseLong(values.get(i)));
             }
         }
-        long index = committed(config, acknowledged);
+        long index = committedIndex(config, acknowledged);
         var text = index == MajorityConfig.INFINITE ? "∞" : Long.toString(index);
         return chart(config.ids(), acknowledged) + text + "\n";
     }

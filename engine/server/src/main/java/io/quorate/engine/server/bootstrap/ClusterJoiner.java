@@ -25,27 +25,27 @@ public final class ClusterJoiner {
      * Returns the running cluster to join, or empty if the member bootstraps a new one.
      *
      * @param cluster the configured initial membership
-     * @param stored the identity that an interrupted first start left in the log, if any
+     * @param storedIdentity the identity that an interrupted first start left in the log, if any
      * @throws ConfigException if the running cluster does not match the configuration
      */
     public static Optional<ExistingCluster> findRunningCluster(
             ServerConfig config,
             InitialMembership cluster,
             ServerTls tls,
-            Optional<LogIdentity> stored) {
-        boolean existing = config.bootstrap().existing();
-        var probe = new ClusterProbe(existing ? JOIN_TIMEOUT : BOOTSTRAP_TIMEOUT, tls.peer());
-        var firstStart =
+            Optional<LogIdentity> storedIdentity) {
+        boolean joinExisting = config.bootstrap().existing();
+        var probe = new ClusterProbe(joinExisting ? JOIN_TIMEOUT : BOOTSTRAP_TIMEOUT, tls.peer());
+        var validator =
                 new FirstStartValidator(
-                        stored, () -> probe.fetch(cluster.remotePeerUrls(), existing));
+                        storedIdentity, () -> probe.fetch(cluster.remotePeerUrls(), joinExisting));
         try {
-            if (!existing) {
-                firstStart.requireNotBootstrapped(
-                        MemberIds.member(cluster.localPeerUrls(), cluster.token()));
+            if (!joinExisting) {
+                validator.requireNotBootstrapped(
+                        MemberIds.memberId(cluster.localPeerUrls(), cluster.token()));
                 return Optional.empty();
             }
             return Optional.of(
-                    firstStart.clusterToJoin(
+                    validator.clusterToJoin(
                             MemberUrl.toStrings(config.addresses().advertisePeer()),
                             cluster.urls().values(),
                             InitialMembership::isSameUrlSet));

@@ -52,7 +52,7 @@ final class ClusterProbe {
         for (MemberUrl peer : peers) {
             String address = peer.text() + "/members";
             try {
-                ExistingCluster cluster = get(peer);
+                ExistingCluster cluster = fetchFrom(peer);
                 if (!cluster.members().isEmpty()) return Optional.of(cluster);
             } catch (IOException
                     | StorageException.CorruptionException
@@ -66,7 +66,7 @@ final class ClusterProbe {
         return Optional.empty();
     }
 
-    private ExistingCluster get(MemberUrl peer) throws IOException {
+    private ExistingCluster fetchFrom(MemberUrl peer) throws IOException {
         TlsLayer layer =
                 tls.map(TlsContexts::clientSocketFactory)
                         .map(TlsLayer::of)
@@ -80,12 +80,12 @@ final class ClusterProbe {
             if (response.status() != 200) {
                 throw new IOException("the peer responded with status " + response.status());
             }
-            String cluster =
+            String clusterId =
                     response.header("X-Etcd-Cluster-ID")
                             .orElseThrow(() ->
                                     new IOException("response has no X-Etcd-Cluster-ID header"));
             List<Member> members = MemberJson.readList(response.body());
-            return new ExistingCluster(Long.parseUnsignedLong(cluster, 16), members);
+            return new ExistingCluster(Long.parseUnsignedLong(clusterId, 16), members);
         }
     }
 }

@@ -23,23 +23,23 @@ public final class InitialMembership {
     private final String token;
 
     /** The name of this member in {@code members}. */
-    private final String self;
+    private final String localName;
 
     /**
-     * Whether {@code self} is the configured name. If discovery generated the name, it has already
-     * matched the member's URLs.
+     * Whether {@code localName} is the configured name. If discovery generated the name instead, it
+     * has already matched the member's URLs, so they are not checked again.
      */
-    private final boolean selfIsConfiguredName;
+    private final boolean localNameIsConfigured;
 
     private InitialMembership(
             TreeMap<String, List<MemberUrl>> members,
             String token,
-            String self,
-            boolean selfIsConfiguredName) {
+            String localName,
+            boolean localNameIsConfigured) {
         this.members = members;
         this.token = token;
-        this.self = self;
-        this.selfIsConfiguredName = selfIsConfiguredName;
+        this.localName = localName;
+        this.localNameIsConfigured = localNameIsConfigured;
     }
 
     /**
@@ -51,9 +51,9 @@ public final class InitialMembership {
     public static InitialMembership of(InitialCluster discovered, String name) {
         TreeMap<String, List<MemberUrl>> members = new TreeMap<>();
         discovered.peerUrls().forEach((member, texts) -> members.put(member, parse(member, texts)));
-        boolean selfIsConfiguredName = discovered.localName().isEmpty();
-        String self = selfIsConfiguredName ? name : discovered.localName();
-        return new InitialMembership(members, discovered.token(), self, selfIsConfiguredName);
+        boolean localNameIsConfigured = discovered.localName().isEmpty();
+        String localName = localNameIsConfigured ? name : discovered.localName();
+        return new InitialMembership(members, discovered.token(), localName, localNameIsConfigured);
     }
 
     /** Returns a single-member cluster. */
@@ -99,14 +99,14 @@ public final class InitialMembership {
 
     /** Returns this member's peer URLs as the other members know them. */
     public List<String> localPeerUrls() {
-        return MemberUrl.toStrings(Objects.requireNonNull(members.get(self)));
+        return MemberUrl.toStrings(Objects.requireNonNull(members.get(localName)));
     }
 
     /** Returns the peer URLs of all other members, sorted. */
     List<MemberUrl> remotePeerUrls() {
         List<MemberUrl> others = new ArrayList<>();
         members.forEach((member, list) -> {
-            if (!member.equals(self)) others.addAll(list);
+            if (!member.equals(localName)) others.addAll(list);
         });
         others.sort(Comparator.comparing(MemberUrl::text));
         return others;
@@ -118,7 +118,7 @@ public final class InitialMembership {
     static boolean isSameUrlSet(List<String> first, List<String> second) {
         TreeSet<String> left = new TreeSet<>(first);
         TreeSet<String> right = new TreeSet<>(second);
-        return left.equals(right) || resolved(left).equals(resolved(right));
+        return left.equals(right) || resolve(left).equals(resolve(right));
     }
 
     /**
@@ -129,15 +129,16 @@ public final class InitialMembership {
      * @throws ConfigException with etcd's message otherwise
      */
     public void validate(List<MemberUrl> advertised) {
-        List<MemberUrl> listed = members.get(self);
+        List<MemberUrl> listed = members.get(localName);
         if (listed == null) {
             throw new ConfigException(
                     "couldn't find local name \""
-                            + self
+                            + localName
                             + "\" in the initial cluster configuration");
         }
-        if (selfIsConfiguredName) {
-            checkAdvertised(self, MemberUrl.toStrings(listed), MemberUrl.toStrings(advertised));
+        if (localNameIsConfigured) {
+            checkAdvertised(
+                    localName, MemberUrl.toStrings(listed), MemberUrl.toStrings(advertised));
         }
         Set<String> seen = new HashSet<>();
         for (List<MemberUrl> urls : members.values()) {
@@ -157,18 +158,18 @@ public final class InitialMembership {
         TreeSet<String> listedUrls = new TreeSet<>(listed);
         TreeSet<String> advertisedUrls = new TreeSet<>(advertised);
         if (listedUrls.equals(advertisedUrls)) return;
-        TreeSet<String> resolvedListed = resolved(listedUrls);
-        TreeSet<String> resolvedAdvertised = resolved(advertisedUrls);
+        TreeSet<String> resolvedListed = resolve(listedUrls);
+        TreeSet<String> resolvedAdvertised = resolve(advertisedUrls);
         if (resolvedListed.equals(resolvedAdvertised)) return;
         List<String> missing = new ArrayList<>(listedUrls);
         missing.removeAll(advertisedUrls);
         if (!missing.isEmpty()) {
             throw new ConfigException(
                     "--initial-cluster has "
-                            + pairs(name, missing)
+                            + formatPairs(name, missing)
                             + " but missing from --initial-advertise-peer-urls="
                             + String.join(",", advertisedUrls)
-                            + difference(
+                            + describeDifference(
                                     advertisedUrls,
                                     resolvedAdvertised,
                                     listedUrls,
@@ -180,11 +181,11 @@ public final class InitialMembership {
                 "--initial-advertise-peer-urls has "
                         + String.join(",", extra)
                         + " but missing from --initial-cluster="
-                        + pairs(name, listedUrls));
+                        + formatPairs(name, listedUrls));
     }
 
     /** Describes a mismatch as etcd does: by the set sizes, or by the first differing pair. */
-    private static String difference(
+    private static String describeDifference(
             Set<String> advertised,
             TreeSet<String> resolvedAdvertised,
             Set<String> listed,
@@ -207,25 +208,25 @@ public final class InitialMembership {
     }
 
     /** Replaces host names with addresses, except for {@code localhost}. */
-    private static TreeSet<String> resolved(Set<String> texts) {
+    private static TreeSet<String> resolve(Set<String> texts) {
         TreeSet<String> resolved = new TreeSet<>();
         for (String text : texts) {
             // The member list of an existing cluster may contain invalid URLs.
             resolved.add(
                     MemberUrl.tryParse(text)
-                            .map(url -> url.isUnixSocket() ? url.text() : resolved(url))
+                            .map(url -> url.isUnixSocket() ? url.text() : resolve(url))
                             .orElse(text));
         }
         return resolved;
     }
 
-    private static String resolved(MemberUrl url) {
+    private static String resolve(MemberUrl url) {
         String host = url.asciiHost();
         String address = host.equals("localhost") ? host : RetryingResolver.SYSTEM.address(host);
         return url.scheme() + "://" + MemberUrl.hostPort(address, url.port());
     }
 
-    private static String pairs(String name, Collection<String> urls) {
+    private static String formatPairs(String name, Collection<String> urls) {
         List<String> pairs = new ArrayList<>();
         for (String url : urls) pairs.add(name + "=" + url);
         return String.join(",", pairs);
@@ -234,7 +235,7 @@ public final class InitialMembership {
     @Override
     public String toString() {
         List<String> pairs = new ArrayList<>();
-        members.forEach((name, urls) -> pairs.add(pairs(name, MemberUrl.toStrings(urls))));
+        members.forEach((name, urls) -> pairs.add(formatPairs(name, MemberUrl.toStrings(urls))));
         return String.join(",", pairs);
     }
 }

@@ -72,7 +72,7 @@ public final class MembershipDiscovery {
             implements DiscoveryEnv {
         @Override
         public long memberId(String clusterToken) {
-            return MemberIds.member(peerUrls, clusterToken);
+            return MemberIds.memberId(peerUrls, clusterToken);
         }
     }
 }

@@ -29,11 +29,11 @@ import java.util.stream.Collectors;
  * @param version the cluster version; empty until it is decided
  */
 record EtcdMembership(List<Member> members, List<String> removed, String version) {
-    private static final String MEMBERS = "/0/members/";
-    private static final String REMOVED = "/0/removed_members/";
-    private static final String VERSION = "/0/version";
-    private static final String RAFT_ATTRIBUTES = "/raftAttributes";
-    private static final String ATTRIBUTES = "/attributes";
+    private static final String MEMBERS_PREFIX = "/0/members/";
+    private static final String REMOVED_MEMBERS_PREFIX = "/0/removed_members/";
+    private static final String VERSION_PATH = "/0/version";
+    private static final String RAFT_ATTRIBUTES_SUFFIX = "/raftAttributes";
+    private static final String ATTRIBUTES_SUFFIX = "/attributes";
     private static final byte[] VERSION_KEY = utf8("clusterVersion");
     private static final byte[] DOWNGRADE_KEY = utf8("downgrade");
 
@@ -50,28 +50,32 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
         return new EtcdMembership(members, removed, version == null ? "" : text(version));
     }
 
-    static EtcdMembership fromV2Files(Map<String, String> files) {
+    static EtcdMembership fromV2Keys(Map<String, String> v2Keys) {
         List<Member> members = new ArrayList<>();
         List<String> removed = new ArrayList<>();
-        for (String path : files.keySet()) {
-            if (path.startsWith(REMOVED)) removed.add(path.substring(REMOVED.length()));
-            if (path.startsWith(MEMBERS) && path.endsWith(RAFT_ATTRIBUTES)) {
+        for (String path : v2Keys.keySet()) {
+            if (path.startsWith(REMOVED_MEMBERS_PREFIX)) {
+                removed.add(path.substring(REMOVED_MEMBERS_PREFIX.length()));
+            }
+            if (path.startsWith(MEMBERS_PREFIX) && path.endsWith(RAFT_ATTRIBUTES_SUFFIX)) {
                 int end = path.lastIndexOf('/');
-                if (end <= MEMBERS.length()) {
+                if (end <= MEMBERS_PREFIX.length()) {
                     throw new IllegalArgumentException(path + " has no member ID");
                 }
-                members.add(member(path.substring(MEMBERS.length(), end), files));
+                members.add(readMember(path.substring(MEMBERS_PREFIX.length(), end), v2Keys));
             }
         }
-        return new EtcdMembership(members, removed, files.getOrDefault(VERSION, ""));
+        return new EtcdMembership(members, removed, v2Keys.getOrDefault(VERSION_PATH, ""));
     }
 
-    private static Member member(String id, Map<String, String> files) {
+    private static Member readMember(String id, Map<String, String> v2Keys) {
         // The caller derived the ID from this path, so it exists.
-        String raftAttributes = Objects.requireNonNull(files.get(MEMBERS + id + RAFT_ATTRIBUTES));
+        String raftAttributes =
+                Objects.requireNonNull(v2Keys.get(MEMBERS_PREFIX + id + RAFT_ATTRIBUTES_SUFFIX));
         Member raft = MemberJson.read(utf8(raftAttributes));
         Member attributes =
-                MemberJson.read(utf8(files.getOrDefault(MEMBERS + id + ATTRIBUTES, "{}")));
+                MemberJson.read(
+                        utf8(v2Keys.getOrDefault(MEMBERS_PREFIX + id + ATTRIBUTES_SUFFIX, "{}")));
         return new Member(
                 Long.parseUnsignedLong(id, 16),
                 attributes.name(),
@@ -80,14 +84,14 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
                 raft.learner());
     }
 
-    EtcdReleaseLine generation() {
+    EtcdReleaseLine releaseLine() {
         return EtcdReleaseLine.of(version);
     }
 
     /** Returns whether a Raft configuration has exactly the same voters and learners. */
-    boolean matches(ConfState raft) {
-        return ids(false).equals(Set.copyOf(raft.voters()))
-                && ids(true).equals(Set.copyOf(raft.learners()));
+    boolean matches(ConfState conf) {
+        return ids(false).equals(Set.copyOf(conf.voters()))
+                && ids(true).equals(Set.copyOf(conf.learners()));
     }
 
     private Set<Long> ids(boolean learners) {
@@ -98,25 +102,25 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
     }
 
     /** Returns the v2 store entries, by path. */
-    SortedMap<String, String> toV2Files() {
-        SortedMap<String, String> files = new TreeMap<>();
+    SortedMap<String, String> toV2Keys() {
+        SortedMap<String, String> v2Keys = new TreeMap<>();
         for (Member member : members) {
-            String path = MEMBERS + Long.toHexString(member.id());
-            JsonWriter raft = objectWith("peerURLs", member.peerUrls());
-            if (member.learner()) raft.name("isLearner").value(true);
-            files.put(path + RAFT_ATTRIBUTES, raft.endObject().toString());
+            String path = MEMBERS_PREFIX + Long.toHexString(member.id());
+            JsonWriter raftAttributes = beginObjectWithUrls("peerURLs", member.peerUrls());
+            if (member.learner()) raftAttributes.name("isLearner").value(true);
+            v2Keys.put(path + RAFT_ATTRIBUTES_SUFFIX, raftAttributes.endObject().toString());
             if (member.name().isEmpty()) continue;
-            JsonWriter attributes = objectWith("clientURLs", member.clientUrls());
-            files.put(
-                    path + ATTRIBUTES,
+            JsonWriter attributes = beginObjectWithUrls("clientURLs", member.clientUrls());
+            v2Keys.put(
+                    path + ATTRIBUTES_SUFFIX,
                     attributes.name("name").value(member.name()).endObject().toString());
         }
-        removed.forEach(id -> files.put(REMOVED + id, ""));
-        if (!version.isEmpty()) files.put(VERSION, version);
-        return files;
+        removed.forEach(id -> v2Keys.put(REMOVED_MEMBERS_PREFIX + id, ""));
+        if (!version.isEmpty()) v2Keys.put(VERSION_PATH, version);
+        return v2Keys;
     }
 
-    private static JsonWriter objectWith(String name, List<String> urls) {
+    private static JsonWriter beginObjectWithUrls(String name, List<String> urls) {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name(name).beginArray();
         urls.forEach(json::value);
         return json.endArray();

@@ -38,30 +38,33 @@ import java.util.Map;
 public final class EtcdSnapshotFormat implements SnapshotFormat {
     private static final int BUFFER_BYTES = 64 << 10;
 
-    private final Path incoming;
+    private final Path incomingFile;
 
     /**
      * Creates the format.
      *
-     * @param incoming the temporary file for a received snapshot, whose pages need random access
+     * @param incomingFile the temporary file for a received snapshot, whose pages need random
+     *     access
      */
-    public EtcdSnapshotFormat(Path incoming) {
-        this.incoming = incoming;
+    public EtcdSnapshotFormat(Path incomingFile) {
+        this.incomingFile = incomingFile;
     }
 
     @Override
     public byte[] data(ReadView view) {
-        EtcdMembership cluster = EtcdMembership.fromBuckets(view);
-        V2Store tree =
-                cluster.generation().hasV2Store() ? StateMachine.loadV2Store(view) : new V2Store();
-        return new V2StoreSnapshot(tree, cluster.toV2Files())
+        EtcdMembership membership = EtcdMembership.fromBuckets(view);
+        V2Store v2Store =
+                membership.releaseLine().hasV2Store()
+                        ? StateMachine.loadV2Store(view)
+                        : new V2Store();
+        return new V2StoreSnapshot(v2Store, membership.toV2Keys())
                 .toJson()
                 .getBytes(StandardCharsets.UTF_8);
     }
 
     @Override
     public void write(ReadView view, OutputStream body) throws IOException {
-        boolean v2InJson = EtcdMembership.fromBuckets(view).generation().hasV2Store();
+        boolean v2InJson = EtcdMembership.fromBuckets(view).releaseLine().hasV2Store();
         OutputStream out = new BufferedOutputStream(body, BUFFER_BYTES);
         BoltWriter.plan(
                         v2InJson
@@ -74,48 +77,48 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
     @Override
     public void read(Snapshot snapshot, InputStream body, SnapshotInstaller installer)
             throws IOException {
-        Files.createDirectories(incoming.getParent());
-        Files.deleteIfExists(incoming);
+        Files.createDirectories(incomingFile.getParent());
+        Files.deleteIfExists(incomingFile);
         Files.createFile(
-                incoming,
+                incomingFile,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         try {
-            try (OutputStream out = Files.newOutputStream(incoming)) {
+            try (OutputStream out = Files.newOutputStream(incomingFile)) {
                 body.transferTo(out);
             }
-            try (BoltFile file = BoltFile.open(incoming)) {
+            try (BoltFile file = BoltFile.open(incomingFile)) {
                 install(snapshot, file, installer);
             }
         } catch (IllegalArgumentException e) {
             throw new IOException("not a valid snapshot of etcd 3.5 to 3.7: " + e.getMessage(), e);
         } finally {
-            Files.deleteIfExists(incoming);
+            Files.deleteIfExists(incomingFile);
         }
     }
 
     private static void install(Snapshot snapshot, BoltFile file, SnapshotInstaller installer)
             throws IOException {
         try (ReadView buckets = new BoltStateStore(file).view()) {
-            EtcdMembership cluster = EtcdMembership.fromBuckets(buckets);
+            EtcdMembership membership = EtcdMembership.fromBuckets(buckets);
             Map<Keyspace, Map<byte[], byte[]>> overrides = new HashMap<>();
-            if (cluster.generation().hasV2Store()) {
+            if (membership.releaseLine().hasV2Store()) {
                 V2StoreSnapshot store =
                         V2StoreSnapshot.parse(new String(snapshot.data(), StandardCharsets.UTF_8));
-                cluster = EtcdMembership.fromV2Files(store.clusterNodes());
-                overrides.putAll(cluster.toBuckets(buckets));
+                membership = EtcdMembership.fromV2Keys(store.clusterNodes());
+                overrides.putAll(membership.toBuckets(buckets));
                 overrides.putAll(SnapshotImporter.v2Records(store.store()::export));
             }
-            check(snapshot, buckets.applied().index(), cluster);
+            check(snapshot, buckets.applied().index(), membership);
             SnapshotImporter.importForSameCluster(file, overrides, installer);
         }
     }
 
-    private static void check(Snapshot snapshot, long fileIndex, EtcdMembership cluster)
+    private static void check(Snapshot snapshot, long fileIndex, EtcdMembership membership)
             throws IOException {
-        if (cluster.generation() == EtcdReleaseLine.LATER) {
+        if (membership.releaseLine() == EtcdReleaseLine.LATER) {
             throw new IOException(
                     "snapshot has cluster version %s, which release %s does not support; upgrade this member first"
-                            .formatted(cluster.version(), ServerVersion.ETCD));
+                            .formatted(membership.version(), ServerVersion.ETCD));
         }
         // If the file were ahead, the entries in between would be applied twice. It may lag by
         // entries that wrote nothing.
@@ -125,10 +128,10 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
                             .formatted(snapshot.index(), fileIndex));
         }
         // After a restart, this member would compute its quorum from the stored membership.
-        if (!cluster.matches(snapshot.conf())) {
+        if (!membership.matches(snapshot.conf())) {
             throw new IOException(
                     "snapshot lists the members %s, but the sender's Raft configuration is %s; transfer leadership to another member"
-                            .formatted(cluster.members(), snapshot.conf()));
+                            .formatted(membership.members(), snapshot.conf()));
         }
     }
 }

@@ -43,7 +43,7 @@ import java.util.concurrent.TimeoutException;
 public final class ClientListeners implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    /** How long in-flight calls may take to complete at shutdown. */
+    /** How long in-flight requests may take to complete at shutdown. */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(2);
 
     private final ServerConfig config;
@@ -53,8 +53,8 @@ public final class ClientListeners implements AutoCloseable {
     private final ServerLifecycle lifecycle;
 
     // Guarded by this. Filled by bind() and released by close().
-    private final List<HttpListener> clients = new ArrayList<>();
-    private final List<HttpListener> httpClients = new ArrayList<>();
+    private final List<HttpListener> clientListeners = new ArrayList<>();
+    private final List<HttpListener> httpOnlyListeners = new ArrayList<>();
     private final List<HttpListener> metricsListeners = new ArrayList<>();
     private final List<GrpcEndpoint> endpoints = new ArrayList<>();
 
@@ -80,9 +80,15 @@ public final class ClientListeners implements AutoCloseable {
     public synchronized void bind() {
         if (lifecycle.isClosing()) return;
         ServerConfig.Addresses addresses = config.addresses();
-        for (MemberUrl url : addresses.listenMetrics()) metricsListeners.add(metricsListener(url));
-        for (MemberUrl url : addresses.listenClient()) clients.add(clientListener(url));
-        for (MemberUrl url : addresses.listenClientHttp()) httpClients.add(httpOnlyListener(url));
+        for (MemberUrl url : addresses.listenMetrics()) {
+            metricsListeners.add(startMetricsListener(url));
+        }
+        for (MemberUrl url : addresses.listenClient()) {
+            clientListeners.add(startClientListener(url));
+        }
+        for (MemberUrl url : addresses.listenClientHttp()) {
+            httpOnlyListeners.add(startHttpOnlyListener(url));
+        }
     }
 
     /**
@@ -91,20 +97,20 @@ public final class ClientListeners implements AutoCloseable {
      */
     public synchronized void logReady() {
         LOG.log(INFO, "ready to serve client requests");
-        String protocols = httpClients.isEmpty() ? "grpc+http" : "grpc";
-        for (HttpListener client : clients) logTraffic(client, protocols);
-        for (HttpListener client : httpClients) logTraffic(client, "http");
+        String protocols = httpOnlyListeners.isEmpty() ? "grpc+http" : "grpc";
+        for (HttpListener listener : clientListeners) logTraffic(listener, protocols);
+        for (HttpListener listener : httpOnlyListeners) logTraffic(listener, "http");
     }
 
     /** Returns the gRPC URLs, with ephemeral ports resolved. Empty before {@link #bind}. */
     public synchronized List<MemberUrl> boundUrls() {
         List<MemberUrl> urls = new ArrayList<>();
-        for (HttpListener client : clients) urls.add(client.boundUrl());
+        for (HttpListener listener : clientListeners) urls.add(listener.boundUrl());
         return List.copyOf(urls);
     }
 
     /** Starts a gRPC listener, which also serves HTTP unless there are separate HTTP listeners. */
-    private HttpListener clientListener(MemberUrl url) {
+    private HttpListener startClientListener(MemberUrl url) {
         HttpRouting.Builder routing = HttpRouting.builder();
         boolean serveHttp = config.addresses().listenClientHttp().isEmpty();
         if (serveHttp) services.addClientRoutes(routing);
@@ -117,7 +123,7 @@ public final class ClientListeners implements AutoCloseable {
     }
 
     /** Starts a listener that serves only HTTP. */
-    private HttpListener httpOnlyListener(MemberUrl url) {
+    private HttpListener startHttpOnlyListener(MemberUrl url) {
         HttpRouting.Builder routing = HttpRouting.builder();
         services.addClientRoutes(routing);
         return listen(
@@ -128,17 +134,17 @@ public final class ClientListeners implements AutoCloseable {
      * Starts a listener.
      *
      * @param handler serves HTTP requests in addition to {@code routing}; empty to disable HTTP
-     * @param grpc the gRPC services
-     * @param served connections wait until this completes
+     * @param grpcServices the gRPC services
+     * @param servingGate connections wait until this completes
      */
     private HttpListener listen(
             MemberUrl url,
             HttpRouting.Builder routing,
             Optional<HttpHandler> handler,
-            List<ServerServiceDefinition> grpc,
-            CompletableFuture<Void> served) {
+            List<ServerServiceDefinition> grpcServices,
+            CompletableFuture<Void> servingGate) {
         TrafficListener traffic =
-                grpc.isEmpty() ? TrafficListener.NONE : new ClientTrafficMetrics(metrics);
+                grpcServices.isEmpty() ? TrafficListener.NONE : new ClientTrafficMetrics(metrics);
         return HttpListener.start(
                 url,
                 routing,
@@ -149,8 +155,12 @@ public final class ClientListeners implements AutoCloseable {
                     listener.maxTcpConnections(connectionsPerListener());
                     endpoints.add(
                             GrpcEndpoint.install(
-                                    listener, grpc, handler, connectionSettings(), traffic));
-                    GatedConnectionSelector.install(listener, served);
+                                    listener,
+                                    grpcServices,
+                                    handler,
+                                    connectionSettings(),
+                                    traffic));
+                    GatedConnectionSelector.install(listener, servingGate);
                 });
     }
 
@@ -162,14 +172,14 @@ public final class ClientListeners implements AutoCloseable {
                         + addresses.listenMetrics().size());
     }
 
-    private static void logTraffic(HttpListener client, String traffic) {
-        boolean secure = client.boundUrl().isSecure();
+    private static void logTraffic(HttpListener listener, String traffic) {
+        boolean secure = listener.boundUrl().isSecure();
         LOG.log(
                 secure ? INFO : WARNING,
                 secure
                         ? "serving client traffic securely"
                         : "serving client traffic insecurely; this is strongly discouraged!",
-                LogFields.of("traffic", traffic, "address", client.boundUrl().hostPort()));
+                LogFields.of("traffic", traffic, "address", listener.boundUrl().hostPort()));
     }
 
     private GrpcServerSettings connectionSettings() {
@@ -185,7 +195,7 @@ public final class ClientListeners implements AutoCloseable {
                         limits.keepaliveTimeout());
     }
 
-    private HttpListener metricsListener(MemberUrl url) {
+    private HttpListener startMetricsListener(MemberUrl url) {
         HttpRouting.Builder routing = HttpRouting.builder();
         services.addMetricsRoutes(routing);
         HttpListener listener =
@@ -200,13 +210,13 @@ public final class ClientListeners implements AutoCloseable {
     }
 
     /**
-     * Closes all watches, gives other calls a grace period to complete, and then closes the
+     * Closes all watches, gives other requests a grace period to complete, and then closes the
      * listeners.
      */
     @Override
     public synchronized void close() {
         // Watches never end by themselves, so close them first and keep the grace period for other
-        // calls.
+        // requests.
         services.closeWatches();
         List<CompletableFuture<Void>> stops = new ArrayList<>();
         for (GrpcEndpoint endpoint : endpoints) stops.add(endpoint.stop(GRACE_PERIOD));
@@ -223,11 +233,11 @@ public final class ClientListeners implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        for (HttpListener client : clients) client.close();
-        for (HttpListener client : httpClients) client.close();
+        for (HttpListener listener : clientListeners) listener.close();
+        for (HttpListener listener : httpOnlyListeners) listener.close();
         for (HttpListener listener : metricsListeners) listener.close();
         for (GrpcEndpoint endpoint : endpoints) endpoint.close();
-        clients.clear();
+        clientListeners.clear();
         services.closeAuditTrail();
     }
 }

@@ -48,7 +48,7 @@ public final class HttpExtensions {
     }
 
     static Collection<HttpExtension> select(
-            Iterable<HttpExtension> installed, Map<String, Boolean> switches) {
+            Iterable<HttpExtension> installed, Map<String, Boolean> enabledByName) {
         Map<String, HttpExtension> byName = new TreeMap<>();
         for (HttpExtension extension : installed) {
             HttpExtension other = byName.put(extension.name(), extension);
@@ -57,7 +57,7 @@ public final class HttpExtensions {
                     "HTTP extension \"%s\" is installed twice, in %s and in %s; remove one of them"
                             .formatted(extension.name(), location(other), location(extension)));
         }
-        switches.forEach((name, isEnabled) -> {
+        enabledByName.forEach((name, isEnabled) -> {
             if (!isEnabled) {
                 byName.remove(name);
             } else if (!byName.containsKey(name)) {
@@ -76,14 +76,16 @@ public final class HttpExtensions {
 
     /** Opens the extensions, each behind the host allowlist and the CORS policy. */
     HttpHandler open(ExtensionHost host) {
-        HostAllowlistFilter hosts = new HostAllowlistFilter(config.http().hostWhitelist());
+        HostAllowlistFilter hostFilter = new HostAllowlistFilter(config.http().hostWhitelist());
         HttpHandler combined = HttpHandler.NONE;
         for (HttpExtension extension : enabled) {
             CorsFilter cors =
                     extension.allowsCors()
                             ? new CorsFilter(config.http().corsOrigins(), hostNames())
                             : CorsFilter.sameOriginOnly(hostNames());
-            combined = new FilteredHttpHandler(extension.open(host), hosts, cors).orElse(combined);
+            combined =
+                    new FilteredHttpHandler(extension.open(host), hostFilter, cors)
+                            .orElse(combined);
         }
         return combined;
     }

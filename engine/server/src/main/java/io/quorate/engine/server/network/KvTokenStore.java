@@ -30,9 +30,9 @@ import java.util.concurrent.TimeUnit;
  * token share one lease and expire with it.
  */
 final class KvTokenStore implements TokenStore {
-    private static final String SIZE = "_config/size";
-    private static final String MEMBERS = "members/";
-    private static final byte[] NONE = {};
+    private static final String SIZE_KEY = "_config/size";
+    private static final String MEMBERS_PREFIX = "members/";
+    private static final byte[] EMPTY = {};
 
     private final Node node;
 
@@ -46,15 +46,15 @@ final class KvTokenStore implements TokenStore {
 
     /** Returns the range end of a prefix that ends with a slash. */
     private static byte[] prefixEnd(byte[] prefix) {
-        byte[] prefixEnd = prefix.clone();
-        prefixEnd[prefixEnd.length - 1]++;
-        return prefixEnd;
+        byte[] end = prefix.clone();
+        end[end.length - 1]++;
+        return end;
     }
 
     @Override
     public void create(String token, int size, Duration ttl) {
         Result lease = await(node.grantLease(0, ttl.toSeconds(), caller()));
-        put(key(token, SIZE), String.valueOf(size), ((Result.LeaseGrant) lease).id(), true);
+        put(key(token, SIZE_KEY), String.valueOf(size), ((Result.LeaseGrant) lease).id(), true);
     }
 
     @Override
@@ -65,15 +65,15 @@ final class KvTokenStore implements TokenStore {
         Optional<Entry> size =
                 result.kvs().stream()
                         .map(kv -> entry(kv, prefix.length))
-                        .filter(entry -> entry.id().equals(SIZE))
+                        .filter(entry -> entry.id().equals(SIZE_KEY))
                         .findFirst();
         List<Entry> members =
                 result.kvs().stream()
                         .map(kv -> entry(kv, prefix.length))
-                        .filter(entry -> entry.id().startsWith(MEMBERS))
+                        .filter(entry -> entry.id().startsWith(MEMBERS_PREFIX))
                         .map(entry ->
                                 new Entry(
-                                        entry.id().substring(MEMBERS.length()),
+                                        entry.id().substring(MEMBERS_PREFIX.length()),
                                         entry.value(),
                                         entry.createRevision(),
                                         entry.modRevision()))
@@ -82,28 +82,28 @@ final class KvTokenStore implements TokenStore {
         return new TokenState(size, members, result.revision());
     }
 
-    private static Entry entry(KeyValue kv, int prefix) {
-        String name = new String(kv.key(), StandardCharsets.UTF_8).substring(prefix);
+    private static Entry entry(KeyValue kv, int prefixLength) {
+        String name = new String(kv.key(), StandardCharsets.UTF_8).substring(prefixLength);
         String value = new String(kv.value(), StandardCharsets.UTF_8);
         return new Entry(name, value, kv.createRevision(), kv.modRevision());
     }
 
     @Override
-    public boolean put(String token, String id, String value, boolean create) {
-        List<KeyValue> size = node.state().range(RangeQuery.single(key(token, SIZE))).kvs();
+    public boolean put(String token, String id, String value, boolean mustNotExist) {
+        List<KeyValue> size = node.state().range(RangeQuery.single(key(token, SIZE_KEY))).kvs();
         long lease = size.isEmpty() ? 0 : size.getFirst().lease();
-        return put(key(token, MEMBERS + id), value, lease, create);
+        return put(key(token, MEMBERS_PREFIX + id), value, lease, mustNotExist);
     }
 
-    private boolean put(byte[] key, String value, long lease, boolean create) {
+    private boolean put(byte[] key, String value, long lease, boolean mustNotExist) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         Command.Put put = new Command.Put(key, bytes, lease, false, false, false);
-        Compare absent =
-                new Compare(key, NONE, Command.Target.CREATE, Command.Relation.EQUAL, 0, NONE);
+        Compare keyIsAbsent =
+                new Compare(key, EMPTY, Command.Target.CREATE, Command.Relation.EQUAL, 0, EMPTY);
         Result result =
                 propose(
                         new Command.Txn(
-                                create ? List.of(absent) : List.of(),
+                                mustNotExist ? List.of(keyIsAbsent) : List.of(),
                                 List.of(new Command.PutOp(put)),
                                 List.of()));
         return ((Result.Txn) result).succeeded();
@@ -111,12 +111,12 @@ final class KvTokenStore implements TokenStore {
 
     @Override
     public void delete(String token, String id) {
-        propose(new Command.DeleteRange(key(token, MEMBERS + id), NONE, false));
+        propose(new Command.DeleteRange(key(token, MEMBERS_PREFIX + id), EMPTY, false));
     }
 
     @Override
     public void awaitChange(String token, long revision, Duration timeout) {
-        byte[] prefix = key(token, MEMBERS);
+        byte[] prefix = key(token, MEMBERS_PREFIX);
         Semaphore signals = new Semaphore(0);
         long deadline = System.nanoTime() + timeout.toNanos();
         try (WatchStream stream = node.state().watches().open(signals::release)) {

@@ -28,10 +28,10 @@ final class PeerMetrics implements TransportMetrics {
 
     @Override
     public void sent(long to, long bytes) {
-        sent.computeIfAbsent(to, this::sentBytes).add(bytes);
+        sent.computeIfAbsent(to, this::sentBytesCounter).add(bytes);
     }
 
-    private Counter sentBytes(long to) {
+    private Counter sentBytesCounter(long to) {
         return metrics.counter(
                 "etcd_network_peer_sent_bytes_total",
                 "The total number of bytes sent to peers.",
@@ -41,10 +41,10 @@ final class PeerMetrics implements TransportMetrics {
 
     @Override
     public void received(long from, long bytes) {
-        received.computeIfAbsent(from, this::receivedBytes).add(bytes);
+        received.computeIfAbsent(from, this::receivedBytesCounter).add(bytes);
     }
 
-    private Counter receivedBytes(long from) {
+    private Counter receivedBytesCounter(long from) {
         return metrics.counter(
                 "etcd_network_peer_received_bytes_total",
                 "The total number of bytes received from peers.",
@@ -85,12 +85,12 @@ final class PeerMetrics implements TransportMetrics {
 
     @Override
     public void connected(long to) {
-        active(to, 1);
+        setActiveConnections(to, 1);
     }
 
     @Override
     public void disconnected(long to) {
-        active(to, 0);
+        setActiveConnections(to, 0);
         metrics.counter(
                         "etcd_network_disconnected_peers_total",
                         "The total number of disconnected peers.",
@@ -101,7 +101,7 @@ final class PeerMetrics implements TransportMetrics {
                 .increment();
     }
 
-    private void active(long peer, int connections) {
+    private void setActiveConnections(long peer, int connections) {
         metrics.gauge(
                         "etcd_network_active_peers",
                         "The current number of active peer connections.",

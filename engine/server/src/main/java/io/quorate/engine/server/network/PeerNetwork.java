@@ -39,7 +39,7 @@ import javax.net.ssl.SSLSocketFactory;
 public final class PeerNetwork implements TransportFactory {
     private final TransportProvider provider;
     private final Map<String, String> settings;
-    private final List<MemberUrl> listen;
+    private final List<MemberUrl> listenUrls;
     private final List<MemberUrl> tcpUrls;
     private final List<MemberUrl> unixUrls;
     private final boolean reusePort;
@@ -48,7 +48,7 @@ public final class PeerNetwork implements TransportFactory {
     private final HttpFallback httpFallback;
     private final Path incomingSnapshot;
     // Set once, by the thread that starts the node.
-    private List<InetSocketAddress> bound = List.of();
+    private List<InetSocketAddress> boundAddresses = List.of();
 
     /**
      * Creates the network without opening the transport.
@@ -65,9 +65,9 @@ public final class PeerNetwork implements TransportFactory {
             PeerHttpServer httpFallback) {
         this.provider = plugins.transport(config.cluster().transport());
         this.settings = config.cluster().settings();
-        this.listen = config.addresses().listenPeer();
-        this.tcpUrls = listen.stream().filter(url -> !url.isUnixSocket()).toList();
-        this.unixUrls = listen.stream().filter(MemberUrl::isUnixSocket).toList();
+        this.listenUrls = config.addresses().listenPeer();
+        this.tcpUrls = listenUrls.stream().filter(url -> !url.isUnixSocket()).toList();
+        this.unixUrls = listenUrls.stream().filter(MemberUrl::isUnixSocket).toList();
         if (!unixUrls.isEmpty() && !provider.supportsUnixSockets()) {
             throw new ConfigException(
                     "cannot listen on %s: transport \"%s\" does not support Unix domain sockets; use http or https peer URLs, or --transport=tcp"
@@ -86,9 +86,9 @@ public final class PeerNetwork implements TransportFactory {
                 PluginCalls.run(
                         "transport",
                         provider,
-                        "serve " + String.join(",", MemberUrl.toStrings(listen)),
+                        "serve " + String.join(",", MemberUrl.toStrings(listenUrls)),
                         () -> provider.open(new Env(clusterId, self), handler));
-        bound = transport.addresses();
+        boundAddresses = transport.addresses();
         return transport;
     }
 
@@ -115,7 +115,7 @@ public final class PeerNetwork implements TransportFactory {
      */
     public List<String> addresses() {
         Stream<String> sockets =
-                bound.stream()
+                boundAddresses.stream()
                         .map(address ->
                                 MemberUrl.hostPort(
                                         address.getAddress().getHostAddress(), address.getPort()));

@@ -38,9 +38,9 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
      */
     private record ListenerGroup(
             String name,
-            TlsConfig configured,
-            boolean auto,
-            List<MemberUrl> listen,
+            TlsConfig configuredTls,
+            boolean autoTls,
+            List<MemberUrl> listenUrls,
             String plaintextScheme,
             String authFlag) {}
 
@@ -69,8 +69,8 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                         addresses.allClientListenUrls(),
                         "http or unix",
                         "--client-cert-auth");
-        Optional<TlsContexts> peer = contexts(peers, config);
-        for (MemberUrl url : peers.listen) {
+        Optional<TlsContexts> peer = loadContexts(peers, config);
+        for (MemberUrl url : peers.listenUrls) {
             if (url.isSecure() && peer.isEmpty()) {
                 throw new ConfigException(
                         "cannot listen on TLS for "
@@ -79,8 +79,8 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                                 + " --peer-key-file)");
             }
         }
-        Optional<TlsContexts> client = contexts(clients, config);
-        for (MemberUrl url : clients.listen) {
+        Optional<TlsContexts> client = loadContexts(clients, config);
+        for (MemberUrl url : clients.listenUrls) {
             if (url.isSecure() && client.isEmpty()) {
                 throw new ConfigException(
                         "TLS key/cert (--cert-file, --key-file) must be provided for client url "
@@ -96,19 +96,19 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
         return new ServerTls(client, peer);
     }
 
-    private static Optional<TlsContexts> contexts(ListenerGroup group, ServerConfig config) {
+    private static Optional<TlsContexts> loadContexts(ListenerGroup group, ServerConfig config) {
         try {
             config.security().tlsPolicy().checkCipherSuites();
-            TlsConfig files = files(group, config);
-            warnAboutPlaintextUrls(group, files);
-            if (files.isEmpty()) return Optional.empty();
-            TlsContexts contexts = new TlsContexts(files, config.security().tlsPolicy());
+            TlsConfig tlsConfig = resolveTlsConfig(group, config);
+            warnAboutPlaintextUrls(group, tlsConfig);
+            if (tlsConfig.isEmpty()) return Optional.empty();
+            TlsContexts contexts = new TlsContexts(tlsConfig, config.security().tlsPolicy());
             LOG.log(
                     INFO,
                     "starting with " + group.name + " TLS",
                     LogFields.of(
                             "tls-info",
-                            files.toString(),
+                            tlsConfig.toString(),
                             "cipher-suites",
                             config.security().tlsPolicy().cipherSuites()));
             return Optional.of(contexts);
@@ -117,16 +117,16 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
         }
     }
 
-    private static TlsConfig files(ListenerGroup group, ServerConfig config)
+    private static TlsConfig resolveTlsConfig(ListenerGroup group, ServerConfig config)
             throws IOException, GeneralSecurityException {
-        if (!group.auto) return group.configured;
-        if (!group.configured.isEmpty()) {
+        if (!group.autoTls) return group.configuredTls;
+        if (!group.configuredTls.isEmpty()) {
             LOG.log(WARNING, "ignoring " + group.name + " auto TLS since certs given");
-            return group.configured;
+            return group.configuredTls;
         }
         Path directory = config.dataDir().resolve("fixtures").resolve(group.name);
         List<String> hosts =
-                group.listen.stream()
+                group.listenUrls.stream()
                         .filter(url -> !url.isUnixSocket())
                         .map(MemberUrl::host)
                         .toList();
@@ -136,11 +136,11 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
     }
 
     /** Warns about plaintext URLs for which certificates are configured. */
-    private static void warnAboutPlaintextUrls(ListenerGroup group, TlsConfig files) {
-        for (MemberUrl url : group.listen) {
+    private static void warnAboutPlaintextUrls(ListenerGroup group, TlsConfig tlsConfig) {
+        for (MemberUrl url : group.listenUrls) {
             if (url.isSecure()) continue;
             Object[] fields = {group.name + "-url", url.text()};
-            if (!files.isEmpty()) {
+            if (!tlsConfig.isEmpty()) {
                 LOG.log(
                         WARNING,
                         "scheme is "
@@ -149,7 +149,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                                 + " files",
                         LogFields.of(fields));
             }
-            if (files.clientCertAuth()) {
+            if (tlsConfig.clientCertAuth()) {
                 LOG.log(
                         WARNING,
                         "scheme is "
@@ -167,25 +167,25 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
         return peer.map(TransportAdapter::new);
     }
 
-    private record TransportAdapter(TlsContexts contexts) implements TransportTls {
+    private record TransportAdapter(TlsContexts loadContexts) implements TransportTls {
         @Override
         public SSLContext server() throws IOException {
-            return contexts.server();
+            return loadContexts.newServerContext();
         }
 
         @Override
         public SSLContext client() throws IOException {
-            return contexts.client();
+            return loadContexts.newClientContext();
         }
 
         @Override
         public SSLParameters serverParameters() {
-            return contexts.serverParameters();
+            return loadContexts.serverParameters();
         }
 
         @Override
         public SSLParameters clientParameters() {
-            return contexts.clientParameters();
+            return loadContexts.clientParameters();
         }
     }
 }

@@ -48,7 +48,7 @@ import java.util.Optional;
  */
 public final class KeyMigration {
     private final Request request;
-    private final List<KeyValue> collected = new ArrayList<>();
+    private final List<KeyValue> convertedKeys = new ArrayList<>();
 
     private KeyMigration(Request request) {
         this.request = request;
@@ -93,8 +93,8 @@ public final class KeyMigration {
         try (StateMachine state = StateMachine.open(member.state())) {
             replayLog(member, state);
             collect(state.v2Store());
-            collected.sort(Comparator.comparingLong(KeyValue::modRevision));
-            puts = puts(state);
+            convertedKeys.sort(Comparator.comparingLong(KeyValue::modRevision));
+            puts = computePuts(state);
         }
         if (!puts.isEmpty()) write(member.state(), puts);
         return puts.size();
@@ -119,13 +119,13 @@ public final class KeyMigration {
 
     // ---- reading
 
-    private void collect(V2Store tree) throws IOException {
-        List<PathNode> nodes = nodes(tree);
+    private void collect(V2Store v2Store) throws IOException {
+        List<PathNode> nodes = nodesToMigrate(v2Store);
         if (request.transformer.isEmpty()) {
             nodes.forEach(this::convert);
             return;
         }
-        try (var transformer = new KeyTransformer(request.transformer.get(), collected::add)) {
+        try (var transformer = new KeyTransformer(request.transformer.get(), convertedKeys::add)) {
             for (PathNode node : nodes) transformer.send(node.path, node.node);
             transformer.finish();
         }
@@ -138,12 +138,13 @@ public final class KeyMigration {
      * Returns the nodes to migrate in pre-order. Iterative, so that the depth is not limited by the
      * stack.
      */
-    private List<PathNode> nodes(V2Store tree) {
+    private List<PathNode> nodesToMigrate(V2Store v2Store) {
         List<PathNode> nodes = new ArrayList<>();
         Deque<PathNode> pending = new ArrayDeque<>();
         pending.push(
                 new PathNode(
-                        V2Store.KEYS_ROOT, ((V2Result.Found) tree.get(V2Store.KEYS_ROOT)).node()));
+                        V2Store.KEYS_ROOT,
+                        ((V2Result.Found) v2Store.get(V2Store.KEYS_ROOT)).node()));
         while (!pending.isEmpty()) {
             PathNode next = pending.pop();
             // The contents of a directory expire with it.
@@ -165,17 +166,18 @@ public final class KeyMigration {
         byte[] key =
                 node.path.substring(V2Store.KEYS_ROOT.length()).getBytes(StandardCharsets.UTF_8);
         byte[] value = file.value().getBytes(StandardCharsets.UTF_8);
-        collected.add(new KeyValue(key, file.createdIndex(), file.modifiedIndex(), 1, value, 0));
+        convertedKeys.add(
+                new KeyValue(key, file.createdIndex(), file.modifiedIndex(), 1, value, 0));
     }
 
     // ---- writing
 
     /** Returns the puts that change existing data, with their revisions and versions. */
-    private List<KeyValue> puts(StateMachine state) {
+    private List<KeyValue> computePuts(StateMachine state) {
         long baseRevision = state.revision() == 1 ? 0 : state.revision();
         Map<ByteBuffer, KeyValue> latest = new HashMap<>();
         List<KeyValue> puts = new ArrayList<>();
-        for (KeyValue keyValue : collected) {
+        for (KeyValue keyValue : convertedKeys) {
             if (keyValue.key().length == 0
                     || keyValue.createRevision() < 1
                     || keyValue.modRevision() < 2) {
@@ -186,17 +188,17 @@ public final class KeyMigration {
                                         keyValue.modRevision()));
             }
             ByteBuffer key = ByteBuffer.wrap(keyValue.key());
-            KeyValue old = latest.getOrDefault(key, current(state, keyValue.key()));
-            if (old != null && Arrays.equals(old.value(), keyValue.value())) continue;
+            KeyValue previous = latest.getOrDefault(key, currentKeyValue(state, keyValue.key()));
+            if (previous != null && Arrays.equals(previous.value(), keyValue.value())) continue;
             long revision = baseRevision + keyValue.modRevision();
             KeyValue put =
                     new KeyValue(
                             keyValue.key(),
-                            old == null
+                            previous == null
                                     ? Math.min(baseRevision + keyValue.createRevision(), revision)
-                                    : old.createRevision(),
+                                    : previous.createRevision(),
                             revision,
-                            old == null ? 1 : old.version() + 1,
+                            previous == null ? 1 : previous.version() + 1,
                             keyValue.value(),
                             0);
             latest.put(key, put);
@@ -205,7 +207,7 @@ public final class KeyMigration {
         return puts;
     }
 
-    private static @Nullable KeyValue current(StateMachine state, byte[] key) {
+    private static @Nullable KeyValue currentKeyValue(StateMachine state, byte[] key) {
         List<KeyValue> existing = state.range(RangeQuery.single(key)).kvs();
         return existing.isEmpty() ? null : existing.getFirst();
     }
@@ -221,13 +223,13 @@ public final class KeyMigration {
                 try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
                     while (cursor.next()) installer.put(keyspace, cursor.key(), cursor.value());
                 }
-                if (keyspace.equals(Keyspaces.KEY)) put(puts, installer);
+                if (keyspace.equals(Keyspaces.KEY)) installKeys(puts, installer);
             }
             installer.commit();
         }
     }
 
-    private static void put(List<KeyValue> puts, SnapshotInstaller installer) {
+    private static void installKeys(List<KeyValue> puts, SnapshotInstaller installer) {
         long revision = 0;
         long sub = 0;
         for (KeyValue keyValue : puts) {

@@ -37,7 +37,7 @@ public final class KeyTransformer implements AutoCloseable {
     private final long startEpochNanos;
 
     private final Process process;
-    private final OutputStream nodes;
+    private final OutputStream programInput;
     private final CompletableFuture<Void> reader;
 
     /** Whether the program exited before reading all its input. */
@@ -46,10 +46,10 @@ public final class KeyTransformer implements AutoCloseable {
     /**
      * Starts the program.
      *
-     * @param keys receives the program's output, on a separate thread, until {@link #finish}
+     * @param keyConsumer receives the program's output, on a separate thread, until {@link #finish}
      *     returns
      */
-    KeyTransformer(Path program, Consumer<KeyValue> keys) throws IOException {
+    KeyTransformer(Path program, Consumer<KeyValue> keyConsumer) throws IOException {
         this.program = program;
         Instant now = Instant.now();
         this.startEpochNanos = TimeUnit.SECONDS.toNanos(now.getEpochSecond()) + now.getNano();
@@ -57,8 +57,10 @@ public final class KeyTransformer implements AutoCloseable {
                 CallerEnvironment.restore(new ProcessBuilder(program.toString()))
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
-        this.nodes = new BufferedOutputStream(process.getOutputStream(), 1 << 16);
-        this.reader = CompletableFuture.runAsync(() -> readOutput(keys), Thread.ofVirtual()::start);
+        this.programInput = new BufferedOutputStream(process.getOutputStream(), 1 << 16);
+        this.reader =
+                CompletableFuture.runAsync(
+                        () -> readOutput(keyConsumer), Thread.ofVirtual()::start);
     }
 
     /**
@@ -68,14 +70,14 @@ public final class KeyTransformer implements AutoCloseable {
      */
     void send(String path, V2Node node) throws IOException {
         try {
-            nodes.write((json(path, node) + "\n").getBytes(StandardCharsets.UTF_8));
+            programInput.write((toJson(path, node) + "\n").getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             exitedEarly = true;
             finish();
         }
     }
 
-    private String json(String path, V2Node node) {
+    private String toJson(String path, V2Node node) {
         JsonWriter json = JsonWriter.goCompatible().beginObject();
         String key =
                 path.startsWith(V2Store.KEYS_ROOT)
@@ -96,9 +98,9 @@ public final class KeyTransformer implements AutoCloseable {
         return json.endObject().toString();
     }
 
-    private void readOutput(Consumer<KeyValue> keys) {
+    private void readOutput(Consumer<KeyValue> keyConsumer) {
         try (InputStream in = process.getInputStream()) {
-            readRecords(in, keys);
+            readRecords(in, keyConsumer);
         } catch (IOException
                 | ArithmeticException
                 | IllegalArgumentException
@@ -116,7 +118,8 @@ public final class KeyTransformer implements AutoCloseable {
      * @throws IllegalArgumentException if a length is negative
      * @throws StorageException.CorruptionException if a record is not a key
      */
-    public static void readRecords(InputStream in, Consumer<KeyValue> keys) throws IOException {
+    public static void readRecords(InputStream in, Consumer<KeyValue> keyConsumer)
+            throws IOException {
         while (true) {
             byte[] lengthPrefix = in.readNBytes(Long.BYTES);
             if (lengthPrefix.length == 0) return;
@@ -124,7 +127,7 @@ public final class KeyTransformer implements AutoCloseable {
             long length = ByteBuffer.wrap(lengthPrefix).order(ByteOrder.LITTLE_ENDIAN).getLong();
             byte[] record = in.readNBytes(Math.toIntExact(length));
             if (record.length < length) throw new EOFException();
-            keys.accept(KeyRecords.decode(record));
+            keyConsumer.accept(KeyRecords.decode(record));
         }
     }
 
@@ -134,8 +137,8 @@ public final class KeyTransformer implements AutoCloseable {
      * @throws IOException if the program fails or its output is malformed
      */
     void finish() throws IOException {
-        try (nodes) {
-            nodes.flush();
+        try (programInput) {
+            programInput.flush();
         } catch (IOException e) {
             exitedEarly = true;
             process.destroy();

@@ -121,10 +121,10 @@ public final class MemberBackup {
         copy(from.state(), state);
         Result result;
         Member self;
-        try (StateMachine machine = StateMachine.open(state)) {
-            LogReplayer.replay(from.log(), machine, this::shouldReplay);
-            self = self(machine, from.log().identity());
-            result = new Result(machine.keyCount(), machine.v2Store().index(), v3Omitted);
+        try (StateMachine stateMachine = StateMachine.open(state)) {
+            LogReplayer.replay(from.log(), stateMachine, this::shouldReplay);
+            self = findLocalMember(stateMachine, from.log().identity());
+            result = new Result(stateMachine.keyCount(), stateMachine.v2Store().index(), v3Omitted);
         }
         makeSingleMemberCluster(self, state, log);
         return result;
@@ -163,7 +163,7 @@ public final class MemberBackup {
         return included;
     }
 
-    private Member self(StateMachine state, @Nullable LogIdentity identity) {
+    private Member findLocalMember(StateMachine state, @Nullable LogIdentity identity) {
         return state.members().stream()
                 .filter(member -> identity != null && member.id() == identity.memberId())
                 .findFirst()
@@ -175,16 +175,17 @@ public final class MemberBackup {
     }
 
     /** Turns the copy into a single-member cluster with new IDs. */
-    private static void makeSingleMemberCluster(Member old, StateStore state, RaftLog log) {
-        long id = MemberIds.member(old.peerUrls(), UUID.randomUUID().toString());
-        Member self = new Member(id, old.name(), old.peerUrls(), old.clientUrls(), false);
+    private static void makeSingleMemberCluster(Member original, StateStore state, RaftLog log) {
+        long id = MemberIds.memberId(original.peerUrls(), UUID.randomUUID().toString());
+        Member self =
+                new Member(id, original.name(), original.peerUrls(), original.clientUrls(), false);
         WriteBatch batch = new WriteBatch();
         batch.clear(Keyspaces.MEMBERS);
         batch.clear(Keyspaces.MEMBERS_REMOVED);
         byte[] key = Long.toHexString(id).getBytes(StandardCharsets.UTF_8);
         batch.put(Keyspaces.MEMBERS, key, MemberJson.write(self));
         LogPosition position = state.applied();
-        log.initialize(new LogIdentity(MemberIds.cluster(List.of(id)), id));
+        log.initialize(new LogIdentity(MemberIds.clusterId(List.of(id)), id));
         log.append(List.of(), new HardState(position.term(), 0, 0)).join();
         log.reset(position.index(), position.term());
         state.commit(batch, position, Durability.SYNC).join();

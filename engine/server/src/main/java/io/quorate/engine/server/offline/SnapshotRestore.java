@@ -129,9 +129,9 @@ public final class SnapshotRestore {
         } catch (InvalidValueException e) {
             throw new ConfigException(e.getMessage(), e);
         }
-        List<Member> members = members(cluster);
+        List<Member> members = initialMembers(cluster);
         checkDirectories();
-        PluginRegistry plugins = plugins();
+        PluginRegistry plugins = loadPlugins();
         try (var target = StagedDataDirectory.claim(request.dataDir, request.walDir)) {
             if (EtcdDataDirectory.isEtcdDirectory(request.snapshot)) {
                 restoreDirectory(plugins, target, members);
@@ -201,19 +201,19 @@ public final class SnapshotRestore {
             StagedDataDirectory target,
             BoltFile file,
             List<Member> members,
-            Optional<V2Store> tree,
+            Optional<V2Store> v2Store,
             List<byte[]> requests)
             throws IOException {
         SnapshotStatus status = SnapshotStatus.of(file);
         logStep("restoring snapshot");
-        SnapshotImporter content =
-                new SnapshotImporter(file, members, bumpedRevision(status), tree);
-        write(plugins, target.begin(), content, members, requests);
+        SnapshotImporter importer =
+                new SnapshotImporter(file, members, bumpedRevision(status), v2Store);
+        write(plugins, target.begin(), importer, members, requests);
         target.commit();
         logStep("restored snapshot");
     }
 
-    private List<Member> members(InitialMembership cluster) {
+    private List<Member> initialMembers(InitialMembership cluster) {
         List<Member> members = MemberIds.initialMembers(cluster.urls(), request.token);
         for (int i = 1; i < members.size(); i++) {
             long id = members.get(i).id();
@@ -262,13 +262,14 @@ public final class SnapshotRestore {
         // Other problems with a retried restore are reported when the target is claimed.
         if (StagedDataDirectory.isIncomplete(request.dataDir)) return true;
         try {
-            return StagedDataDirectory.occupied(request.dataDir, Optional.empty()).isEmpty();
+            return StagedDataDirectory.findNonEmptyTarget(request.dataDir, Optional.empty())
+                    .isEmpty();
         } catch (ConfigException unreadable) {
             return false;
         }
     }
 
-    private PluginRegistry plugins() {
+    private PluginRegistry loadPlugins() {
         PluginRegistry plugins = PluginRegistry.load(request.storage.plugins());
         checkDurable(plugins.find(request.storage.log(), Part.LOG));
         checkDurable(plugins.find(request.storage.state(), Part.STATE));
@@ -294,9 +295,9 @@ public final class SnapshotRestore {
         if (Arrays.equals(expected.get(), actual)) return;
         throw new StorageException.CorruptionException(
                 "expected sha256 "
-                        + decimal(expected.get())
+                        + formatGoBytes(expected.get())
                         + ", got "
-                        + decimal(actual)
+                        + formatGoBytes(actual)
                         + ": "
                         + file.path()
                         + " is corrupt; use another copy of the snapshot",
@@ -304,7 +305,7 @@ public final class SnapshotRestore {
     }
 
     /** Formats bytes as Go prints a byte slice. */
-    private static String decimal(byte[] bytes) {
+    private static String formatGoBytes(byte[] bytes) {
         Integer[] numbers = new Integer[bytes.length];
         for (int i = 0; i < bytes.length; i++) numbers[i] = bytes[i] & 0xFF;
         return Arrays.stream(numbers)
@@ -322,7 +323,7 @@ public final class SnapshotRestore {
     private void write(
             PluginRegistry plugins,
             DataDirectory directory,
-            SnapshotImporter content,
+            SnapshotImporter importer,
             List<Member> members,
             List<byte[]> requests) {
         try (Stores stores =
@@ -344,7 +345,7 @@ public final class SnapshotRestore {
             }
             try (SnapshotInstaller installer =
                     state.beginInstall(new LogPosition(index, FIRST_TERM))) {
-                content.importInto(installer);
+                importer.importInto(installer);
                 installer.commit();
             }
         }
@@ -366,7 +367,7 @@ public final class SnapshotRestore {
                         .findFirst()
                         .orElseThrow();
         return new LogIdentity(
-                MemberIds.cluster(members.stream().map(Member::id).toList()), self.id());
+                MemberIds.clusterId(members.stream().map(Member::id).toList()), self.id());
     }
 
     private void logStep(String message) {

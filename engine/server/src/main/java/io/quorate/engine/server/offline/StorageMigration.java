@@ -87,32 +87,32 @@ public final class StorageMigration {
     }
 
     private Result run() throws IOException {
-        Path fromLog = request.fromWalDir.orElseGet(() -> ServerConfig.logDir(request.from));
-        Path fromState = ServerConfig.stateDir(request.from);
+        Path sourceLogDir = request.fromWalDir.orElseGet(() -> ServerConfig.logDir(request.from));
+        Path sourceStateDir = ServerConfig.stateDir(request.from);
         DataDirectory.requireQuorateFormat(request.from);
-        StoragePlugin oldLog = stores.pluginOf(fromLog, Part.LOG);
-        StoragePlugin oldState = stores.pluginOf(fromState, Part.STATE);
-        StoragePlugin newLog = stores.durablePlugin(request.to.log(), Part.LOG);
-        StoragePlugin newState = stores.durablePlugin(request.to.state(), Part.STATE);
+        StoragePlugin sourceLogPlugin = stores.pluginOf(sourceLogDir, Part.LOG);
+        StoragePlugin sourceStatePlugin = stores.pluginOf(sourceStateDir, Part.STATE);
+        StoragePlugin targetLogPlugin = stores.durablePlugin(request.to.log(), Part.LOG);
+        StoragePlugin targetStatePlugin = stores.durablePlugin(request.to.state(), Part.STATE);
         // The source log and state stay locked until the end, so that the old member cannot start.
         try (var target = StagedDataDirectory.claim(request.into, Optional.empty());
-                RaftLog log = stores.openLog(oldLog, fromLog);
-                StateStore state = stores.openState(oldState, fromState)) {
+                RaftLog log = stores.openLog(sourceLogPlugin, sourceLogDir);
+                StateStore state = stores.openState(sourceStatePlugin, sourceStateDir)) {
             DataDirectory staged = target.begin();
-            Path toLog = staged.log();
-            Path toState = staged.state();
+            Path targetLogDir = staged.log();
+            Path targetStateDir = staged.state();
             Digest logDigest;
             Digest stateDigest;
-            try (RaftLog copy = stores.openLog(newLog, toLog)) {
+            try (RaftLog copy = stores.openLog(targetLogPlugin, targetLogDir)) {
                 logDigest = copyLog(log, copy);
             }
-            try (StateStore copy = stores.openState(newState, toState)) {
+            try (StateStore copy = stores.openState(targetStatePlugin, targetStateDir)) {
                 stateDigest = copyState(state, copy);
             }
-            try (RaftLog copy = stores.openLog(newLog, toLog)) {
+            try (RaftLog copy = stores.openLog(targetLogPlugin, targetLogDir)) {
                 requireSame("log", logDigest, digest(copy));
             }
-            try (StateStore copy = stores.openState(newState, toState)) {
+            try (StateStore copy = stores.openState(targetStatePlugin, targetStateDir)) {
                 copy.verify();
                 requireSame("state", stateDigest, digest(copy));
             }
@@ -134,7 +134,7 @@ public final class StorageMigration {
     private static Digest copyLog(RaftLog from, RaftLog to) {
         if (from.identity() != null) to.initialize(from.identity());
         if (from.baseIndex() > 0) to.reset(from.baseIndex(), from.baseTerm());
-        Hasher digest = header(from);
+        Hasher digest = hashHeader(from);
         long next = from.baseIndex() + 1;
         while (next <= from.lastIndex()) {
             List<LogEntry> chunk = from.read(next, from.lastIndex() + 1, CHUNK_BYTES);
@@ -155,7 +155,7 @@ public final class StorageMigration {
     }
 
     private static Digest digest(RaftLog log) {
-        Hasher digest = header(log);
+        Hasher digest = hashHeader(log);
         long next = log.baseIndex() + 1;
         while (next <= log.lastIndex()) {
             List<LogEntry> chunk = log.read(next, log.lastIndex() + 1, CHUNK_BYTES);
@@ -165,7 +165,7 @@ public final class StorageMigration {
         return new Digest(log.lastIndex() - log.baseIndex(), digest.hex());
     }
 
-    private static Hasher header(RaftLog log) {
+    private static Hasher hashHeader(RaftLog log) {
         Hasher digest = new Hasher();
         if (log.identity() != null) {
             digest.add(log.identity().clusterId(), log.identity().memberId());

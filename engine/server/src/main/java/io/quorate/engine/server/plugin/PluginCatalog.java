@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 final class PluginCatalog<P extends Plugin> {
     private final String kindName;
     private final Class<P> service;
-    private final Function<P, SpiVersion> builtFor;
+    private final Function<P, SpiVersion> spiVersionOf;
     private final SpiVersion version;
     private final Map<String, P> byName = new TreeMap<>();
 
@@ -24,17 +24,17 @@ final class PluginCatalog<P extends Plugin> {
      * Creates an empty catalog.
      *
      * @param kindName the name of the kind, for messages
-     * @param builtFor returns the SPI version that a plugin was compiled against
+     * @param spiVersionOf returns the SPI version that a plugin was compiled against
      * @param version the SPI version of this server
      */
     PluginCatalog(
             String kindName,
             Class<P> service,
-            Function<P, SpiVersion> builtFor,
+            Function<P, SpiVersion> spiVersionOf,
             SpiVersion version) {
         this.kindName = kindName;
         this.service = service;
-        this.builtFor = builtFor;
+        this.spiVersionOf = spiVersionOf;
         this.version = version;
     }
 
@@ -47,7 +47,7 @@ final class PluginCatalog<P extends Plugin> {
      * @throws ConfigException if a name is duplicated or a plugin is unusable
      */
     int add(String source, ServiceLoader<P> loader, Predicate<Class<?>> isFromSource) {
-        int before = byName.size();
+        int sizeBefore = byName.size();
         try {
             for (ServiceLoader.Provider<P> entry : loader.stream().toList()) {
                 if (isFromSource.test(entry.type())) add(entry.get());
@@ -61,11 +61,11 @@ final class PluginCatalog<P extends Plugin> {
                                     kindName, source, PluginCalls.describe(e), kindName, version),
                     e);
         }
-        return byName.size() - before;
+        return byName.size() - sizeBefore;
     }
 
     private void add(P plugin) {
-        SpiVersion required = builtFor.apply(plugin);
+        SpiVersion required = spiVersionOf.apply(plugin);
         if (!version.supports(required)) {
             throw new ConfigException(
                     "%s plugin \"%s\" (%s) was built for version %s of the %s SPI; this server has version %s. Install %s"

@@ -71,9 +71,9 @@ public final class PluginRegistry {
      */
     public static PluginRegistry load(Optional<Path> plugins) {
         PluginRegistry registry = new PluginRegistry();
-        for (PluginCatalog<?> catalog : registry.catalogs) collectBuiltIn(catalog);
+        for (PluginCatalog<?> catalog : registry.catalogs) addBuiltInPlugins(catalog);
         for (Path directory : PluginLayer.listDirectories(plugins)) {
-            registry.collect(PluginLayer.load(directory));
+            registry.addPlugins(PluginLayer.load(directory));
         }
         return registry;
     }
@@ -82,7 +82,7 @@ public final class PluginRegistry {
      * Adds the plugins on the module path. Must be in this module, because {@link ServiceLoader}
      * requires the caller to declare {@code uses}.
      */
-    private static <P extends Plugin> void collectBuiltIn(PluginCatalog<P> catalog) {
+    private static <P extends Plugin> void addBuiltInPlugins(PluginCatalog<P> catalog) {
         ModuleLayer layer = PluginRegistry.class.getModule().getLayer();
         ServiceLoader<P> loader =
                 layer == null
@@ -92,9 +92,9 @@ public final class PluginRegistry {
         catalog.add("the server's module path", loader, type -> true);
     }
 
-    private void collect(PluginLayer pluginLayer) {
+    private void addPlugins(PluginLayer pluginLayer) {
         int count = 0;
-        for (PluginCatalog<?> catalog : catalogs) count += collect(catalog, pluginLayer);
+        for (PluginCatalog<?> catalog : catalogs) count += addPlugins(catalog, pluginLayer);
         if (count > 0) return;
         String services =
                 catalogs.stream()
@@ -111,7 +111,7 @@ public final class PluginRegistry {
                         + " or remove the directory if it is not a plugin");
     }
 
-    private static <P extends Plugin> int collect(
+    private static <P extends Plugin> int addPlugins(
             PluginCatalog<P> catalog, PluginLayer pluginLayer) {
         Predicate<Class<?>> isFromLayer =
                 type -> type.getModule().getLayer() == pluginLayer.layer();

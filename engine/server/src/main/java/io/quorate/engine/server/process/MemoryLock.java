@@ -54,14 +54,14 @@ public final class MemoryLock {
      * @param status the lines of {@code /proc/self/status}
      */
     static void checkLimit(List<String> limits, List<String> status) {
-        String limit = value(limits, "Max locked memory").split(" +")[0];
-        long capabilities = Long.parseUnsignedLong(value(status, "CapEff:"), 16);
+        String limit = readField(limits, "Max locked memory").split(" +")[0];
+        long capabilities = Long.parseUnsignedLong(readField(status, "CapEff:"), 16);
         boolean privileged = (capabilities >>> CAP_IPC_LOCK & 1) != 0;
         if (privileged || limit.equals("unlimited")) return;
         throw lockError("locked memory is limited to " + limit + " bytes", null);
     }
 
-    private static String value(List<String> lines, String name) {
+    private static String readField(List<String> lines, String name) {
         return lines.stream()
                 .filter(line -> line.startsWith(name))
                 .findFirst()

@@ -62,7 +62,7 @@ public final class DataDirectory {
     public static DataDirectory inspect(ServerConfig config) {
         Path dataDir = config.dataDir();
         requireSeparateLog(dataDir, config.logDir());
-        Set<String> names = names(dataDir);
+        Set<String> names = listNames(dataDir);
         requireComplete(dataDir);
         boolean hasMember = names.contains(MEMBER);
         for (String name : names) {
@@ -79,7 +79,8 @@ public final class DataDirectory {
                             : "v2 http proxy has already been deprecated in 3.6 (" + dataDir + ")");
         }
         rejectEtcdData(config);
-        boolean isNew = names(config.logDir()).isEmpty() && names(config.stateDir()).isEmpty();
+        boolean isNew =
+                listNames(config.logDir()).isEmpty() && listNames(config.stateDir()).isEmpty();
         Map<String, Object> fields =
                 LogFields.of("data-dir", dataDir, "dir-type", hasMember ? MEMBER : "empty");
         LOG.log(
@@ -149,17 +150,17 @@ public final class DataDirectory {
      */
     private static void rejectEtcdData(ServerConfig config) {
         if (!isEtcdFormat(config.memberDir())) return;
-        String converted = config.dataDir() + ".new";
+        String convertedDir = config.dataDir() + ".new";
         throw new ConfigException(
                 config.memberDir()
                         + " was written by etcd; this server uses a different storage format. Stop"
                         + " etcd, convert its data with \"etcdutl snapshot restore "
                         + config.dataDir()
                         + " --data-dir "
-                        + converted
+                        + convertedDir
                         + restoreFlags(config)
                         + "\", and start this server with --data-dir "
-                        + converted);
+                        + convertedDir);
     }
 
     /** Returns the {@code snapshot restore} flags that reproduce the configured membership. */
@@ -223,20 +224,21 @@ public final class DataDirectory {
      * not proof, because {@code --wal-dir} may point there.
      */
     private static boolean isEtcdFormat(Path memberDir) {
-        Set<String> names = names(memberDir);
+        Set<String> names = listNames(memberDir);
         return names.contains("snap")
-                || !names.contains("state") && !contents(memberDir.resolve("wal")).isEmpty();
+                || !names.contains("state")
+                        && !listNamesExceptLostAndFound(memberDir.resolve("wal")).isEmpty();
     }
 
     /** Returns the names in a directory, excluding the {@code lost+found} of a mount point. */
-    static Set<String> contents(Path directory) {
-        Set<String> names = new TreeSet<>(names(directory));
+    static Set<String> listNamesExceptLostAndFound(Path directory) {
+        Set<String> names = new TreeSet<>(listNames(directory));
         names.remove("lost+found");
         return names;
     }
 
     /** Returns the names in a directory, or an empty set if it does not exist. */
-    public static Set<String> names(Path path) {
+    public static Set<String> listNames(Path path) {
         try (Stream<Path> entries = Files.list(path)) {
             Set<String> names = new TreeSet<>();
             entries.forEach(entry -> names.add(entry.getFileName().toString()));

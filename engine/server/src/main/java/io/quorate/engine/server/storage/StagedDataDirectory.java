@@ -18,7 +18,7 @@ import java.util.UUID;
  * A data directory that an offline command creates atomically. Not thread-safe.
  *
  * <p>The command writes to {@code member.incomplete} inside the data directory, which may therefore
- * be a mount point, and {@link #commit} renames that to {@code member}. A member does not start
+ * be a mount point, and {@link #commit} renames that to {@code memberDir}. A member does not start
  * while {@code member.incomplete} exists; it would otherwise start empty and with auth disabled.
  * The next command with the same target discards the content and starts over.
  *
@@ -34,12 +34,12 @@ public final class StagedDataDirectory implements AutoCloseable {
     private static final String TOKEN_PREFIX = "incomplete-";
 
     private final Path dataDir;
-    private final Path member;
-    private final Path staging;
+    private final Path memberDir;
+    private final Path stagingDir;
     private final Path logDir;
     private final boolean separateLog;
     private final boolean dataDirExisted;
-    private final String token;
+    private final String tokenFileName;
 
     @SuppressWarnings("NullAway.Init") // set by claim() before the instance can be closed
     private AutoCloseable lock;
@@ -49,16 +49,18 @@ public final class StagedDataDirectory implements AutoCloseable {
 
     private StagedDataDirectory(Path dataDir, Optional<Path> walDir) {
         this.dataDir = dataDir.toAbsolutePath();
-        this.member = this.dataDir.resolve("member");
-        this.staging = this.dataDir.resolve(STAGING);
+        this.memberDir = this.dataDir.resolve("member");
+        this.stagingDir = this.dataDir.resolve(STAGING);
         Path log = walDir.orElseGet(() -> ServerConfig.logDir(dataDir)).toAbsolutePath();
-        this.separateLog = !log.normalize().startsWith(member.normalize());
+        this.separateLog = !log.normalize().startsWith(memberDir.normalize());
         this.logDir =
-                separateLog ? log : staging.resolve(member.normalize().relativize(log.normalize()));
+                separateLog
+                        ? log
+                        : stagingDir.resolve(memberDir.normalize().relativize(log.normalize()));
         this.dataDirExisted = Files.exists(dataDir);
-        this.started = Files.exists(staging);
-        this.token =
-                (started ? DataDirectory.names(staging) : Set.<String>of())
+        this.started = Files.exists(stagingDir);
+        this.tokenFileName =
+                (started ? DataDirectory.listNames(stagingDir) : Set.<String>of())
                         .stream()
                                 .filter(name -> name.startsWith(TOKEN_PREFIX))
                                 .findFirst()
@@ -74,7 +76,7 @@ public final class StagedDataDirectory implements AutoCloseable {
      * Returns the first non-empty target directory, if any. Leftovers of an unfinished command and
      * the {@code lost+found} of a mount point are ignored.
      */
-    public static Optional<Path> occupied(Path dataDir, Optional<Path> walDir) {
+    public static Optional<Path> findNonEmptyTarget(Path dataDir, Optional<Path> walDir) {
         StagedDataDirectory target = new StagedDataDirectory(dataDir, walDir);
         if (target.isDataDirOccupied()) return Optional.of(dataDir);
         return target.isLogDirOccupied() ? walDir : Optional.empty();
@@ -84,7 +86,8 @@ public final class StagedDataDirectory implements AutoCloseable {
      * Locks the target, after which no member can start on it. Call this before any slow work.
      *
      * @param walDir a separate WAL directory, if any
-     * @throws ConfigException if a target is {@link #occupied}, or another command is writing to it
+     * @throws ConfigException if a target is {@link #findNonEmptyTarget}, or another command is
+     *     writing to it
      */
     public static StagedDataDirectory claim(Path dataDir, Optional<Path> walDir)
             throws IOException {
@@ -96,9 +99,9 @@ public final class StagedDataDirectory implements AutoCloseable {
         }
         walDir.ifPresent(log -> DataDirectory.requireSeparateLog(dataDir, log));
         requireUnoccupied(dataDir, walDir);
-        DurableFiles.createDirectories(target.staging, DataDirectory.OWNER_ONLY);
+        DurableFiles.createDirectories(target.stagingDir, DataDirectory.OWNER_ONLY);
         try {
-            target.lock = new NioFileIo().lock(target.staging.resolve(LOCK));
+            target.lock = new NioFileIo().lock(target.stagingDir.resolve(LOCK));
         } catch (StorageException.LockedException e) {
             throw new ConfigException(
                     "another command is writing to "
@@ -118,14 +121,14 @@ public final class StagedDataDirectory implements AutoCloseable {
     }
 
     private static void requireUnoccupied(Path dataDir, Optional<Path> walDir) {
-        Optional<Path> occupied = occupied(dataDir, walDir);
-        if (occupied.isEmpty()) return;
+        Optional<Path> nonEmptyTarget = findNonEmptyTarget(dataDir, walDir);
+        if (nonEmptyTarget.isEmpty()) return;
         throw new ConfigException(
-                occupied.get() + " is not empty; use an empty or nonexistent directory");
+                nonEmptyTarget.get() + " is not empty; use an empty or nonexistent directory");
     }
 
     private boolean isDataDirOccupied() {
-        for (String name : DataDirectory.contents(dataDir)) {
+        for (String name : DataDirectory.listNamesExceptLostAndFound(dataDir)) {
             // The WAL directory may lie inside the data directory; it is checked separately.
             boolean leadsToLog = logDir.normalize().startsWith(dataDir.resolve(name).normalize());
             if (!name.equals(STAGING) && !(started && leadsToLog)) return true;
@@ -134,11 +137,13 @@ public final class StagedDataDirectory implements AutoCloseable {
     }
 
     private boolean isLogDirOccupied() {
-        return separateLog && !DataDirectory.contents(logDir).isEmpty() && !ownsLogDir();
+        return separateLog
+                && !DataDirectory.listNamesExceptLostAndFound(logDir).isEmpty()
+                && !ownsLogDir();
     }
 
     private boolean ownsLogDir() {
-        return separateLog && Files.exists(logDir.resolve(token));
+        return separateLog && Files.exists(logDir.resolve(tokenFileName));
     }
 
     /**
@@ -148,41 +153,43 @@ public final class StagedDataDirectory implements AutoCloseable {
     public DataDirectory begin() throws IOException {
         started = true;
         discard();
-        createToken(staging);
+        createToken(stagingDir);
         if (separateLog) {
             DurableFiles.createDirectories(logDir, DataDirectory.OWNER_ONLY);
             createToken(logDir);
         }
         DataDirectory directory =
-                DataDirectory.ofNewMember(dataDir, logDir, staging.resolve("state"));
+                DataDirectory.ofNewMember(dataDir, logDir, stagingDir.resolve("state"));
         directory.create();
         return directory;
     }
 
     private void createToken(Path directory) throws IOException {
-        if (!Files.exists(directory.resolve(token))) Files.createFile(directory.resolve(token));
+        if (!Files.exists(directory.resolve(tokenFileName))) {
+            Files.createFile(directory.resolve(tokenFileName));
+        }
         DurableFiles.syncDirectory(directory);
     }
 
     /** Publishes the data directory atomically and durably. Both stores must be closed. */
     public void commit() throws IOException {
-        DurableFiles.publish(staging, member);
+        DurableFiles.publish(stagingDir, memberDir);
         committed = true;
         // A crash may leave these three empty files behind; nothing reads them after the rename.
-        Files.deleteIfExists(member.resolve(token));
-        Files.deleteIfExists(member.resolve(LOCK));
-        if (separateLog) Files.deleteIfExists(logDir.resolve(token));
+        Files.deleteIfExists(memberDir.resolve(tokenFileName));
+        Files.deleteIfExists(memberDir.resolve(LOCK));
+        if (separateLog) Files.deleteIfExists(logDir.resolve(tokenFileName));
     }
 
     /** Deletes an unfinished copy, except for the staging directory and the token files. */
     private void discard() throws IOException {
-        for (String name : DataDirectory.contents(staging)) {
-            if (name.equals(LOCK) || name.equals(token)) continue;
-            DurableFiles.deleteTree(staging.resolve(name));
+        for (String name : DataDirectory.listNamesExceptLostAndFound(stagingDir)) {
+            if (name.equals(LOCK) || name.equals(tokenFileName)) continue;
+            DurableFiles.deleteTree(stagingDir.resolve(name));
         }
         if (!ownsLogDir()) return;
-        for (String name : DataDirectory.contents(logDir)) {
-            if (!name.equals(token)) DurableFiles.deleteTree(logDir.resolve(name));
+        for (String name : DataDirectory.listNamesExceptLostAndFound(logDir)) {
+            if (!name.equals(tokenFileName)) DurableFiles.deleteTree(logDir.resolve(name));
         }
     }
 
@@ -191,12 +198,13 @@ public final class StagedDataDirectory implements AutoCloseable {
     public void close() throws IOException {
         try {
             // The rename may have happened even if the commit failed afterwards.
-            if (committed || !Files.exists(staging)) return;
+            if (committed || !Files.exists(stagingDir)) return;
             if (started) {
                 discard();
             } else {
-                DurableFiles.deleteTree(staging);
-                if (!dataDirExisted && DataDirectory.contents(dataDir).isEmpty()) {
+                DurableFiles.deleteTree(stagingDir);
+                if (!dataDirExisted
+                        && DataDirectory.listNamesExceptLostAndFound(dataDir).isEmpty()) {
                     Files.delete(dataDir);
                 }
             }

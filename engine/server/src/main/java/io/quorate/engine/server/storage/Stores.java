@@ -38,7 +38,7 @@ import java.util.function.Supplier;
 public final class Stores implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
     private static final Duration LOCK_RETRY_INTERVAL = Duration.ofMillis(100);
-    private static final Duration LOCK_WARNING = Duration.ofSeconds(10);
+    private static final Duration LOCK_WARNING_THRESHOLD = Duration.ofSeconds(10);
     private static final long CLOSE_TIMEOUT_SECONDS = 60;
 
     private final RaftLog log;
@@ -58,8 +58,8 @@ public final class Stores implements AutoCloseable {
      * therefore leave a state without a log, or a used log without a state, and both cases are
      * rejected.
      *
-     * @param timings receives latencies measured by the backends
-     * @param failures receives background failures of the backends
+     * @param timingObserver receives latencies measured by the backends
+     * @param failureHandler receives background failures of the backends
      * @throws ConfigException if a plugin is not installed, rejects a setting or fails unexpectedly
      * @throws StorageException if a directory cannot be opened; nothing is left open
      */
@@ -67,15 +67,15 @@ public final class Stores implements AutoCloseable {
             ServerConfig.Storage config,
             DataDirectory directory,
             PluginRegistry plugins,
-            ObjLongConsumer<StorageEnv.Timing> timings,
-            Consumer<StorageException> failures) {
+            ObjLongConsumer<StorageEnv.Timing> timingObserver,
+            Consumer<StorageException> failureHandler) {
         StoragePlugin logPlugin = plugins.find(config.log(), Part.LOG);
         StoragePlugin statePlugin = plugins.find(config.state(), Part.STATE);
         rejectUnusedSettings(config, plugins);
-        checkVolatile(logPlugin, Part.LOG, directory.log());
-        checkVolatile(statePlugin, Part.STATE, directory.state());
-        boolean newState = isMissing(statePlugin, directory.state());
-        boolean hasState = !DataDirectory.contents(directory.state()).isEmpty();
+        checkNonDurablePlugin(logPlugin, Part.LOG, directory.log());
+        checkNonDurablePlugin(statePlugin, Part.STATE, directory.state());
+        boolean isNewState = isMissing(statePlugin, directory.state());
+        boolean hasState = !DataDirectory.listNamesExceptLostAndFound(directory.state()).isEmpty();
         if (hasState && isMissing(logPlugin, directory.log())) {
             throw missingPart(Part.LOG, directory.log(), directory.state());
         }
@@ -88,15 +88,15 @@ public final class Stores implements AutoCloseable {
                         directory.log(),
                         settings(config, logPlugin, Part.LOG),
                         background,
-                        timings,
-                        failures);
+                        timingObserver,
+                        failureHandler);
         Env stateEnv =
                 new Env(
                         directory.state(),
                         settings(config, statePlugin, Part.STATE),
                         background,
-                        timings,
-                        failures);
+                        timingObserver,
+                        failureHandler);
         CompletableFuture<Void> mayOpenState = new CompletableFuture<>();
         CompletableFuture<StateStore> state =
                 mayOpenState.thenApplyAsync(
@@ -104,11 +104,11 @@ public final class Stores implements AutoCloseable {
                                 openWhenUnlocked(
                                         directory.state(), () -> statePlugin.openState(stateEnv)),
                         background);
-        if (!newState) mayOpenState.complete(null);
+        if (!isNewState) mayOpenState.complete(null);
         RaftLog log;
         try {
             log = openWhenUnlocked(directory.log(), () -> logPlugin.openLog(logEnv));
-            if (newState) requireUnusedLog(log, statePlugin, directory);
+            if (isNewState) requireUnusedLog(log, statePlugin, directory);
             mayOpenState.complete(null);
         } catch (RuntimeException | Error e) {
             mayOpenState.completeExceptionally(e);
@@ -163,7 +163,7 @@ public final class Stores implements AutoCloseable {
 
     /** Returns whether nothing has been written except, possibly, the member's identity. */
     public boolean isUninitialized() {
-        return FirstStartValidator.isPending(log, state.applied());
+        return FirstStartValidator.isFirstStart(log, state.applied());
     }
 
     public StateStore state() {
@@ -248,9 +248,9 @@ public final class Stores implements AutoCloseable {
     /**
      * Rejects a non-durable plugin on a non-empty directory, whose data it would silently ignore.
      */
-    private static void checkVolatile(StoragePlugin plugin, Part part, Path directory) {
+    private static void checkNonDurablePlugin(StoragePlugin plugin, Part part, Path directory) {
         if (plugin.provider().capabilities().durable()) return;
-        if (!DataDirectory.names(directory).isEmpty()) {
+        if (!DataDirectory.listNames(directory).isEmpty()) {
             throw new ConfigException(
                     directory
                             + " holds data"
@@ -304,12 +304,13 @@ public final class Stores implements AutoCloseable {
             try {
                 return opener.get();
             } catch (StorageException.LockedException e) {
-                if (!warned && System.nanoTime() - start > LOCK_WARNING.toNanos()) {
+                if (!warned && System.nanoTime() - start > LOCK_WARNING_THRESHOLD.toNanos()) {
                     warned = true;
                     LOG.log(
                             System.Logger.Level.WARNING,
                             "db file is flocked by another process, or taking too long",
-                            LogFields.of("path", directory, "took", LOCK_WARNING, "error", e));
+                            LogFields.of(
+                                    "path", directory, "took", LOCK_WARNING_THRESHOLD, "error", e));
                 }
                 sleepBeforeRetry(e);
             }
@@ -330,8 +331,8 @@ public final class Stores implements AutoCloseable {
             Path directory,
             Settings settings,
             Executor background,
-            ObjLongConsumer<Timing> timings,
-            Consumer<StorageException> failures)
+            ObjLongConsumer<Timing> timingObserver,
+            Consumer<StorageException> failureHandler)
             implements StorageEnv {
         private static final FileIo FILES = new NioFileIo();
 
@@ -342,12 +343,12 @@ public final class Stores implements AutoCloseable {
 
         @Override
         public void reportFailure(StorageException failure) {
-            failures.accept(failure);
+            failureHandler.accept(failure);
         }
 
         @Override
         public void observe(Timing timing, long nanos) {
-            timings.accept(timing, nanos);
+            timingObserver.accept(timing, nanos);
         }
     }
 }

@@ -38,7 +38,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
     void bootstrapsFromSrvRecords() throws Exception {
         List<Service> records = new ArrayList<>();
         for (String name : NAMES) {
-            records.add(new Service(0, 0, reserve(name).port(), "localhost"));
+            records.add(new Service(0, 0, reservePeerUrl(name).port(), "localhost"));
         }
         String service = "_etcd-server._tcp.example.com";
         try (FakeNameServer names = new FakeNameServer(Map.of())) {
@@ -59,13 +59,13 @@ final class DiscoveredClusterIT extends ClusterTestBase {
         try (Client keys = Client.connect(ClientConfig.of(endpoint))) {
             keys.kv().put("/_etcd/registry/t/_config/size", "3");
         }
-        for (String name : NAMES) reserve(name);
+        for (String name : NAMES) reservePeerUrl(name);
         Map<String, String> settings = Map.of("token", "t", "endpoints", endpoint);
         Bootstrap bootstrap = new Bootstrap("token", settings, false, "unused");
         List<EtcdServer> servers = startAll(bootstrap);
         assertOneCluster(servers);
 
-        reserve("d");
+        reservePeerUrl("d");
         ServerConfig fourth = config("d", bootstrap);
         String message =
                 assertThrows(ConfigException.class, () -> EtcdServer.start(fourth)).getMessage();

@@ -46,13 +46,13 @@ class DiscoveryPluginTest {
     @Tag("CS-03")
     void pluginIsUsedOnlyOnFirstStartAndMayAssignNames() throws Exception {
         TestPluginBuilder.discovery()
-                .with(
+                .withMethod(
                         FIND,
                         "return new InitialCluster(new java.util.TreeMap<>(java.util.Map.of(\"0\","
                                 + " env.peerUrls())), env.settings().getString(\"region\", \"\"),"
                                 + " \"0\");")
                 .install(directory.resolve("plugins"), "acme");
-        long id = MemberIds.member(List.of(PEER_URL), "eu");
+        long id = MemberIds.memberId(List.of(PEER_URL), "eu");
         try (EtcdServer server = EtcdServer.start(config("plugins", Map.of("region", "eu")))) {
             server.ready().get(60, TimeUnit.SECONDS);
             assertEquals(id, server.node().memberId());
@@ -67,13 +67,13 @@ class DiscoveryPluginTest {
     @Test
     void discoveryErrorFailsStartWithPluginMessage() throws IOException {
         TestPluginBuilder.discovery()
-                .with(
+                .withMethod(
                         FIND,
                         "throw new DiscoveryException(env.name() + \" \" + env.token() + \" \" +"
                                 + " Long.toHexString(env.memberId(\"t\")));")
                 .install(directory.resolve("plugins"), "acme");
         assertEquals(
-                "a t " + Long.toHexString(MemberIds.member(List.of(PEER_URL), "t")),
+                "a t " + Long.toHexString(MemberIds.memberId(List.of(PEER_URL), "t")),
                 startError(config("plugins", Map.of())));
         assertTrue(
                 startError(config("none", Map.of()))

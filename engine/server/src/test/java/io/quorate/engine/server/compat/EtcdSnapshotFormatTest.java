@@ -43,9 +43,9 @@ import java.util.ServiceLoader;
  * MixedClusterSoakIT} exchanges snapshots with a real etcd.
  */
 final class EtcdSnapshotFormatTest {
-    private static final long LEARNER = -2;
-    private static final ConfState RAFT =
-            new ConfState(List.of(1L), List.of(LEARNER), List.of(), List.of(), false);
+    private static final long LEARNER_ID = -2;
+    private static final ConfState CONF_STATE =
+            new ConfState(List.of(1L), List.of(LEARNER_ID), List.of(), List.of(), false);
 
     @TempDir Path directory;
     private StateMachine sender;
@@ -58,7 +58,7 @@ final class EtcdSnapshotFormatTest {
         sender = emptyState();
         receiver = emptyState();
         receiver.setCompatibilityMode(Optional.of(new EtcdApplySettings(2, 1)));
-        for (long id : new long[] {1, LEARNER, 3}) add(id);
+        for (long id : new long[] {1, LEARNER_ID, 3}) addMember(id);
         apply(new Command.MemberRemove(3));
         apply(new Command.MemberAttributes(1, "one", List.of("http://c")));
         apply(new Command.LeaseGrant(7, 60));
@@ -79,18 +79,19 @@ final class EtcdSnapshotFormatTest {
     void v2KeysAreInJsonUpToEtcd35(String version, boolean inJson) throws IOException {
         apply(new Command.ClusterVersion(version));
 
-        send(sender.applied().index(), RAFT, json());
+        send(sender.applied().index(), CONF_STATE, snapshotJson());
 
-        assertEquals(inJson, new String(json(), StandardCharsets.UTF_8).contains("old key"));
+        assertEquals(
+                inJson, new String(snapshotJson(), StandardCharsets.UTF_8).contains("old key"));
         assertEquals(sender.v2Store().hash(), receiver.v2Store().hash());
         assertEquals(sender.hashKv(0), receiver.hashKv(0));
         assertEquals(sender.leases(), receiver.leases());
         assertEquals(sender.members(), receiver.members());
         assertEquals(Optional.of(version), receiver.clusterVersion());
         assertTrue(receiver.isRemovedMember(3));
-        try (ReadView stored = receiver.view()) {
+        try (ReadView view = receiver.view()) {
             assertNotNull(
-                    stored.get(
+                    view.get(
                             Keyspaces.META,
                             CompatibilityMode.META_KEY.getBytes(StandardCharsets.UTF_8)));
         }
@@ -101,10 +102,10 @@ final class EtcdSnapshotFormatTest {
     void membersAreReadFromJsonUpToEtcd35() throws IOException {
         apply(new Command.ClusterVersion("3.5.0"));
         List<Member> members = sender.members();
-        byte[] json = json();
-        add(4);
+        byte[] json = snapshotJson();
+        addMember(4);
 
-        send(sender.applied().index(), RAFT, json);
+        send(sender.applied().index(), CONF_STATE, json);
 
         assertEquals(members, receiver.members());
     }
@@ -113,14 +114,15 @@ final class EtcdSnapshotFormatTest {
     void inconsistentSnapshotIsRejected() {
         apply(new Command.ClusterVersion("3.7.0"));
         assertRejected("has a database file at the later index", sender.applied().index() - 1);
-        add(4);
+        addMember(4);
         assertRejected("the sender's Raft configuration is", sender.applied().index());
         apply(new Command.ClusterVersion("3.8.0"));
         assertRejected("upgrade this member", sender.applied().index());
     }
 
     private void assertRejected(String reason, long index) {
-        IOException rejection = assertThrows(IOException.class, () -> send(index, RAFT, json()));
+        IOException rejection =
+                assertThrows(IOException.class, () -> send(index, CONF_STATE, snapshotJson()));
         assertTrue(rejection.getMessage().contains(reason), rejection.getMessage());
         assertEquals(0, receiver.applied().index());
     }
@@ -135,29 +137,29 @@ final class EtcdSnapshotFormatTest {
         return StateMachine.open(memory.openState(TestStorageEnv.forDirectory(directory)));
     }
 
-    private byte[] json() {
+    private byte[] snapshotJson() {
         try (ReadView view = sender.view()) {
             return format.data(view);
         }
     }
 
-    private void send(long index, ConfState raft, byte[] json) throws IOException {
+    private void send(long index, ConfState conf, byte[] json) throws IOException {
         var body = new ByteArrayOutputStream();
         try (ReadView view = sender.view();
                 SnapshotInstaller installer = receiver.beginInstall(new LogPosition(index, 1))) {
             format.write(view, body);
             format.read(
-                    new Snapshot(index, 1, raft, json),
+                    new Snapshot(index, 1, conf, json),
                     new ByteArrayInputStream(body.toByteArray()),
                     installer);
             receiver.installSnapshot(installer);
         }
     }
 
-    private void add(long id) {
+    private void addMember(long id) {
         apply(
                 new Command.MemberAdd(
-                        new Member(id, "", List.of("http://p" + id), List.of(), id == LEARNER)));
+                        new Member(id, "", List.of("http://p" + id), List.of(), id == LEARNER_ID)));
     }
 
     private void apply(Command command) {

@@ -38,9 +38,9 @@ class ServerFuzzTest {
     @FuzzTarget(rejects = StorageException.CorruptionException.class, saveGenerated = false)
     void members(byte[] input) {
         byte[] written = MemberJson.writeList(MemberJson.readList(input));
-        List<Member> again = assertDoesNotThrow(() -> MemberJson.readList(written));
-        assertEquals(MemberJson.readList(input).size(), again.size());
-        assertArrayEquals(written, MemberJson.writeList(again));
+        List<Member> decoded = assertDoesNotThrow(() -> MemberJson.readList(written));
+        assertEquals(MemberJson.readList(input).size(), decoded.size());
+        assertArrayEquals(written, MemberJson.writeList(decoded));
     }
 
     static List<byte[]> membersSeeds() {
@@ -52,29 +52,29 @@ class ServerFuzzTest {
             rejects = {IllegalArgumentException.class, StorageException.CorruptionException.class},
             saveGenerated = false)
     void clusterFiles(byte[] input) {
-        Map<String, String> files = new TreeMap<>();
+        Map<String, String> v2Keys = new TreeMap<>();
         for (String line : new String(input, UTF_8).split("\n")) {
             String[] parts = line.split(" ", 2);
-            files.put(parts[0], parts.length == 2 ? parts[1] : "");
+            v2Keys.put(parts[0], parts.length == 2 ? parts[1] : "");
         }
-        EtcdMembership records = EtcdMembership.fromV2Files(files);
-        EtcdMembership again =
-                assertDoesNotThrow(() -> EtcdMembership.fromV2Files(records.toV2Files()));
-        assertEquals(records.generation(), again.generation());
+        EtcdMembership membership = EtcdMembership.fromV2Keys(v2Keys);
+        EtcdMembership roundTripped =
+                assertDoesNotThrow(() -> EtcdMembership.fromV2Keys(membership.toV2Keys()));
+        assertEquals(membership.releaseLine(), roundTripped.releaseLine());
     }
 
     static List<String> clusterFilesSeeds() {
         var lines = new StringBuilder();
         new EtcdMembership(MEMBERS, List.of("c3"), "3.5.0")
-                .toV2Files()
+                .toV2Keys()
                 .forEach((path, value) -> lines.append(path + " " + value + "\n"));
         return List.of(lines.toString());
     }
 
     @Test
     void memberPathWithoutIdIsRejected() {
-        Map<String, String> files = Map.of("/0/members/raftAttributes", "{}");
-        assertThrows(IllegalArgumentException.class, () -> EtcdMembership.fromV2Files(files));
+        Map<String, String> v2Keys = Map.of("/0/members/raftAttributes", "{}");
+        assertThrows(IllegalArgumentException.class, () -> EtcdMembership.fromV2Keys(v2Keys));
     }
 
     @FuzzTarget(

@@ -53,20 +53,20 @@ class KeyMigrationTest {
     }
 
     /** Returns the {@code modifiedIndex} of a v2 response. */
-    private static long index(String response) {
+    private static long modifiedIndex(String response) {
         return Long.parseLong(response.replaceAll("(?s).*?\"modifiedIndex\":(\\d+).*", "$1"));
     }
 
     @Test
     void indexesBecomeRevisionsInEmptyV3Store() throws Exception {
-        long changed;
+        long lastIndex;
         try (LiveMember member = start("member")) {
-            member.v2("/foo", "value=first");
-            member.v2("/dir/_hidden", "value=%3Cb%3E");
-            changed = index(member.v2("/foo", "value=bar"));
-            StorageException running =
+            member.v2Request("/foo", "value=first");
+            member.v2Request("/dir/_hidden", "value=%3Cb%3E");
+            lastIndex = modifiedIndex(member.v2Request("/foo", "value=bar"));
+            StorageException lockedError =
                     assertThrows(StorageException.LockedException.class, () -> migrate("member"));
-            assertTrue(running.getMessage().contains("stop it first"), running::getMessage);
+            assertTrue(lockedError.getMessage().contains("stop it first"), lockedError::getMessage);
             // After a crash, all these writes are in the log but not in the state.
             member.copyAsCrashed(tempDir.resolve("crashed"));
         }
@@ -76,30 +76,30 @@ class KeyMigrationTest {
             try (LiveMember member = start(directory)) {
                 KeyValue foo = member.find("/foo");
                 assertEquals("bar", foo.getValue().toStringUtf8());
-                assertEquals(changed, foo.getModRevision());
+                assertEquals(lastIndex, foo.getModRevision());
                 assertEquals(1, foo.getVersion());
                 assertEquals("<b>", member.get("/dir/_hidden"));
-                assertEquals(changed + 1, member.put("/foo", "v3"));
-                assertEquals(changed, index(member.v2("/foo", "")));
+                assertEquals(lastIndex + 1, member.put("/foo", "v3"));
+                assertEquals(lastIndex, modifiedIndex(member.v2Request("/foo", "")));
             }
         }
     }
 
     @Test
     void existingV3KeysGetNewVersions() throws Exception {
-        long created;
+        long createRevision;
         try (LiveMember member = start("member")) {
-            created = member.put("/both", "of v3");
+            createRevision = member.put("/both", "of v3");
             member.put("own", "of v3");
-            member.v2("/both", "value=of v2");
-            member.v2("/lives", "value=1&ttl=1000");
+            member.v2Request("/both", "value=of v2");
+            member.v2Request("/lives", "value=1&ttl=1000");
         }
         assertEquals(1, migrate("member", false, Optional.empty()));
         assertEquals(1, migrate("member"));
         try (LiveMember member = start("member")) {
             KeyValue both = member.find("/both");
             assertEquals("of v2", both.getValue().toStringUtf8());
-            assertEquals(created, both.getCreateRevision());
+            assertEquals(createRevision, both.getCreateRevision());
             assertEquals(2, both.getVersion());
             assertEquals("of v3", member.get("own"));
             assertEquals("1", member.get("/lives"));
@@ -109,12 +109,12 @@ class KeyMigrationTest {
     @Test
     void transformerProducesTheKeys() throws Exception {
         try (LiveMember member = start("member")) {
-            member.v2("/dir/foo", "value=bar");
+            member.v2Request("/dir/foo", "value=bar");
         }
         Path nodes = tempDir.resolve("nodes");
         // A KeyValue: key "new", revisions 5 and 6, version 1, value "v".
         Path program =
-                program(
+                writeScript(
                         "cat >" + nodes,
                         "printf '\\016\\0\\0\\0\\0\\0\\0\\0'",
                         "printf '\\012\\003new\\020\\005\\030\\006\\040\\001\\052\\001v'");
@@ -127,9 +127,11 @@ class KeyMigrationTest {
                 """,
                 input);
         for (String script : List.of("cat >/dev/null; exit 3", "exit 3", "cat")) {
-            Path failing = program(script);
+            Path failingProgram = writeScript(script);
             assertThrows(
-                    IOException.class, () -> migrate("member", true, Optional.of(failing)), script);
+                    IOException.class,
+                    () -> migrate("member", true, Optional.of(failingProgram)),
+                    script);
         }
         try (LiveMember member = start("member")) {
             assertEquals("v", member.get("new"));
@@ -137,7 +139,7 @@ class KeyMigrationTest {
         }
     }
 
-    private Path program(String... lines) throws IOException {
+    private Path writeScript(String... lines) throws IOException {
         Path program = Files.createTempFile(tempDir, "transform", "");
         Files.writeString(program, "#!/bin/sh\n" + String.join("\n", lines) + "\n");
         return Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
@@ -146,7 +148,7 @@ class KeyMigrationTest {
     @Test
     void unappliedEntriesInMultiMemberClusterAreRejected() throws Exception {
         try (LiveMember member = start("member")) {
-            member.v2("/foo", "value=bar");
+            member.v2Request("/foo", "value=bar");
             member.copyAsCrashed(tempDir.resolve("crashed"));
         }
         try (var stores = new OfflineStores(Storage.of("file"));
@@ -160,7 +162,7 @@ class KeyMigrationTest {
             }
             stopped.state().commit(batch, stopped.state().applied(), Durability.SYNC).join();
         }
-        ConfigException rejected = assertThrows(ConfigException.class, () -> migrate("crashed"));
-        assertTrue(rejected.getMessage().contains("start all members"), rejected::getMessage);
+        ConfigException thrown = assertThrows(ConfigException.class, () -> migrate("crashed"));
+        assertTrue(thrown.getMessage().contains("start all members"), thrown::getMessage);
     }
 }

@@ -39,13 +39,13 @@ class MemberBackupTest {
 
     @Test
     void backupContainsRequestedDataWithNewIds() throws Exception {
-        String v2;
+        String v2Response;
         long id;
         int hash;
         try (LiveMember member = new LiveMember(directory.resolve("member"), "file")) {
             member.put("key", "of v3");
-            member.v2("/foo", "value=bar");
-            v2 = member.v2("/foo", "");
+            member.v2Request("/foo", "value=bar");
+            v2Response = member.v2Request("/foo", "");
             id = member.server.node().status().memberId();
             hash = member.hash();
             assertThrows(
@@ -56,14 +56,14 @@ class MemberBackupTest {
         for (String from : new String[] {"member", "crashed"}) {
             assertTrue(backUp(from, from + "-v2", false).v3Omitted());
             try (LiveMember copy = new LiveMember(directory.resolve(from + "-v2"), "file")) {
-                assertEquals(v2, copy.v2("/foo", ""));
+                assertEquals(v2Response, copy.v2Request("/foo", ""));
                 assertEquals("", copy.get("key"));
                 assertEquals(2, copy.put("key", "new"));
             }
-            MemberBackup.Result full = backUp(from, from + "-all", true);
-            assertEquals(1, full.keys());
+            MemberBackup.Result fullBackup = backUp(from, from + "-all", true);
+            assertEquals(1, fullBackup.keys());
             try (LiveMember copy = new LiveMember(directory.resolve(from + "-all"), "file")) {
-                assertEquals(v2, copy.v2("/foo", ""));
+                assertEquals(v2Response, copy.v2Request("/foo", ""));
                 assertEquals(hash, copy.hash());
                 assertNotEquals(id, copy.server.node().status().memberId());
             }

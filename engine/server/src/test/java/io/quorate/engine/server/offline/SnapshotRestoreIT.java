@@ -56,11 +56,11 @@ class SnapshotRestoreIT {
     void restoredMemberServesSnapshotData() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
         int hash;
-        try (LiveMember old = new LiveMember(directory.resolve("old"), "file")) {
-            for (int i = 0; i < 300; i++) old.put("key" + i, "value" + i);
-            old.kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(utf8("key7")).build());
-            hash = old.hash();
-            old.save(snapshot);
+        try (LiveMember source = new LiveMember(directory.resolve("old"), "file")) {
+            for (int i = 0; i < 300; i++) source.put("key" + i, "value" + i);
+            source.kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(utf8("key7")).build());
+            hash = source.hash();
+            source.saveSnapshot(snapshot);
         }
         restore(request(snapshot, "restored", 0));
         try (LiveMember restored = new LiveMember(directory.resolve("restored"), "file")) {
@@ -75,8 +75,8 @@ class SnapshotRestoreIT {
             long revision = restored.put("after", "restore");
             assertEquals(303, revision);
         }
-        try (LiveMember again = new LiveMember(directory.resolve("restored"), "file")) {
-            assertEquals("restore", again.get("after"));
+        try (LiveMember restarted = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals("restore", restarted.get("after"));
         }
     }
 
@@ -84,15 +84,15 @@ class SnapshotRestoreIT {
     @Tag("UT-05")
     void bumpedRevisionIsMarkedCompacted() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
-        try (LiveMember old = new LiveMember(directory.resolve("old"), "file")) {
-            for (int i = 0; i < 10; i++) old.put("k", "v" + i);
-            old.save(snapshot);
+        try (LiveMember source = new LiveMember(directory.resolve("old"), "file")) {
+            for (int i = 0; i < 10; i++) source.put("k", "v" + i);
+            source.saveSnapshot(snapshot);
         }
         restore(request(snapshot, "restored", 1000));
         try (LiveMember restored = new LiveMember(directory.resolve("restored"), "file")) {
             assertEquals("v9", restored.get("k"));
             assertEquals(1012, restored.put("x", "y"));
-            StatusRuntimeException rejected =
+            StatusRuntimeException thrown =
                     assertThrows(
                             StatusRuntimeException.class,
                             () ->
@@ -103,8 +103,8 @@ class SnapshotRestoreIT {
                                                     .build()));
             assertEquals(
                     "etcdserver: mvcc: required revision has been compacted",
-                    rejected.getStatus().getDescription());
-            assertEquals(Status.Code.OUT_OF_RANGE, rejected.getStatus().getCode());
+                    thrown.getStatus().getDescription());
+            assertEquals(Status.Code.OUT_OF_RANGE, thrown.getStatus().getCode());
         }
     }
 
@@ -113,12 +113,12 @@ class SnapshotRestoreIT {
     void snapshotHashEqualsMemberHash() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
         int hash;
-        try (LiveMember old = new LiveMember(directory.resolve("old"), "memory")) {
-            for (int i = 0; i < 50; i++) old.put("k" + i % 5, "v" + i);
-            old.kv.compact(
+        try (LiveMember source = new LiveMember(directory.resolve("old"), "memory")) {
+            for (int i = 0; i < 50; i++) source.put("k" + i % 5, "v" + i);
+            source.kv.compact(
                     CompactionRequest.newBuilder().setRevision(30).setPhysical(true).build());
-            hash = old.hash();
-            old.save(snapshot);
+            hash = source.hash();
+            source.saveSnapshot(snapshot);
         }
         try (BoltFile file = BoltFile.open(snapshot);
                 StateMachine state = StateMachine.open(new BoltStateStore(file))) {
@@ -131,9 +131,9 @@ class SnapshotRestoreIT {
     @Tag("UT-04")
     void rejectedRestoreLeavesTargetUnchanged() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
-        try (LiveMember old = new LiveMember(directory.resolve("old"), "memory")) {
-            for (int i = 0; i < 500; i++) old.put("key" + i, "value" + i);
-            old.save(snapshot);
+        try (LiveMember source = new LiveMember(directory.resolve("old"), "memory")) {
+            for (int i = 0; i < 500; i++) source.put("key" + i, "value" + i);
+            source.saveSnapshot(snapshot);
         }
         byte[] original = Files.readAllBytes(snapshot);
 
@@ -143,9 +143,9 @@ class SnapshotRestoreIT {
                 snapshot,
                 "snapshot missing hash but --skip-hash-check=false");
 
-        byte[] flipped = original.clone();
-        flipped[original.length / 2] ^= 1;
-        Files.write(snapshot, flipped);
+        byte[] corrupted = original.clone();
+        corrupted[original.length / 2] ^= 1;
+        Files.write(snapshot, corrupted);
         assertRejected(StorageException.CorruptionException.class, snapshot, "expected sha256 [");
 
         Files.write(snapshot, Arrays.copyOf(original, original.length / 2));

@@ -38,7 +38,7 @@ class StorageMigrationTest {
 
     @TempDir Path directory;
 
-    private static ServerConfig.Storage plugins(String log, String state) {
+    private static ServerConfig.Storage storageConfig(String log, String state) {
         return new ServerConfig.Storage(log, state, Map.of(), Optional.empty());
     }
 
@@ -89,14 +89,14 @@ class StorageMigrationTest {
         var forward =
                 StorageMigration.run(
                         new StorageMigration.Request(
-                                first, Optional.empty(), second, plugins("xodus", "xodus")));
-        var back =
+                                first, Optional.empty(), second, storageConfig("xodus", "xodus")));
+        var backward =
                 StorageMigration.run(
                         new StorageMigration.Request(
-                                second, Optional.empty(), third, plugins("file", "xodus")));
+                                second, Optional.empty(), third, storageConfig("file", "xodus")));
         assertEquals(600, forward.records());
         assertEquals(28, forward.entries());
-        assertEquals(forward, back);
+        assertEquals(forward, backward);
         RaftLog log = open(ServerConfig.logDir(third), "file", Part.LOG, RaftLog.class);
         assertEquals(new LogIdentity(7, 8), log.identity());
         assertEquals(12, log.baseIndex());
@@ -118,10 +118,13 @@ class StorageMigrationTest {
         writeMember(first, "file");
         var request =
                 new StorageMigration.Request(
-                        first, Optional.empty(), directory.resolve("b"), plugins("xodus", "file"));
-        RaftLog running = open(ServerConfig.logDir(first), "file", Part.LOG, RaftLog.class);
+                        first,
+                        Optional.empty(),
+                        directory.resolve("b"),
+                        storageConfig("xodus", "file"));
+        RaftLog lockedLog = open(ServerConfig.logDir(first), "file", Part.LOG, RaftLog.class);
         assertThrows(StorageException.LockedException.class, () -> StorageMigration.run(request));
-        running.close();
+        lockedLog.close();
         StorageMigration.run(request);
         assertTrue(
                 assertThrows(ConfigException.class, () -> StorageMigration.run(request))
@@ -150,13 +153,15 @@ class StorageMigrationTest {
     void mismatchedCopyIsRejected() throws IOException {
         Path first = directory.resolve("a");
         writeMember(first, "file");
-        Path vendor = Files.createDirectory(directory.resolve("plugins"));
+        Path pluginDir = Files.createDirectory(directory.resolve("plugins"));
         TestPluginBuilder.storage()
-                .with("public StateStore openState(StorageEnv env)", LOSSY_STATE_STORE)
-                .install(vendor, "acme");
-        var into = new ServerConfig.Storage("file", "acme", Map.of(), Optional.of(vendor));
+                .withMethod("public StateStore openState(StorageEnv env)", LOSSY_STATE_STORE)
+                .install(pluginDir, "acme");
+        var targetStorage =
+                new ServerConfig.Storage("file", "acme", Map.of(), Optional.of(pluginDir));
         var request =
-                new StorageMigration.Request(first, Optional.empty(), directory.resolve("b"), into);
+                new StorageMigration.Request(
+                        first, Optional.empty(), directory.resolve("b"), targetStorage);
         String message =
                 assertThrows(
                                 StorageException.CorruptionException.class,
@@ -175,7 +180,7 @@ class StorageMigrationTest {
                         first,
                         Optional.empty(),
                         directory.resolve("b"),
-                        plugins("memory", "xodus"));
+                        storageConfig("memory", "xodus"));
         assertThrows(ConfigException.class, () -> StorageMigration.run(request));
         assertTrue(Files.notExists(directory.resolve("b")));
     }

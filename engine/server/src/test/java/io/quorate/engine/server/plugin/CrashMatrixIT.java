@@ -47,20 +47,20 @@ import java.util.stream.Stream;
  * repeats a run, subject to the scheduling of the backends' threads.
  */
 class CrashMatrixIT {
-    private static final int POINTS = Integer.getInteger("crash.points", 8);
+    private static final int CRASH_POINTS = Integer.getInteger("crash.points", 8);
     private static final int STEPS = 90;
     private static final int CHECKPOINT_EVERY = 15;
     private static final Path LOG = Path.of("/simulated/log");
     private static final Path STATE = Path.of("/simulated/state");
 
     static Stream<Arguments> pairs() {
-        List<StorageProvider> all =
+        List<StorageProvider> providers =
                 PluginRegistry.load(Optional.empty()).storagePlugins().stream()
                         .map(PluginRegistry.StoragePlugin::provider)
                         .toList();
-        return all.stream()
+        return providers.stream()
                 .flatMap(log ->
-                        all.stream()
+                        providers.stream()
                                 .map(state -> Arguments.of(log.name(), state.name(), log, state)));
     }
 
@@ -82,9 +82,9 @@ class CrashMatrixIT {
             assertTrue(uninterrupted.runUntilCrash(disk), "run without a power cut must complete");
             if (!log.capabilities().durable() || !state.capabilities().durable()) return;
             long ioCalls = Integer.MAX_VALUE - disk.remainingOperations();
-            for (int point = 0; point < POINTS; point++) {
+            for (int point = 0; point < CRASH_POINTS; point++) {
                 // Spread the crash points evenly over the run.
-                crashAt(log, state, seed + point, 1 + ioCalls * point / POINTS);
+                crashAt(log, state, seed + point, 1 + ioCalls * point / CRASH_POINTS);
             }
         } catch (RuntimeException | AssertionError e) {
             throw new AssertionError("repeat with -Dcrash.seed=" + seed + ": " + e, e);
@@ -115,9 +115,9 @@ class CrashMatrixIT {
         private final StorageProvider stateProvider;
         private final Random random;
         private final List<byte[]> entries = new ArrayList<>(); // entry i is at position i - 1
-        private int acknowledged;
+        private int acknowledgedCount;
         private long revision = 1;
-        private long compacted = -1;
+        private long compactRevision = -1;
 
         Trial(StorageProvider logProvider, StorageProvider stateProvider, long seed) {
             this.logProvider = logProvider;
@@ -139,7 +139,7 @@ class CrashMatrixIT {
                 StateMachine oracle = recover(log, state);
                 for (int i = 1; i <= STEPS; i++) {
                     step(log, state, oracle);
-                    if (i % CHECKPOINT_EVERY == 0) assertSame(oracle, state);
+                    if (i % CHECKPOINT_EVERY == 0) assertStatesEqual(oracle, state);
                 }
                 oracle.close();
                 return true;
@@ -163,19 +163,22 @@ class CrashMatrixIT {
                     state.applied().index() >= base,
                     "the log is missing entries that the state needs");
             assertTrue(state.applied().index() <= last, "the state is ahead of the log");
-            assertTrue(last >= acknowledged, last + " entries, acknowledged " + acknowledged);
+            assertTrue(
+                    last >= acknowledgedCount,
+                    last + " entries, acknowledged " + acknowledgedCount);
             for (LogEntry entry : log.read(base + 1, last + 1, Long.MAX_VALUE)) {
                 assertArrayEquals(entries.get((int) entry.index() - 1), entry.data());
             }
             // Unacknowledged entries may be lost, and then never reappear.
             while (entries.size() > last) entries.removeLast();
-            acknowledged = entries.size();
+            acknowledgedCount = entries.size();
             StateMachine oracle = StateMachine.open(inMemory());
             for (int i = 1; i <= last; i++) apply(oracle, i);
             for (long i = state.applied().index() + 1; i <= last; i++) apply(state, i);
-            assertSame(oracle, state);
+            assertStatesEqual(oracle, state);
             assertTrue(state.revision() >= revision, "the revision decreased");
-            assertTrue(state.compactRevision() >= compacted, "the compact revision decreased");
+            assertTrue(
+                    state.compactRevision() >= compactRevision, "the compact revision decreased");
             return oracle;
         }
 
@@ -186,11 +189,11 @@ class CrashMatrixIT {
             else if (roll < 82) await(state.commit(Durability.LAZY));
             else if (roll < 90) state.commit(Durability.SYNC); // stays in flight during later steps
             else if (roll < 94) await(state.commit(Durability.SYNC));
-            else if (roll < 97) log.compact(durable(state));
+            else if (roll < 97) log.compact(syncAndGetAppliedIndex(state));
             else state.defragment();
         }
 
-        private long durable(StateMachine state) {
+        private long syncAndGetAppliedIndex(StateMachine state) {
             await(state.commit(Durability.SYNC));
             return state.applied().index();
         }
@@ -208,9 +211,9 @@ class CrashMatrixIT {
                 apply(state, entry.index());
                 apply(oracle, entry.index());
             }
-            acknowledged = entries.size();
+            acknowledgedCount = entries.size();
             revision = state.revision();
-            compacted = state.compactRevision();
+            compactRevision = state.compactRevision();
         }
 
         private void apply(StateMachine state, long index) {
@@ -256,7 +259,7 @@ class CrashMatrixIT {
             return new Command.Put(key, value, lease, false, false, false);
         }
 
-        private static void assertSame(StateMachine oracle, StateMachine state) {
+        private static void assertStatesEqual(StateMachine oracle, StateMachine state) {
             assertEquals(oracle.applied(), state.applied());
             assertEquals(oracle.revision(), state.revision());
             assertEquals(oracle.compactRevision(), state.compactRevision());

@@ -42,7 +42,7 @@ class FaultyPluginTest {
     @Test
     void missingNativeLibraryErrorNamesPluginAndJar() throws IOException {
         TestPluginBuilder.storage()
-                .with(OPEN_STATE, "System.loadLibrary(\"acme-native\"); return null;")
+                .withMethod(OPEN_STATE, "System.loadLibrary(\"acme-native\"); return null;")
                 .install(plugins(), "acme");
         String message = startError(storage("file", "acme", Map.of()));
         assertTrue(message.startsWith("storage plugin \"acme\" (version 2.5, "), message);
@@ -55,7 +55,7 @@ class FaultyPluginTest {
     @Test
     void pluginExceptionIsReportedWithRootCause() throws IOException {
         TestPluginBuilder.storage()
-                .with(
+                .withMethod(
                         OPEN_LOG,
                         "throw new IllegalStateException(\"no engine\", new Exception(\"no"
                                 + " license\"));")
@@ -69,7 +69,7 @@ class FaultyPluginTest {
     @Test
     void unrelatedIllegalArgumentIsReportedAsPluginFailure() throws IOException {
         TestPluginBuilder.storage()
-                .with(OPEN_LOG, "throw new IllegalArgumentException(\"no acme here\");")
+                .withMethod(OPEN_LOG, "throw new IllegalArgumentException(\"no acme here\");")
                 .install(plugins(), "acme");
         String message = startError(storage("acme", "file", Map.of()));
         assertTrue(message.startsWith("storage plugin \"acme\" (version 2.5, "), message);
@@ -81,7 +81,7 @@ class FaultyPluginTest {
     @Test
     void stateStoreIsClosedWhenLogFailsToOpen() throws Exception {
         TestPluginBuilder.storage()
-                .with(OPEN_LOG, "throw new NoClassDefFoundError(\"com/acme/Engine\");")
+                .withMethod(OPEN_LOG, "throw new NoClassDefFoundError(\"com/acme/Engine\");")
                 .install(plugins(), "acme");
         assertTrue(startError(storage("acme", "file", Map.of())).contains("com/acme/Engine"));
         EtcdServer.start(config(storage("file", "file", Map.of()), "tcp")).close();
@@ -89,14 +89,16 @@ class FaultyPluginTest {
 
     @Test
     void nullFromPluginIsReported() throws IOException {
-        TestPluginBuilder.storage().with(OPEN_STATE, "return null;").install(plugins(), "acme");
+        TestPluginBuilder.storage()
+                .withMethod(OPEN_STATE, "return null;")
+                .install(plugins(), "acme");
         assertTrue(startError(storage("file", "acme", Map.of())).contains("it returned null"));
     }
 
     @Test
     void transportFailureNamesPluginAndJar() throws IOException {
         TestPluginBuilder.transport()
-                .with(
+                .withMethod(
                         "public Transport open(TransportEnv env, TransportHandler handler)",
                         "throw new UnsatisfiedLinkError(\"no verbs\");")
                 .install(plugins(), "acme");
@@ -134,7 +136,7 @@ class FaultyPluginTest {
     @Test
     void incompatibleSpiMajorVersionFailsStart() throws IOException {
         TestPluginBuilder.storage()
-                .with("public int spiMajor()", "return 2;")
+                .withMethod("public int spiMajor()", "return 2;")
                 .install(plugins(), "acme");
         String message = startError(storage("file", "acme", Map.of()));
         assertTrue(message.contains("was built for version 2.0 of the storage SPI"), message);

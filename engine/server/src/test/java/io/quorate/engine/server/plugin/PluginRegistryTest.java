@@ -120,7 +120,7 @@ class PluginRegistryTest {
     @Test
     void incompatibleSpiMajorVersionIsRejected() throws IOException {
         TestPluginBuilder.storage()
-                .with("public int spiMajor()", "return 7;")
+                .withMethod("public int spiMajor()", "return 7;")
                 .install(directory, "acme");
         assertLoadFails(
                 "storage plugin \"acme\" (",
@@ -130,19 +130,20 @@ class PluginRegistryTest {
 
     @Test
     void newerSpiMinorVersionIsRejected() throws IOException {
-        int later = StorageProvider.SPI_MINOR + 1;
+        int newerMinor = StorageProvider.SPI_MINOR + 1;
         TestPluginBuilder.storage()
-                .with("public int spiMinor()", "return " + later + ";")
+                .withMethod("public int spiMinor()", "return " + newerMinor + ";")
                 .install(directory, "acme");
         assertLoadFails(
-                "was built for version " + StorageProvider.SPI_MAJOR + "." + later,
+                "was built for version " + StorageProvider.SPI_MAJOR + "." + newerMinor,
                 "Install a newer server, or an older version of the plugin");
     }
 
     @Test
     void constructorFailureIsReportedWithCause() throws IOException {
         TestPluginBuilder.storage()
-                .with("public Provider()", "throw new IllegalStateException(\"no native part\");")
+                .withMethod(
+                        "public Provider()", "throw new IllegalStateException(\"no native part\");")
                 .install(directory, "acme");
         assertLoadFails(
                 "cannot be instantiated", "no native part", directory.resolve("acme").toString());
@@ -151,7 +152,8 @@ class PluginRegistryTest {
     @Test
     void pluginWhoseNameThrowsIsRejected() throws IOException {
         TestPluginBuilder.storage()
-                .with("public String name()", "throw new IllegalStateException(\"who am I\");")
+                .withMethod(
+                        "public String name()", "throw new IllegalStateException(\"who am I\");")
                 .install(directory, "acme");
         assertLoadFails("cannot be instantiated", "who am I", directory.resolve("acme").toString());
     }

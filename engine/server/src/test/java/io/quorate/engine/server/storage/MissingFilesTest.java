@@ -39,7 +39,7 @@ class MissingFilesTest {
         }
         for (Path partDirectory : List.of(ServerConfig.logDir(data), ServerConfig.stateDir(data))) {
             List<Path> files =
-                    DataDirectory.names(partDirectory).stream()
+                    DataDirectory.listNames(partDirectory).stream()
                             .map(partDirectory::resolve)
                             .toList();
             Path marker = partDirectory.resolve("STAMP");

@@ -30,75 +30,76 @@ class StagedDataDirectoryTest {
     @ValueSource(strings = {"wal", "data/wal", "data/member/log"})
     void repeatedCommandReplacesLeftoversOfKilledCommand(String walName) throws IOException {
         Path wal = directory.resolve(walName);
-        Files.createDirectories(data().resolve("lost+found"));
+        Files.createDirectories(dataDir().resolve("lost+found"));
         DataDirectory first;
-        try (var target = StagedDataDirectory.claim(data(), Optional.of(wal))) {
+        try (var target = StagedDataDirectory.claim(dataDir(), Optional.of(wal))) {
             first = target.begin();
         }
         // A kill, unlike a failure, performs no cleanup.
         Files.createFile(Files.createDirectories(first.log()).resolve("stale"));
         Files.createFile(Files.createDirectories(first.state()).resolve("stale"));
-        try (var target = StagedDataDirectory.claim(data(), Optional.of(wal))) {
+        try (var target = StagedDataDirectory.claim(dataDir(), Optional.of(wal))) {
             DataDirectory second = target.begin();
             Files.createFile(second.log().resolve("new"));
             Files.createFile(second.state().resolve("new"));
             target.commit();
         }
-        assertFalse(StagedDataDirectory.isIncomplete(data()));
-        assertEquals(Set.of("new"), DataDirectory.names(wal));
-        assertEquals(Set.of("new"), DataDirectory.names(ServerConfig.stateDir(data())));
+        assertFalse(StagedDataDirectory.isIncomplete(dataDir()));
+        assertEquals(Set.of("new"), DataDirectory.listNames(wal));
+        assertEquals(Set.of("new"), DataDirectory.listNames(ServerConfig.stateDir(dataDir())));
     }
 
     @Test
     void walDirectoryThatWasReusedMeanwhileIsNotDeleted() throws IOException {
         Path wal = directory.resolve("wal");
-        try (var target = StagedDataDirectory.claim(data(), Optional.of(wal))) {
+        try (var target = StagedDataDirectory.claim(dataDir(), Optional.of(wal))) {
             target.begin();
         }
         DurableFiles.deleteTree(wal);
         Path otherMemberFile =
                 Files.createFile(Files.createDirectory(wal).resolve("of-another-member"));
-        assertTrue(rejection(Optional.of(wal)).contains(wal + " is not empty"));
+        assertTrue(claimError(Optional.of(wal)).contains(wal + " is not empty"));
         assertTrue(Files.exists(otherMemberFile));
     }
 
     @Test
     void secondCommandIsRejectedWhileTheFirstRuns() throws IOException {
-        try (var target = StagedDataDirectory.claim(data(), Optional.empty())) {
+        try (var target = StagedDataDirectory.claim(dataDir(), Optional.empty())) {
             Path file = Files.createFile(target.begin().state().resolve("file"));
-            assertTrue(rejection(Optional.empty()).contains("another command is writing"));
+            assertTrue(claimError(Optional.empty()).contains("another command is writing"));
             assertTrue(Files.exists(file));
         }
     }
 
     @Test
     void walDirectoryThatContainsTheDataDirectoryIsRejected() {
-        assertTrue(rejection(Optional.of(directory)).contains("is or contains the data directory"));
-        assertFalse(Files.exists(data()));
+        assertTrue(
+                claimError(Optional.of(directory)).contains("is or contains the data directory"));
+        assertFalse(Files.exists(dataDir()));
     }
 
     @Test
     void memberStartsEmptyOnlyAfterTheStagingDirectoryIsRemoved() throws Exception {
-        try (var target = StagedDataDirectory.claim(data(), Optional.empty())) {
+        try (var target = StagedDataDirectory.claim(dataDir(), Optional.empty())) {
             target.begin();
         }
-        Path staging = data().resolve(StagedDataDirectory.STAGING);
+        Path staging = dataDir().resolve(StagedDataDirectory.STAGING);
         String message =
-                assertThrows(StartException.class, () -> new LiveMember(data(), "file").close())
+                assertThrows(StartException.class, () -> new LiveMember(dataDir(), "file").close())
                         .getMessage();
         assertTrue(message.contains("remove " + staging), message);
         DurableFiles.deleteTree(staging);
-        new LiveMember(data(), "file").close();
+        new LiveMember(dataDir(), "file").close();
     }
 
-    private Path data() {
+    private Path dataDir() {
         return directory.resolve("data");
     }
 
-    private String rejection(Optional<Path> walDir) {
+    private String claimError(Optional<Path> walDir) {
         return assertThrows(
                         ConfigException.class,
-                        () -> StagedDataDirectory.claim(data(), walDir).close())
+                        () -> StagedDataDirectory.claim(dataDir(), walDir).close())
                 .getMessage();
     }
 }

@@ -44,12 +44,13 @@ class StorageSettingsTest {
                 PluginRegistry.load(Optional.empty()).storagePlugins()) {
             for (Part part : plugin.provider().parts()) {
                 declared.putAll(
-                        settings(plugin.provider(), part, plugin.name() + "." + name(part) + "."));
+                        declaredSettings(
+                                plugin.provider(), part, plugin.name() + "." + name(part) + "."));
             }
         }
         String page = Files.readString(ROOT.resolve("docs/reference/configuration.md"));
-        String section = between(page, "## Storage settings", "\n## ");
-        assertEquals(declared, rows(section));
+        String section = extractSection(page, "## Storage settings", "\n## ");
+        assertEquals(declared, parseTable(section));
     }
 
     @Test
@@ -59,12 +60,12 @@ class StorageSettingsTest {
             Path readme = ROOT.resolve("backends").resolve(plugin.name()).resolve("README.md");
             String text = Files.readString(readme);
             for (Part part : plugin.provider().parts()) {
-                Map<String, String> declared = settings(plugin.provider(), part, "");
+                Map<String, String> declared = declaredSettings(plugin.provider(), part, "");
                 String section =
                         declared.isEmpty()
                                 ? ""
-                                : between(text, "## Settings of the " + name(part), "\n## ");
-                assertEquals(declared, rows(section), readme + ", " + part);
+                                : extractSection(text, "## Settings of the " + name(part), "\n## ");
+                assertEquals(declared, parseTable(section), readme + ", " + part);
             }
         }
     }
@@ -72,7 +73,7 @@ class StorageSettingsTest {
     /**
      * Returns the default and range of each setting that a plugin reads when one part is opened.
      */
-    private Map<String, String> settings(StorageProvider provider, Part part, String prefix)
+    private Map<String, String> declaredSettings(StorageProvider provider, Part part, String prefix)
             throws IOException {
         Settings settings = new Settings(provider.name(), Map.of());
         StorageEnv env = new Env(Files.createTempDirectory(directory, "part"), settings);
@@ -81,13 +82,15 @@ class StorageSettingsTest {
             case STATE -> provider.openState(env).close();
         }
         Map<String, String> result = new TreeMap<>();
-        for (Settings.Definition known : settings.definitions()) {
-            result.put(prefix + known.key(), known.defaultValue() + ", " + known.range());
+        for (Settings.Definition definition : settings.definitions()) {
+            result.put(
+                    prefix + definition.key(),
+                    definition.defaultValue() + ", " + definition.range());
         }
         return result;
     }
 
-    private static Map<String, String> rows(String section) {
+    private static Map<String, String> parseTable(String section) {
         Map<String, String> rows = new TreeMap<>();
         ROW.matcher(section)
                 .results()
@@ -98,7 +101,7 @@ class StorageSettingsTest {
         return rows;
     }
 
-    private static String between(String text, String heading, String end) {
+    private static String extractSection(String text, String heading, String end) {
         int from = text.indexOf(heading);
         if (from < 0) throw new AssertionError("no \"" + heading + "\"");
         int to = text.indexOf(end, from + heading.length());

@@ -25,20 +25,20 @@ public final class AlarmStore {
             Comparator.comparingInt(Alarm::type)
                     .thenComparing(Alarm::memberId, Long::compareUnsigned);
 
-    private volatile List<Alarm> active;
+    private volatile List<Alarm> activeAlarms;
 
     public AlarmStore(ReadView view) {
-        List<Alarm> loaded = new ArrayList<>();
+        List<Alarm> loadedAlarms = new ArrayList<>();
         try (Cursor cursor = view.cursor(Keyspaces.ALARM, null, null, false)) {
-            while (cursor.next()) loaded.add(AlarmCodec.decode(cursor.key()));
+            while (cursor.next()) loadedAlarms.add(AlarmCodec.decode(cursor.key()));
         }
-        loaded.sort(ORDER);
-        active = List.copyOf(loaded);
+        loadedAlarms.sort(ORDER);
+        activeAlarms = List.copyOf(loadedAlarms);
     }
 
     /** Returns the active alarms, ordered by type and then by member ID. */
     public List<Alarm> list() {
-        return active;
+        return activeAlarms;
     }
 
     /**
@@ -47,21 +47,21 @@ public final class AlarmStore {
      */
     public List<Alarm> raise(Alarm alarm, WriteBatch batch) {
         if (alarm.type() == Alarm.NONE) return List.of();
-        if (!active.contains(alarm)) {
+        if (!activeAlarms.contains(alarm)) {
             batch.put(Keyspaces.ALARM, AlarmCodec.encode(alarm), NO_VALUE);
-            List<Alarm> changed = new ArrayList<>(active);
-            changed.add(alarm);
-            changed.sort(ORDER);
-            active = List.copyOf(changed);
+            List<Alarm> updatedAlarms = new ArrayList<>(activeAlarms);
+            updatedAlarms.add(alarm);
+            updatedAlarms.sort(ORDER);
+            activeAlarms = List.copyOf(updatedAlarms);
         }
         return List.of(alarm);
     }
 
     /** Deactivates an alarm and returns it, or returns an empty list if it was not active. */
     public List<Alarm> clear(Alarm alarm, WriteBatch batch) {
-        if (!active.contains(alarm)) return List.of();
+        if (!activeAlarms.contains(alarm)) return List.of();
         batch.delete(Keyspaces.ALARM, AlarmCodec.encode(alarm));
-        active = active.stream().filter(other -> !other.equals(alarm)).toList();
+        activeAlarms = activeAlarms.stream().filter(other -> !other.equals(alarm)).toList();
         return List.of(alarm);
     }
 
@@ -71,8 +71,8 @@ public final class AlarmStore {
      * @throws EtcdException if an alarm blocks the command
      */
     public void check(Command command) {
-        if (active.isEmpty()) return;
-        if (isActive(Alarm.CORRUPT) && touchesKeys(command)) {
+        if (activeAlarms.isEmpty()) return;
+        if (isActive(Alarm.CORRUPT) && isBlockedByCorruptAlarm(command)) {
             throw EtcdError.CORRUPT_CLUSTER.exception();
         }
         if (isActive(Alarm.NOSPACE) && QuotaCost.of(command) > 0) {
@@ -81,10 +81,10 @@ public final class AlarmStore {
     }
 
     private boolean isActive(int type) {
-        return active.stream().anyMatch(alarm -> alarm.type() == type);
+        return activeAlarms.stream().anyMatch(alarm -> alarm.type() == type);
     }
 
-    private static boolean touchesKeys(Command command) {
+    private static boolean isBlockedByCorruptAlarm(Command command) {
         return switch (command) {
             case Command.Put put -> true;
             case Command.DeleteRange delete -> true;

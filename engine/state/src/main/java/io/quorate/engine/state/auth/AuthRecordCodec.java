@@ -18,31 +18,31 @@ import java.nio.charset.StandardCharsets;
  * drop them when it rewrites the record.
  */
 final class AuthRecordCodec {
-    private static final String USERS = "authUsers";
-    private static final String ROLES = "authRoles";
+    private static final String USERS_KEYSPACE = "authUsers";
+    private static final String ROLES_KEYSPACE = "authRoles";
 
     private AuthRecordCodec() {}
 
     static byte[] encode(User user) {
-        StoredUser.Builder stored =
+        StoredUser.Builder proto =
                 StoredUser.newBuilder()
                         .setName(ByteString.copyFromUtf8(user.name()))
                         .setPassword(ByteString.copyFrom(user.password()));
-        for (String role : user.roles()) stored.addRoles(ByteString.copyFromUtf8(role));
-        if (user.hasOptions()) stored.getOptionsBuilder().setNoPassword(user.noPassword());
-        return stored.build().toByteArray();
+        for (String role : user.roles()) proto.addRoles(ByteString.copyFromUtf8(role));
+        if (user.hasOptions()) proto.getOptionsBuilder().setNoPassword(user.noPassword());
+        return proto.build().toByteArray();
     }
 
     static byte[] encode(Role role) {
-        var stored = io.quorate.api.proto.auth.Role.newBuilder();
-        stored.setName(ByteString.copyFromUtf8(role.name()));
+        var proto = io.quorate.api.proto.auth.Role.newBuilder();
+        proto.setName(ByteString.copyFromUtf8(role.name()));
         for (Permission permission : role.permissions()) {
-            stored.addKeyPermissionBuilder()
+            proto.addKeyPermissionBuilder()
                     .setPermTypeValue(permission.type())
                     .setKey(ByteString.copyFrom(permission.key()))
                     .setRangeEnd(ByteString.copyFrom(permission.rangeEnd()));
         }
-        return stored.build().toByteArray();
+        return proto.build().toByteArray();
     }
 
     /**
@@ -51,14 +51,14 @@ final class AuthRecordCodec {
      * @throws StorageException.CorruptionException if the record is not an {@code authpb.User}
      */
     static User decodeUser(byte[] record) {
-        StoredUser stored = parse(StoredUser.parser(), record, USERS);
-        rejectUnknownFields(stored.getOptions(), USERS);
+        StoredUser proto = parse(StoredUser.parser(), record, USERS_KEYSPACE);
+        rejectUnknownFields(proto.getOptions(), USERS_KEYSPACE);
         return new User(
-                stored.getName().toStringUtf8(),
-                stored.getPassword().toByteArray(),
-                stored.getRolesList().stream().map(ByteString::toStringUtf8).toList(),
-                stored.hasOptions(),
-                stored.getOptions().getNoPassword());
+                proto.getName().toStringUtf8(),
+                proto.getPassword().toByteArray(),
+                proto.getRolesList().stream().map(ByteString::toStringUtf8).toList(),
+                proto.hasOptions(),
+                proto.getOptions().getNoPassword());
     }
 
     /**
@@ -67,20 +67,20 @@ final class AuthRecordCodec {
      * @throws StorageException.CorruptionException if the record is not an {@code authpb.Role}
      */
     static Role decodeRole(byte[] record) {
-        var stored = parse(io.quorate.api.proto.auth.Role.parser(), record, ROLES);
+        var proto = parse(io.quorate.api.proto.auth.Role.parser(), record, ROLES_KEYSPACE);
         return new Role(
-                stored.getName().toStringUtf8(),
-                stored.getKeyPermissionList().stream()
+                proto.getName().toStringUtf8(),
+                proto.getKeyPermissionList().stream()
                         .map(AuthRecordCodec::decodePermission)
                         .toList());
     }
 
-    private static Permission decodePermission(io.quorate.api.proto.auth.Permission stored) {
-        rejectUnknownFields(stored, ROLES);
+    private static Permission decodePermission(io.quorate.api.proto.auth.Permission proto) {
+        rejectUnknownFields(proto, ROLES_KEYSPACE);
         return new Permission(
-                stored.getPermTypeValue(),
-                stored.getKey().toByteArray(),
-                stored.getRangeEnd().toByteArray());
+                proto.getPermTypeValue(),
+                proto.getKey().toByteArray(),
+                proto.getRangeEnd().toByteArray());
     }
 
     static byte[] utf8(String text) {

@@ -31,7 +31,7 @@ public final class AuthState {
     private static final List<Permission> FULL_ACCESS =
             List.of(new Permission(Permission.READWRITE, new byte[0], new byte[] {0}));
 
-    /** Returns whether authentication is enabled. */
+    /** Whether authentication is enabled. */
     private final boolean enabled;
 
     private final long revision;
@@ -152,7 +152,7 @@ public final class AuthState {
         return user != null && user.isRoot();
     }
 
-    void requireRootOr(boolean allowed, Caller caller) {
+    void requireRootUnless(boolean allowed, Caller caller) {
         if (!allowed) requireRoot(caller);
     }
 
@@ -237,15 +237,15 @@ public final class AuthState {
 
     /** Returns all user names, sorted by their UTF-8 bytes. */
     public List<String> userNames() {
-        return sorted(users);
+        return sortedNames(users);
     }
 
     /** Returns all role names, sorted by their UTF-8 bytes. */
     public List<String> roleNames() {
-        return sorted(roles);
+        return sortedNames(roles);
     }
 
-    private static List<String> sorted(Map<String, ?> byName) {
+    private static List<String> sortedNames(Map<String, ?> byName) {
         List<String> names = new ArrayList<>(byName.keySet());
         names.sort(UTF8_ORDER);
         return names;

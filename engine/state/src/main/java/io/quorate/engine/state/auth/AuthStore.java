@@ -33,22 +33,25 @@ public final class AuthStore {
     /** The value size that every storage plugin must support. */
     private static final int MAX_RECORD_BYTES = 8 << 20;
 
-    private static final byte[] ENABLED = AuthRecordCodec.utf8("authEnabled");
-    private static final byte[] REVISION = AuthRecordCodec.utf8("authRevision");
+    private static final byte[] ENABLED_KEY = AuthRecordCodec.utf8("authEnabled");
+    private static final byte[] REVISION_KEY = AuthRecordCodec.utf8("authRevision");
     private static final byte[] ON = {1};
     private static final byte[] OFF = {0};
     private static final byte[] NO_PASSWORD = {};
 
-    /** etcd stores this revision before it starts serving. Here it is implied if none is stored. */
+    /**
+     * The initial auth revision. etcd stores it before it starts serving, whereas this server
+     * assumes it if no revision is stored.
+     */
     private static final long FIRST_REVISION = 1;
 
     private volatile AuthState state;
 
     public AuthStore(ReadView view) {
-        byte[] enabled = view.get(Keyspaces.AUTH, ENABLED);
-        byte[] revision = view.get(Keyspaces.AUTH, REVISION);
+        byte[] enabled = view.get(Keyspaces.AUTH, ENABLED_KEY);
+        byte[] revision = view.get(Keyspaces.AUTH, REVISION_KEY);
         if (revision != null && revision.length != Long.BYTES) {
-            throw RecordReader.malformed(Keyspaces.AUTH, "authRevision");
+            throw RecordReader.malformedRecordException(Keyspaces.AUTH, "authRevision");
         }
         Map<String, User> users = new HashMap<>();
         forEachRecord(
@@ -112,8 +115,9 @@ public final class AuthStore {
                     revokeRole(user, role, batch);
             case AuthCommand.RoleAdd(String name) -> addRole(name, batch);
             case AuthCommand.RoleDelete(String role) -> deleteRole(role, batch);
-            case AuthCommand.RoleGrantPermission grant -> grant(grant, etcdCompatible, batch);
-            case AuthCommand.RoleRevokePermission revoke -> revoke(revoke, batch);
+            case AuthCommand.RoleGrantPermission grant ->
+                    grantPermission(grant, etcdCompatible, batch);
+            case AuthCommand.RoleRevokePermission revoke -> revokePermission(revoke, batch);
             case AuthCommand.Status status -> {
                 return new Result.AuthStatus(revision, current.enabled(), current.revision());
             }
@@ -125,14 +129,14 @@ public final class AuthStore {
                 return new Result.Authenticated(revision, current.revision(), index);
             }
             case AuthCommand.UserGet(String name) -> {
-                return new Result.Names(revision, existingUser(name).roles());
+                return new Result.Names(revision, requireExistingUser(name).roles());
             }
             case AuthCommand.UserList list -> {
                 return new Result.Names(revision, current.userNames());
             }
             case AuthCommand.RoleGet(String role) -> {
                 return new Result.Permissions(
-                        revision, AuthState.effectivePermissions(existingRole(role)));
+                        revision, AuthState.effectivePermissions(requireExistingRole(role)));
             }
             case AuthCommand.RoleList list -> {
                 return new Result.Names(revision, current.roleNames());
@@ -145,7 +149,7 @@ public final class AuthStore {
     private void enable(WriteBatch batch) {
         if (state.enabled()) return;
         requireRootUser();
-        batch.put(Keyspaces.AUTH, ENABLED, ON);
+        batch.put(Keyspaces.AUTH, ENABLED_KEY, ON);
         state = new AuthState(true, state.revision(), copyUsers(), copyRoles());
     }
 
@@ -157,7 +161,7 @@ public final class AuthStore {
 
     private void disable(WriteBatch batch) {
         if (!state.enabled()) return;
-        batch.put(Keyspaces.AUTH, ENABLED, OFF);
+        batch.put(Keyspaces.AUTH, ENABLED_KEY, OFF);
         publish(false, copyUsers(), copyRoles(), batch);
     }
 
@@ -172,7 +176,7 @@ public final class AuthStore {
         if (state.enabled() && name.equals(User.ROOT)) {
             throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
         }
-        existingUser(name);
+        requireExistingUser(name);
         Map<String, User> users = copyUsers();
         users.remove(name);
         batch.delete(Keyspaces.AUTH_USERS, AuthRecordCodec.utf8(name));
@@ -180,14 +184,14 @@ public final class AuthStore {
     }
 
     private void changePassword(AuthCommand.UserChangePassword change, WriteBatch batch) {
-        User user = existingUser(change.name());
+        User user = requireExistingUser(change.name());
         byte[] password = user.noPassword() ? NO_PASSWORD : decodePassword(change.hashedPassword());
         save(user.withPassword(password), batch);
     }
 
-    private static byte[] decodePassword(String hashed) {
+    private static byte[] decodePassword(String base64Hash) {
         try {
-            return Base64.getDecoder().decode(hashed);
+            return Base64.getDecoder().decode(base64Hash);
         } catch (IllegalArgumentException notBase64) {
             throw EtcdError.NO_PASSWORD_USER.exception();
         }
@@ -195,27 +199,27 @@ public final class AuthStore {
 
     /** Grants a role to a user. The role root can be granted even if it does not exist. */
     private void grantRole(String name, String role, boolean etcdCompatible, WriteBatch batch) {
-        User user = existingUser(name);
-        if (!role.equals(User.ROOT)) existingRole(role);
+        User user = requireExistingUser(name);
+        if (!role.equals(User.ROOT)) requireExistingRole(role);
         if (user.roles().contains(role)) return;
         List<String> roles = new ArrayList<>(user.roles());
         roles.add(role);
         roles.sort(AuthState.UTF8_ORDER);
-        User granted = user.withRoles(roles);
-        if (!etcdCompatible) checkSize(AuthRecordCodec.encode(granted));
-        save(granted, batch);
+        User updatedUser = user.withRoles(roles);
+        if (!etcdCompatible) checkSize(AuthRecordCodec.encode(updatedUser));
+        save(updatedUser, batch);
     }
 
     private void revokeRole(String name, String role, WriteBatch batch) {
         if (state.enabled() && name.equals(User.ROOT) && role.equals(User.ROOT)) {
             throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
         }
-        User user = existingUser(name);
+        User user = requireExistingUser(name);
         if (!user.roles().contains(role)) throw EtcdError.ROLE_NOT_GRANTED.exception();
-        save(without(user, role), batch);
+        save(withoutRole(user, role), batch);
     }
 
-    private static User without(User user, String role) {
+    private static User withoutRole(User user, String role) {
         return user.withRoles(
                 user.roles().stream().filter(existing -> !existing.equals(role)).toList());
     }
@@ -231,14 +235,14 @@ public final class AuthStore {
         if (state.enabled() && name.equals(User.ROOT)) {
             throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
         }
-        existingRole(name);
+        requireExistingRole(name);
         Map<String, Role> roles = copyRoles();
         roles.remove(name);
         batch.delete(Keyspaces.AUTH_ROLES, AuthRecordCodec.utf8(name));
         Map<String, User> users = copyUsers();
         for (User user : state.users()) {
             if (!user.roles().contains(name)) continue;
-            User changed = without(user, name);
+            User changed = withoutRole(user, name);
             users.put(user.name(), changed);
             batch.put(
                     Keyspaces.AUTH_USERS,
@@ -249,12 +253,12 @@ public final class AuthStore {
     }
 
     /** Grants a permission to a role, replacing any existing permission for the same range. */
-    private void grant(
+    private void grantPermission(
             AuthCommand.RoleGrantPermission grant, boolean etcdCompatible, WriteBatch batch) {
         Permission added =
                 grant.permission().orElseThrow(EtcdError.PERMISSION_NOT_GIVEN::exception);
         if (!added.hasValidRange()) throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
-        Role role = existingRole(grant.role());
+        Role role = requireExistingRole(grant.role());
         List<Permission> permissions = new ArrayList<>(role.permissions());
         boolean replaced = false;
         for (int i = 0; i < permissions.size(); i++) {
@@ -268,21 +272,22 @@ public final class AuthStore {
         }
         if (!replaced) permissions.add(added);
         permissions.sort(Comparator.comparing(Permission::key, Arrays::compareUnsigned));
-        Role granted = new Role(role.name(), List.copyOf(permissions));
-        if (!etcdCompatible) checkSize(AuthRecordCodec.encode(granted));
-        save(granted, batch);
+        Role updatedRole = new Role(role.name(), List.copyOf(permissions));
+        if (!etcdCompatible) checkSize(AuthRecordCodec.encode(updatedRole));
+        save(updatedRole, batch);
     }
 
     /**
-     * Keeps grants from growing a record beyond what a backend stores. Concurrent grants add up, so
-     * this cannot be checked before the proposal. etcd has no such limit.
+     * Rejects a record that grants have grown beyond the size that a backend must support.
+     * Concurrent grants add up, so this cannot be checked before the proposal. etcd has no such
+     * limit.
      */
     private static void checkSize(byte[] record) {
         if (record.length > MAX_RECORD_BYTES) throw EtcdError.TOO_MANY_GRANTS.exception();
     }
 
-    private void revoke(AuthCommand.RoleRevokePermission revoke, WriteBatch batch) {
-        Role role = existingRole(revoke.role());
+    private void revokePermission(AuthCommand.RoleRevokePermission revoke, WriteBatch batch) {
+        Role role = requireExistingRole(revoke.role());
         List<Permission> remaining =
                 role.permissions().stream()
                         .filter(existing -> !existing.hasRange(revoke.key(), revoke.rangeEnd()))
@@ -293,11 +298,11 @@ public final class AuthStore {
         save(new Role(role.name(), remaining), batch);
     }
 
-    private User existingUser(String name) {
+    private User requireExistingUser(String name) {
         return state.user(name).orElseThrow(EtcdError.USER_NOT_FOUND::exception);
     }
 
-    private Role existingRole(String name) {
+    private Role requireExistingRole(String name) {
         return state.role(name).orElseThrow(EtcdError.ROLE_NOT_FOUND::exception);
     }
 
@@ -326,7 +331,7 @@ public final class AuthStore {
         long revision = state.revision() + 1;
         batch.put(
                 Keyspaces.AUTH,
-                REVISION,
+                REVISION_KEY,
                 ByteBuffer.allocate(Long.BYTES).putLong(revision).array());
         state = new AuthState(enabled, revision, users, roles);
     }

@@ -90,9 +90,9 @@ public record CommandAuthorizer(
             case AuthCommand.Authenticate authenticate -> {}
             // Users may read their own user and roles. Everything else requires root.
             case AuthCommand.UserGet(String name) ->
-                    auth.requireRootOr(name.equals(caller.user()), caller);
+                    auth.requireRootUnless(name.equals(caller.user()), caller);
             case AuthCommand.RoleGet(String role) ->
-                    auth.requireRootOr(auth.hasRole(caller.user(), role), caller);
+                    auth.requireRootUnless(auth.hasRole(caller.user(), role), caller);
             case AuthCommand.Enable enable -> auth.requireRoot(caller);
             case AuthCommand.Disable disable -> auth.requireRoot(caller);
             case AuthCommand.UserAdd add -> auth.requireRoot(caller);

@@ -16,9 +16,9 @@ public final class QuotaCost {
      */
     public static long of(Command command) {
         return switch (command) {
-            case Command.Put put -> put(put);
-            case Command.Txn txn -> txn(txn);
-            case Command.V2Write(V2Command change) -> v2Write(change);
+            case Command.Put put -> putCost(put);
+            case Command.Txn txn -> txnCost(txn);
+            case Command.V2Write(V2Command change) -> v2WriteCost(change);
             case Command.DeleteRange delete -> 0;
             case Command.LeaseGrant grant -> LEASE_BYTES;
             case Command.LeaseRevoke revoke -> 0;
@@ -37,23 +37,23 @@ public final class QuotaCost {
         };
     }
 
-    private static long v2Write(V2Command change) {
+    private static long v2WriteCost(V2Command change) {
         return switch (change) {
-            case V2Command.Set set -> node(set.path(), set.value());
-            case V2Command.Create create -> node(create.path(), create.value());
-            case V2Command.Update update -> node(update.path(), update.value());
-            case V2Command.CompareAndSwap swap -> node(swap.path(), swap.value());
+            case V2Command.Set set -> v2NodeCost(set.path(), set.value());
+            case V2Command.Create create -> v2NodeCost(create.path(), create.value());
+            case V2Command.Update update -> v2NodeCost(update.path(), update.value());
+            case V2Command.CompareAndSwap swap -> v2NodeCost(swap.path(), swap.value());
             case V2Command.Delete delete -> 0;
             case V2Command.CompareAndDelete delete -> 0;
             case V2Command.Expire expire -> 0;
         };
     }
 
-    private static long node(String path, String value) {
+    private static long v2NodeCost(String path, String value) {
         return (long) KEY_OVERHEAD_BYTES + path.length() + value.length();
     }
 
-    private static long put(Command.Put put) {
+    private static long putCost(Command.Put put) {
         return (long) KEY_OVERHEAD_BYTES + put.key().length + put.value().length;
     }
 
@@ -61,17 +61,17 @@ public final class QuotaCost {
      * Returns the cost of the more expensive branch, because it is not known yet which one will
      * run.
      */
-    private static long txn(Command.Txn txn) {
-        return Math.max(ops(txn.success()), ops(txn.failure()));
+    private static long txnCost(Command.Txn txn) {
+        return Math.max(opsCost(txn.success()), opsCost(txn.failure()));
     }
 
-    private static long ops(List<Command.Op> ops) {
+    private static long opsCost(List<Command.Op> ops) {
         long sum = 0;
         for (Command.Op op : ops) {
             sum +=
                     switch (op) {
-                        case Command.PutOp(Command.Put put) -> put(put);
-                        case Command.TxnOp(Command.Txn txn) -> txn(txn);
+                        case Command.PutOp(Command.Put put) -> putCost(put);
+                        case Command.TxnOp(Command.Txn txn) -> txnCost(txn);
                         case Command.RangeOp range -> 0;
                         case Command.DeleteRangeOp delete -> 0;
                         case Command.EmptyOp empty -> 0;

@@ -68,8 +68,8 @@ public final class RequestValidator {
     }
 
     /**
-     * Checks that a put has a key, and does not provide a value or lease that it also asks to
-     * ignore.
+     * Checks that a put has a key, and does not combine a value with {@code ignoreValue} or a lease
+     * with {@code ignoreLease}.
      */
     public static void check(Command.Put put) {
         requireKey(put.key());
@@ -113,8 +113,8 @@ public final class RequestValidator {
     }
 
     /**
-     * Checks the size and the operations of a transaction. Nested transactions get only the budget
-     * that their parent leaves.
+     * Checks the size and the operations of a transaction. The operation limit of a nested
+     * transaction is its parent's limit minus the parent's size.
      */
     private static void checkOps(Command.Txn txn, int budget) {
         int branchSize = Math.max(txn.success().size(), txn.failure().size());
@@ -171,8 +171,8 @@ public final class RequestValidator {
         /** Disjoint ranges, from start key to exclusive end. */
         private final TreeMap<byte[], byte[]> deletes = new TreeMap<>(KEY_ORDER);
 
-        void put(byte[] key, Set<byte[]> allowed) {
-            boolean duplicate = puts.contains(key) && !allowed.contains(key);
+        void put(byte[] key, Set<byte[]> allowedDuplicates) {
+            boolean duplicate = puts.contains(key) && !allowedDuplicates.contains(key);
             if (duplicate || isDeleted(key)) throw EtcdError.DUPLICATE_KEY.exception();
             puts.add(key);
         }
@@ -193,10 +193,11 @@ public final class RequestValidator {
             if (KEY_ORDER.compare(from, to) >= 0) return;
             byte[] start = from;
             byte[] end = to;
-            Map.Entry<byte[], byte[]> before = deletes.floorEntry(start);
-            if (before != null && KEY_ORDER.compare(before.getValue(), start) >= 0) {
-                start = before.getKey();
-                end = max(end, before.getValue());
+            Map.Entry<byte[], byte[]> precedingRange = deletes.floorEntry(start);
+            if (precedingRange != null
+                    && KEY_ORDER.compare(precedingRange.getValue(), start) >= 0) {
+                start = precedingRange.getKey();
+                end = max(end, precedingRange.getValue());
             }
             for (var next = deletes.higherEntry(start);
                     next != null && KEY_ORDER.compare(next.getKey(), end) <= 0;

@@ -30,7 +30,7 @@ public record CompatibilityMode(Optional<EtcdApplySettings> etcd, long sinceInde
         byte[] record = meta.get(META_KEY);
         if (record == null) return NATIVE;
         if (record.length != Long.BYTES && record.length != 2 * Long.BYTES + Integer.BYTES) {
-            throw RecordReader.malformed(Keyspaces.META, META_KEY);
+            throw RecordReader.malformedRecordException(Keyspaces.META, META_KEY);
         }
         ByteBuffer in = ByteBuffer.wrap(record);
         long sinceIndex = in.getLong();

@@ -36,21 +36,25 @@ public final class IndexEntrySorter {
             Arrays.sort(entries, from, to, BY_KEY);
             return;
         }
-        int prefix = commonPrefix(entries, from, to);
-        if (prefix == Integer.MAX_VALUE) return; // all entries have the same key
+        int prefixLength = commonPrefixLength(entries, from, to);
+        if (prefixLength == Integer.MAX_VALUE) return; // all entries have the same key
         long indexMask = Long.highestOneBit(count) * 2 - 1;
-        long[] words = new long[count];
+        long[] sortKeys = new long[count];
         for (int i = 0; i < count; i++) {
-            long word = KeyPrefixes.prefixOf(entries[from + i].key, prefix);
+            long word = KeyPrefixes.prefixOf(entries[from + i].key, prefixLength);
             // Flip the sign bit for unsigned order.
-            words[i] = (word & ~indexMask | i) ^ Long.MIN_VALUE;
+            sortKeys[i] = (word & ~indexMask | i) ^ Long.MIN_VALUE;
         }
-        Arrays.parallelSort(words);
+        Arrays.parallelSort(sortKeys);
         IndexEntry[] unsorted = Arrays.copyOfRange(entries, from, to);
-        for (int i = 0; i < count; i++) entries[from + i] = unsorted[(int) (words[i] & indexMask)];
+        for (int i = 0; i < count; i++) {
+            entries[from + i] = unsorted[(int) (sortKeys[i] & indexMask)];
+        }
         int runStart = 0;
         for (int i = 1; i <= count; i++) {
-            if (i < count && (words[i] | indexMask) == (words[runStart] | indexMask)) continue;
+            if (i < count && (sortKeys[i] | indexMask) == (sortKeys[runStart] | indexMask)) {
+                continue;
+            }
             if (i - runStart > 1) sort(entries, from + runStart, from + i, round + 1);
             runStart = i;
         }
@@ -60,13 +64,13 @@ public final class IndexEntrySorter {
      * Returns the length of the keys' common prefix, or {@link Integer#MAX_VALUE} if all keys are
      * equal.
      */
-    private static int commonPrefix(IndexEntry[] entries, int from, int to) {
+    private static int commonPrefixLength(IndexEntry[] entries, int from, int to) {
         byte[] first = entries[from].key;
-        int prefix = Integer.MAX_VALUE;
+        int prefixLength = Integer.MAX_VALUE;
         for (int i = from + 1; i < to; i++) {
             int mismatch = Arrays.mismatch(first, entries[i].key);
-            if (mismatch >= 0 && mismatch < prefix) prefix = mismatch;
+            if (mismatch >= 0 && mismatch < prefixLength) prefixLength = mismatch;
         }
-        return prefix;
+        return prefixLength;
     }
 }

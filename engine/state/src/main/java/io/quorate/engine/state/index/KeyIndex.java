@@ -62,21 +62,21 @@ public final class KeyIndex {
         KeyIndex index = new KeyIndex();
         List<Node> nodes = new ArrayList<>();
         for (int from = 0; from < count; from += BULK_LOAD_SIZE) {
-            nodes.add(index.slice(entries, from, Math.min(count, from + BULK_LOAD_SIZE)));
+            nodes.add(index.buildLeaf(entries, from, Math.min(count, from + BULK_LOAD_SIZE)));
         }
-        while (nodes.size() > 1) nodes = index.parents(nodes);
+        while (nodes.size() > 1) nodes = index.buildParents(nodes);
         if (!nodes.isEmpty()) index.root = nodes.getFirst();
         return index;
     }
 
-    private Leaf slice(IndexEntry[] newest, int from, int to) {
+    private Leaf buildLeaf(IndexEntry[] newest, int from, int to) {
         IndexEntry[] entries = Arrays.copyOfRange(newest, from, to);
         KeyPrefixes prefixes = KeyPrefixes.of(entries.length, i -> entries[i].key);
         return new Leaf(
                 epoch, entries, entries.length, countLive(entries, entries.length), prefixes);
     }
 
-    private List<Node> parents(List<Node> nodes) {
+    private List<Node> buildParents(List<Node> nodes) {
         List<Node> parents = new ArrayList<>();
         for (int from = 0; from < nodes.size(); from += BULK_LOAD_SIZE) {
             List<Node> group = nodes.subList(from, Math.min(nodes.size(), from + BULK_LOAD_SIZE));
@@ -104,9 +104,9 @@ public final class KeyIndex {
     /**
      * Adds a key, or a new version of a key, in one descent.
      *
-     * <p>The implementation is iterative because the JIT compiler inlines a recursive one into
-     * itself and its callers, which took it a second or more. {@code bin/etcd} limits inlining to
-     * shorter methods.
+     * <p>The implementation is iterative because the JIT compiler inlines a recursive
+     * implementation into itself and its callers, and compiling the result took a second or more.
+     * {@code bin/etcd} limits inlining to shorter methods.
      */
     public void put(byte[] key, VersionFactory factory) {
         splitSibling = null;
@@ -266,7 +266,7 @@ public final class KeyIndex {
         IndexEntry entry = factory.create(newest);
         if (newest != null) {
             liveDelta = entry.liveCount() - newest.liveCount();
-            Leaf node = mutable(leaf);
+            Leaf node = ensureMutable(leaf);
             node.entries[index] = entry;
             node.liveKeys += liveDelta;
             return node;
@@ -317,7 +317,7 @@ public final class KeyIndex {
     private Inner replaceAfterPut(Inner inner, int index, Node child) {
         Node right = splitSibling;
         splitSibling = null;
-        Inner node = mutable(inner);
+        Inner node = ensureMutable(inner);
         node.children[index] = child;
         node.liveKeys += liveDelta;
         if (right != null) insert(node, index + 1, right);
@@ -360,7 +360,7 @@ public final class KeyIndex {
         int index = leaf.find(key);
         if (index < 0) throw new IllegalStateException("the key to remove is not in the index");
         liveDelta = -leaf.entries[index].liveCount();
-        Leaf node = mutable(leaf);
+        Leaf node = ensureMutable(leaf);
         System.arraycopy(node.entries, index + 1, node.entries, index, node.size - index - 1);
         node.size--;
         node.entries[node.size] = null;
@@ -370,7 +370,7 @@ public final class KeyIndex {
     }
 
     private Inner replaceAfterRemove(Inner inner, int index, Node child) {
-        Inner node = mutable(inner);
+        Inner node = ensureMutable(inner);
         node.children[index] = child;
         node.liveKeys += liveDelta;
         if (child.size == 0) node.removeChild(index);
@@ -407,12 +407,12 @@ public final class KeyIndex {
         return new Inner(epoch, separators, prefixes, children, size, a.liveKeys + b.liveKeys);
     }
 
-    private Leaf mutable(Leaf leaf) {
+    private Leaf ensureMutable(Leaf leaf) {
         if (leaf.epoch == epoch) return leaf;
         return new Leaf(epoch, leaf.entries.clone(), leaf.size, leaf.liveKeys, leaf.prefixes);
     }
 
-    private Inner mutable(Inner inner) {
+    private Inner ensureMutable(Inner inner) {
         if (inner.epoch == epoch) return inner;
         // The separators can be shared, because every change to them replaces the array.
         Node[] children = inner.children.clone();

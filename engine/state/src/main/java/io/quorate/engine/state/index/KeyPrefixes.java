@@ -17,14 +17,14 @@ import java.util.function.IntFunction;
 final class KeyPrefixes {
     static final KeyPrefixes EMPTY = new KeyPrefixes(0, new long[0]);
 
-    private static final VarHandle BYTES =
+    private static final VarHandle BIG_ENDIAN_LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    private final int commonLength;
+    private final int commonPrefixLength;
     private final long[] prefixes;
 
-    private KeyPrefixes(int commonLength, long[] prefixes) {
-        this.commonLength = commonLength;
+    private KeyPrefixes(int commonPrefixLength, long[] prefixes) {
+        this.commonPrefixLength = commonPrefixLength;
         this.prefixes = prefixes;
     }
 
@@ -32,10 +32,10 @@ final class KeyPrefixes {
         if (count == 0) return EMPTY;
         byte[] first = keys.apply(0);
         int mismatch = Arrays.mismatch(first, keys.apply(count - 1));
-        int commonLength = mismatch < 0 ? first.length : mismatch;
+        int commonPrefixLength = mismatch < 0 ? first.length : mismatch;
         long[] prefixes = new long[count];
-        for (int i = 0; i < count; i++) prefixes[i] = prefixOf(keys.apply(i), commonLength);
-        return new KeyPrefixes(commonLength, prefixes);
+        for (int i = 0; i < count; i++) prefixes[i] = prefixOf(keys.apply(i), commonPrefixLength);
+        return new KeyPrefixes(commonPrefixLength, prefixes);
     }
 
     /**
@@ -46,11 +46,11 @@ final class KeyPrefixes {
      */
     int compareToCommonPrefix(byte[] key, byte[] nodeKey) {
         return Arrays.compareUnsigned(
-                key, 0, Math.min(key.length, commonLength), nodeKey, 0, commonLength);
+                key, 0, Math.min(key.length, commonPrefixLength), nodeKey, 0, commonPrefixLength);
     }
 
     long prefixOf(byte[] key) {
-        return prefixOf(key, commonLength);
+        return prefixOf(key, commonPrefixLength);
     }
 
     /**
@@ -65,21 +65,21 @@ final class KeyPrefixes {
     KeyPrefixes insert(int index, byte[] key) {
         long[] copy = new long[prefixes.length + 1];
         System.arraycopy(prefixes, 0, copy, 0, index);
-        copy[index] = prefixOf(key, commonLength);
+        copy[index] = prefixOf(key, commonPrefixLength);
         System.arraycopy(prefixes, index, copy, index + 1, prefixes.length - index);
-        return new KeyPrefixes(commonLength, copy);
+        return new KeyPrefixes(commonPrefixLength, copy);
     }
 
     KeyPrefixes remove(int index) {
         long[] copy = new long[prefixes.length - 1];
         System.arraycopy(prefixes, 0, copy, 0, index);
         System.arraycopy(prefixes, index + 1, copy, index, copy.length - index);
-        return new KeyPrefixes(commonLength, copy);
+        return new KeyPrefixes(commonPrefixLength, copy);
     }
 
     /** Returns eight bytes of a key, starting at {@code from} and padded with zeros. */
     static long prefixOf(byte[] key, int from) {
-        if (key.length - from >= Long.BYTES) return (long) BYTES.get(key, from);
+        if (key.length - from >= Long.BYTES) return (long) BIG_ENDIAN_LONG.get(key, from);
         long prefix = 0;
         for (int i = from; i < key.length; i++) {
             prefix |= (key[i] & 255L) << Byte.SIZE * (Long.BYTES - 1 - (i - from));

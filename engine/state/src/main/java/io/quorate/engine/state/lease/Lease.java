@@ -15,7 +15,10 @@ public record Lease(long id, long ttl, long remainingTtl) {
     /** The largest TTL that can be granted, as in etcd. */
     public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
-    /** Returns the seconds from which a new leader starts counting down. */
+    /**
+     * Returns the TTL in seconds from which a new leader starts counting down: the checkpointed
+     * remaining TTL if there is one, and otherwise the granted TTL.
+     */
     public long effectiveTtl() {
         return remainingTtl > 0 ? remainingTtl : ttl;
     }

@@ -145,7 +145,7 @@ public final class LeaseStore {
 
     private void applyChange(KeyChange change) {
         LeaseEntry entry = byId.get(change.id);
-        if (entry == null) return; // the store has a key whose lease does not exist
+        if (entry == null) return; // ignore a stored key whose lease does not exist
         if (change.attach) entry.keys.add(change.key);
         else entry.keys.remove(change.key);
     }

@@ -15,8 +15,9 @@ import java.util.regex.Pattern;
 /** The persisted downgrade state. The apply thread writes, and any thread reads. */
 public final class DowngradeState {
     private static final byte[] KEY = MetaStore.key("downgrade");
-    private static final Pattern TARGET = Pattern.compile("\"target-version\":\"([0-9.]*)\"");
-    private static final Pattern ENABLED = Pattern.compile("\"enabled\":true");
+    private static final Pattern TARGET_VERSION_PATTERN =
+            Pattern.compile("\"target-version\":\"([0-9.]*)\"");
+    private static final Pattern ENABLED_PATTERN = Pattern.compile("\"enabled\":true");
 
     private volatile DowngradeInfo info;
 
@@ -25,7 +26,7 @@ public final class DowngradeState {
         info =
                 record == null
                         ? DowngradeInfo.NONE
-                        : read(new String(record, StandardCharsets.UTF_8));
+                        : parse(new String(record, StandardCharsets.UTF_8));
     }
 
     public DowngradeInfo info() {
@@ -44,9 +45,9 @@ public final class DowngradeState {
         batch.put(Keyspaces.CLUSTER, KEY, json.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static DowngradeInfo read(String json) {
-        Matcher target = TARGET.matcher(json);
-        if (!ENABLED.matcher(json).find() || !target.find()) return DowngradeInfo.NONE;
+    private static DowngradeInfo parse(String json) {
+        Matcher target = TARGET_VERSION_PATTERN.matcher(json);
+        if (!ENABLED_PATTERN.matcher(json).find() || !target.find()) return DowngradeInfo.NONE;
         return new DowngradeInfo(true, target.group(1));
     }
 }

@@ -27,11 +27,11 @@ import java.util.TreeMap;
  * commands never change the store revision. The apply thread writes, and any thread reads.
  */
 public final class Membership {
-    private static final byte[] REMOVED = MetaStore.key("removed");
-    private static final byte[] CLUSTER_VERSION = MetaStore.key("clusterVersion");
+    private static final byte[] REMOVED_VALUE = MetaStore.key("removed");
+    private static final byte[] CLUSTER_VERSION_KEY = MetaStore.key("clusterVersion");
 
     private volatile Map<Long, Member> members;
-    private volatile Set<Long> removed;
+    private volatile Set<Long> removedIds;
     private volatile Optional<String> clusterVersion;
 
     public Membership(ReadView view) {
@@ -43,29 +43,32 @@ public final class Membership {
             }
         }
         members = Collections.unmodifiableMap(loaded);
-        removed = loadRemovedIds(view);
+        removedIds = loadRemovedIds(view);
         clusterVersion =
-                Optional.ofNullable(view.get(Keyspaces.CLUSTER, CLUSTER_VERSION))
+                Optional.ofNullable(view.get(Keyspaces.CLUSTER, CLUSTER_VERSION_KEY))
                         .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 
     private Membership(Membership original) {
         members = original.members;
-        removed = original.removed;
+        removedIds = original.removedIds;
         clusterVersion = original.clusterVersion;
     }
 
-    /** See {@link StateMachine#membersAfter}. */
+    /**
+     * Returns the members that would result from applying the changes, without modifying this
+     * instance; see {@link StateMachine#membersAfter}.
+     */
     public List<Member> membersAfter(List<Command> changes, int maxLearners) {
         Membership copy = new Membership(this);
-        WriteBatch discarded = new WriteBatch();
+        WriteBatch discardedBatch = new WriteBatch();
         for (Command change : changes) {
             try {
                 switch (change) {
-                    case Command.MemberAdd add -> copy.apply(add, maxLearners, discarded);
-                    case Command.MemberRemove remove -> copy.apply(remove, discarded);
-                    case Command.MemberUpdate update -> copy.apply(update, discarded);
-                    case Command.MemberPromote promote -> copy.apply(promote, discarded);
+                    case Command.MemberAdd add -> copy.apply(add, maxLearners, discardedBatch);
+                    case Command.MemberRemove remove -> copy.apply(remove, discardedBatch);
+                    case Command.MemberUpdate update -> copy.apply(update, discardedBatch);
+                    case Command.MemberPromote promote -> copy.apply(promote, discardedBatch);
                     default -> {}
                 }
             } catch (EtcdException rejected) {
@@ -83,7 +86,7 @@ public final class Membership {
                 try {
                     loaded.add(Long.parseUnsignedLong(id, 16));
                 } catch (NumberFormatException e) {
-                    throw RecordReader.malformed(Keyspaces.MEMBERS_REMOVED, id);
+                    throw RecordReader.malformedRecordException(Keyspaces.MEMBERS_REMOVED, id);
                 }
             }
         }
@@ -91,7 +94,7 @@ public final class Membership {
     }
 
     public boolean isRemoved(long id) {
-        return removed.contains(id);
+        return removedIds.contains(id);
     }
 
     public List<Member> members() {
@@ -105,7 +108,7 @@ public final class Membership {
     public void apply(Command.MemberAdd add, int maxLearners, WriteBatch batch) {
         Member member = add.member();
         // The ID of a removed member cannot be reused.
-        if (removed.contains(member.id())) throw EtcdError.MEMBER_NOT_FOUND.exception();
+        if (removedIds.contains(member.id())) throw EtcdError.MEMBER_NOT_FOUND.exception();
         if (members.containsKey(member.id())) throw EtcdError.MEMBER_EXISTS.exception();
         requireUniquePeerUrls(member.id(), member.peerUrls());
         long learners = members.values().stream().filter(Member::learner).count();
@@ -116,7 +119,7 @@ public final class Membership {
     }
 
     public void apply(Command.MemberRemove remove, WriteBatch batch) {
-        Member member = existing(remove.id());
+        Member member = requireMember(remove.id());
         TreeMap<Long, Member> remaining = newMemberMap();
         remaining.putAll(members);
         remaining.remove(member.id());
@@ -125,30 +128,41 @@ public final class Membership {
         if (!member.learner() && remaining.values().stream().allMatch(Member::learner)) {
             throw EtcdError.NOT_ENOUGH_STARTED.exception();
         }
-        Set<Long> tombstones = new HashSet<>(removed);
-        tombstones.add(member.id());
+        Set<Long> newRemovedIds = new HashSet<>(removedIds);
+        newRemovedIds.add(member.id());
         batch.delete(Keyspaces.MEMBERS, key(member.id()));
-        batch.put(Keyspaces.MEMBERS_REMOVED, key(member.id()), REMOVED);
-        removed = Set.copyOf(tombstones);
+        batch.put(Keyspaces.MEMBERS_REMOVED, key(member.id()), REMOVED_VALUE);
+        removedIds = Set.copyOf(newRemovedIds);
         members = Collections.unmodifiableMap(remaining);
     }
 
     public void apply(Command.MemberUpdate update, WriteBatch batch) {
-        Member old = existing(update.id());
-        requireUniquePeerUrls(old.id(), update.peerUrls());
+        Member current = requireMember(update.id());
+        requireUniquePeerUrls(current.id(), update.peerUrls());
         save(
                 new Member(
-                        old.id(), old.name(), update.peerUrls(), old.clientUrls(), old.learner()),
+                        current.id(),
+                        current.name(),
+                        update.peerUrls(),
+                        current.clientUrls(),
+                        current.learner()),
                 batch);
     }
 
     public void apply(Command.MemberPromote promote, WriteBatch batch) {
-        Member old = existing(promote.id());
-        if (!old.learner()) throw EtcdError.MEMBER_NOT_LEARNER.exception();
-        save(new Member(old.id(), old.name(), old.peerUrls(), old.clientUrls(), false), batch);
+        Member current = requireMember(promote.id());
+        if (!current.learner()) throw EtcdError.MEMBER_NOT_LEARNER.exception();
+        save(
+                new Member(
+                        current.id(),
+                        current.name(),
+                        current.peerUrls(),
+                        current.clientUrls(),
+                        false),
+                batch);
     }
 
-    private Member existing(long id) {
+    private Member requireMember(long id) {
         Member member = members.get(id);
         if (member == null) throw EtcdError.MEMBER_NOT_FOUND.exception();
         return member;
@@ -163,30 +177,30 @@ public final class Membership {
     }
 
     public void apply(Command.MemberAttributes command, WriteBatch batch) {
-        Member old = existing(command.id());
+        Member current = requireMember(command.id());
         save(
                 new Member(
-                        old.id(),
+                        current.id(),
                         command.name(),
-                        old.peerUrls(),
+                        current.peerUrls(),
                         command.clientUrls(),
-                        old.learner()),
+                        current.learner()),
                 batch);
     }
 
     public void apply(Command.ClusterVersion command, WriteBatch batch) {
         RequestValidator.checkVersion(command.version());
         byte[] version = command.version().getBytes(StandardCharsets.UTF_8);
-        batch.put(Keyspaces.CLUSTER, CLUSTER_VERSION, version);
+        batch.put(Keyspaces.CLUSTER, CLUSTER_VERSION_KEY, version);
         clusterVersion = Optional.of(command.version());
     }
 
     private void save(Member member, WriteBatch batch) {
-        TreeMap<Long, Member> changed = newMemberMap();
-        changed.putAll(members);
-        changed.put(member.id(), member);
+        TreeMap<Long, Member> updatedMembers = newMemberMap();
+        updatedMembers.putAll(members);
+        updatedMembers.put(member.id(), member);
         batch.put(Keyspaces.MEMBERS, key(member.id()), MemberJson.write(member));
-        members = Collections.unmodifiableMap(changed);
+        members = Collections.unmodifiableMap(updatedMembers);
     }
 
     private static TreeMap<Long, Member> newMemberMap() {

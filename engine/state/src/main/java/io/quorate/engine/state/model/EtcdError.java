@@ -48,7 +48,7 @@ public enum EtcdError {
     LEARNER_NOT_READY(
             9, "etcdserver: can only promote a learner member which is in sync with leader"),
     TOO_MANY_LEARNERS(9, "etcdserver: too many learner members in cluster"),
-    /** etcd declares another status code for this error, but sends this one. */
+    /** etcd declares another status code for this error, but actually sends UNKNOWN. */
     NOT_ENOUGH_STARTED(2, "etcdserver: re-configuration failed due to not enough started members"),
     NOT_SUPPORTED_FOR_LEARNER(9, "etcdserver: rpc not supported for learner"),
     BAD_MEMBER_URLS(3, "etcdserver: given member URLs are invalid"),

@@ -17,59 +17,63 @@ import java.util.zip.CRC32C;
  */
 final class CompactionHasher {
     private final KeyIndex index;
-    private final long previous;
-    private final long revision;
+    private final long previousCompactRevision;
+    private final long compactRevision;
     private final CRC32C crc = new CRC32C();
 
     /** Whether the compaction keeps any record; computed lazily. */
     private @Nullable Boolean anyKept;
 
     /**
-     * @param previous the previous compact revision, or -1 if there is none
-     * @param revision the new compact revision
+     * Creates a hasher for one compaction.
+     *
+     * @param previousCompactRevision the previous compact revision, or -1 if there is none
+     * @param compactRevision the new compact revision
      */
-    CompactionHasher(KeyIndex index, long previous, long revision) {
+    CompactionHasher(KeyIndex index, long previousCompactRevision, long compactRevision) {
         this.index = index;
-        this.previous = previous;
-        this.revision = revision;
+        this.previousCompactRevision = previousCompactRevision;
+        this.compactRevision = compactRevision;
         crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
     }
 
     /**
      * Adds a record.
      *
-     * @param newest whether it is the key's newest version at the compact revision
+     * @param isNewest whether it is the key's newest version at the compact revision
      */
-    void add(byte[] revisionKey, byte[] record, boolean newest) {
-        if (!isHashed(revisionKey, newest)) return;
+    void add(byte[] revisionKey, byte[] record, boolean isNewest) {
+        if (!isHashed(revisionKey, isNewest)) return;
         crc.update(revisionKey);
         crc.update(record);
     }
 
     /** Returns the hash, after the last record has been added. */
-    KvHash hash(long current) {
-        return new KvHash((int) crc.getValue(), previous, revision, current);
+    KvHash hash(long currentRevision) {
+        return new KvHash(
+                (int) crc.getValue(), previousCompactRevision, compactRevision, currentRevision);
     }
 
-    private boolean isHashed(byte[] revisionKey, boolean newest) {
-        long main = RevisionKey.mainRevision(revisionKey);
-        if (main > previous) return true;
+    private boolean isHashed(byte[] revisionKey, boolean isNewest) {
+        long mainRevision = RevisionKey.mainRevision(revisionKey);
+        if (mainRevision > previousCompactRevision) return true;
         boolean tombstone = RevisionKey.isTombstone(revisionKey);
-        if (main == previous && tombstone) return false;
-        return !anyKept() || (!tombstone && newest);
+        if (mainRevision == previousCompactRevision && tombstone) return false;
+        return !anyKept() || (!tombstone && isNewest);
     }
 
     private boolean anyKept() {
         if (anyKept == null) {
             // The scan stops at the first key that keeps a version.
             anyKept =
-                    !KeyIndex.ascend(index.root(), new byte[0], null, newest -> !keepsAny(newest));
+                    !KeyIndex.ascend(
+                            index.root(), new byte[0], null, newest -> !keepsAnyVersion(newest));
         }
         return anyKept;
     }
 
-    private boolean keepsAny(IndexEntry newest) {
-        IndexEntry kept = newest.newestAt(revision);
-        return kept != null && (!kept.tombstone() || kept.mainRevision == revision);
+    private boolean keepsAnyVersion(IndexEntry newest) {
+        IndexEntry kept = newest.newestAt(compactRevision);
+        return kept != null && (!kept.tombstone() || kept.mainRevision == compactRevision);
     }
 }

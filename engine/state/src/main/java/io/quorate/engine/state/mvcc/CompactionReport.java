@@ -7,9 +7,9 @@ import java.util.Optional;
  *
  * @param revision the compact revision
  * @param deletedRecords the number of records deleted since the compaction started, or since the
- *     process started if it was resumed
- * @param hash the hash of all records up to the revision before this compaction, under the previous
- *     compact revision. Empty if an earlier compaction was unfinished, because members could then
- *     disagree
+ *     process started if the compaction was resumed
+ * @param hash the hash of the records up to the compact revision, as they were before this
+ *     compaction. Empty if an earlier compaction was unfinished, because the hash could then differ
+ *     between members
  */
 public record CompactionReport(long revision, long deletedRecords, Optional<KvHash> hash) {}

@@ -39,41 +39,41 @@ import java.util.concurrent.CompletableFuture;
  * <p>Confined to the apply thread, except for {@link #whenCompacted(long)}.
  */
 public final class Compactor {
-    private static final byte[] START = RevisionKey.of(0, 0, false);
+    private static final byte[] FIRST_REVISION_KEY = RevisionKey.of(0, 0, false);
 
     /** A step ends after this many bytes of records, regardless of their number. */
     private static final int MAX_STEP_BYTES = 1 << 20;
 
-    private static final String SCHEDULED = "scheduledCompactRev";
-    private static final String FINISHED = "finishedCompactRev";
+    private static final String SCHEDULED_KEY = "scheduledCompactRev";
+    private static final String FINISHED_KEY = "finishedCompactRev";
 
     private final KeyIndex index;
     private final MetaStore meta;
     private final CompactionHashes hashes = new CompactionHashes();
     private final TreeMap<Long, CompletableFuture<Void>> waiters = new TreeMap<>();
 
-    private long scheduled;
+    private long scheduledRevision;
 
     /** The target revision of the running or most recent scan. */
-    private long target;
+    private long targetRevision;
 
     private boolean running;
-    private byte[] nextKey = START;
-    private long finished;
+    private byte[] nextKey = FIRST_REVISION_KEY;
+    private long finishedRevision;
 
     /** Number of records that the running scan has deleted. */
-    private long removed;
+    private long deletedRecords;
 
     /** Hashes the records of the running compaction; null if it produces no hash. */
     private @Nullable CompactionHasher hasher;
 
-    /** Whether all rows up to the scheduled revision are in the store. */
+    /** Whether all records up to the scheduled revision are in the store. */
     private boolean scheduleCommitted;
 
     private final KeyValueCodec codec = new KeyValueCodec();
 
     /** The last compaction whose final commit has completed. Guarded by {@link #waiters}. */
-    private long durable;
+    private long committedRevision;
 
     /** Guarded by {@link #waiters}. */
     private boolean closed;
@@ -84,11 +84,11 @@ public final class Compactor {
     public Compactor(KeyIndex index, MetaStore meta) {
         this.index = index;
         this.meta = meta;
-        scheduled = meta.revision(SCHEDULED);
-        finished = meta.revision(FINISHED);
-        durable = finished;
+        scheduledRevision = meta.revision(SCHEDULED_KEY);
+        finishedRevision = meta.revision(FINISHED_KEY);
+        committedRevision = finishedRevision;
         scheduleCommitted = true;
-        if (scheduled > finished) start();
+        if (scheduledRevision > finishedRevision) startScan();
     }
 
     /**
@@ -96,25 +96,25 @@ public final class Compactor {
      * there is none.
      */
     public static long lastCompactRevision(MetaStore meta) {
-        return Math.max(meta.revision(SCHEDULED), meta.revision(FINISHED));
+        return Math.max(meta.revision(SCHEDULED_KEY), meta.revision(FINISHED_KEY));
     }
 
     /**
      * Schedules the physical compaction for a Compact command.
      *
-     * @param previous the previous compact revision, or -1 if there is none
+     * @param previousRevision the previous compact revision, or -1 if there is none
      */
-    public void schedule(long revision, long previous, WriteBatch batch) {
+    public void schedule(long revision, long previousRevision, WriteBatch batch) {
         // If an earlier compaction is unfinished, its remaining records differ between members, and
         // so would the hash. Revision 0 has no records, and in a hash request it means the current
         // revision.
-        boolean hashed = !running && scheduled == finished && revision > 0;
-        scheduled = revision;
+        boolean shouldHash = !running && scheduledRevision == finishedRevision && revision > 0;
+        scheduledRevision = revision;
         scheduleCommitted = false;
-        meta.put(SCHEDULED, RevisionKey.of(revision, 0, false), batch);
+        meta.put(SCHEDULED_KEY, RevisionKey.of(revision, 0, false), batch);
         if (running) return;
-        start();
-        if (hashed) hasher = new CompactionHasher(index, previous, revision);
+        startScan();
+        if (shouldHash) hasher = new CompactionHasher(index, previousRevision, revision);
     }
 
     /** Signals that the batch with the Compact command has been committed to the store. */
@@ -132,12 +132,12 @@ public final class Compactor {
 
     /** Returns whether a later compaction is waiting for the running one. */
     public boolean isBehind() {
-        return running && scheduled > target;
+        return running && scheduledRevision > targetRevision;
     }
 
     /** Returns the last compact revision whose deletions have all been added to batches. */
-    public long finished() {
-        return finished;
+    public long finishedRevision() {
+        return finishedRevision;
     }
 
     /**
@@ -151,7 +151,7 @@ public final class Compactor {
     public Optional<CompactionReport> step(
             int maxRecords, StateStore store, long revision, WriteBatch batch) {
         if (!running || !scheduleCommitted) return Optional.empty();
-        byte[] end = RevisionKey.of(target + 1, 0, false);
+        byte[] end = RevisionKey.of(targetRevision + 1, 0, false);
         try (ReadView view = store.view();
                 Cursor cursor = view.cursor(Keyspaces.KEY, nextKey, end, false)) {
             int bytes = 0;
@@ -160,7 +160,7 @@ public final class Compactor {
                 byte[] revisionKey = cursor.key();
                 byte[] record = cursor.value();
                 bytes += record.length;
-                visit(revisionKey, record, batch);
+                compactRecord(revisionKey, record, batch);
                 nextKey =
                         RevisionKey.of(
                                 RevisionKey.mainRevision(revisionKey),
@@ -171,27 +171,27 @@ public final class Compactor {
         return Optional.empty();
     }
 
-    private void visit(byte[] revisionKey, byte[] record, WriteBatch batch) {
+    private void compactRecord(byte[] revisionKey, byte[] record, WriteBatch batch) {
         byte[] key = codec.read(record).key();
         IndexEntry newer = null;
         IndexEntry kept = KeyIndex.get(index.root(), key);
-        while (kept != null && kept.mainRevision > target) {
+        while (kept != null && kept.mainRevision > targetRevision) {
             newer = kept;
             kept = kept.older();
         }
-        boolean newest =
+        boolean isNewest =
                 kept != null
                         && kept.mainRevision == RevisionKey.mainRevision(revisionKey)
                         && kept.subRevision() == RevisionKey.subRevision(revisionKey);
-        if (hasher != null) hasher.add(revisionKey, record, newest);
-        if (kept != null && newest) {
+        if (hasher != null) hasher.add(revisionKey, record, isNewest);
+        if (kept != null && isNewest) {
             kept.setOlder(null);
-            if (!kept.tombstone() || kept.mainRevision == target) return;
+            if (!kept.tombstone() || kept.mainRevision == targetRevision) return;
             if (newer == null) index.remove(key);
             else newer.setOlder(null);
         }
         batch.delete(Keyspaces.KEY, revisionKey);
-        removed++;
+        deletedRecords++;
     }
 
     /**
@@ -200,7 +200,7 @@ public final class Compactor {
      */
     public CompletableFuture<Void> whenCompacted(long revision) {
         synchronized (waiters) {
-            if (revision <= durable) return CompletableFuture.completedFuture(null);
+            if (revision <= committedRevision) return CompletableFuture.completedFuture(null);
             if (closed) return CompletableFuture.failedFuture(closedException());
             return waiters.computeIfAbsent(revision, ignored -> new CompletableFuture<>()).copy();
         }
@@ -210,8 +210,8 @@ public final class Compactor {
     public void committed(long revision) {
         List<CompletableFuture<Void>> completed;
         synchronized (waiters) {
-            durable = Math.max(durable, revision);
-            var head = waiters.headMap(durable, true);
+            committedRevision = Math.max(committedRevision, revision);
+            var head = waiters.headMap(committedRevision, true);
             completed = new ArrayList<>(head.values());
             head.clear();
         }
@@ -232,23 +232,23 @@ public final class Compactor {
         return new StorageException.ClosedException("the state machine");
     }
 
-    private void start() {
+    private void startScan() {
         running = true;
-        target = scheduled;
-        nextKey = START;
-        removed = 0;
+        targetRevision = scheduledRevision;
+        nextKey = FIRST_REVISION_KEY;
+        deletedRecords = 0;
         hasher = null;
     }
 
     private CompactionReport finish(long revision, WriteBatch batch) {
-        finished = target;
-        meta.put(FINISHED, RevisionKey.of(target, 0, false), batch);
+        finishedRevision = targetRevision;
+        meta.put(FINISHED_KEY, RevisionKey.of(targetRevision, 0, false), batch);
         running = false;
         Optional<KvHash> hash =
                 Optional.ofNullable(hasher).map(completedHasher -> completedHasher.hash(revision));
         hash.ifPresent(hashes::add);
-        CompactionReport report = new CompactionReport(target, removed, hash);
-        if (scheduled > target) start();
+        CompactionReport report = new CompactionReport(targetRevision, deletedRecords, hash);
+        if (scheduledRevision > targetRevision) startScan();
         return report;
     }
 }

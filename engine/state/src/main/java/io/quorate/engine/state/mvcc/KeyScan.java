@@ -38,9 +38,9 @@ public final class KeyScan {
      *
      * @param rank zero-based, and less than {@link #count}
      */
-    public Version at(KeySpan span, int rank) {
-        int before = KeyIndex.count(snapshot.root(), null, span.from());
-        return new Version(KeyIndex.select(snapshot.root(), before + rank));
+    public Version selectByRank(KeySpan span, int rank) {
+        int keysBeforeSpan = KeyIndex.count(snapshot.root(), null, span.from());
+        return new Version(KeyIndex.select(snapshot.root(), keysBeforeSpan + rank));
     }
 
     /** Returns the newest version of a key, which may be a deletion. */

@@ -34,10 +34,12 @@ public final class KvHasher {
     private final IndexSnapshot snapshot;
     private final RecordReader records;
     private final long revision;
-    private final List<IndexEntry> included = new ArrayList<>();
+    private final List<IndexEntry> includedEntries = new ArrayList<>();
 
     /**
-     * @param revision neither compacted nor in the future
+     * Creates a hasher.
+     *
+     * @param revision the hash revision, which must be neither compacted nor in the future
      */
     public KvHasher(IndexSnapshot snapshot, RecordReader records, long revision) {
         this.snapshot = snapshot;
@@ -66,7 +68,7 @@ public final class KvHasher {
                     collect(newest, anyLive);
                     return true;
                 });
-        included.sort(
+        includedEntries.sort(
                 Comparator.<IndexEntry>comparingLong(entry -> entry.mainRevision)
                         .thenComparingInt(IndexEntry::subRevision));
         return new KvHash(crc(), snapshot.compactRevision(), revision, snapshot.revision());
@@ -74,19 +76,23 @@ public final class KvHasher {
 
     private void collect(IndexEntry newest, boolean anyLive) {
         IndexEntry visible = newest.visibleAt(revision);
-        long compacted = snapshot.compactRevision();
+        long compactRevision = snapshot.compactRevision();
         for (IndexEntry entry = newest.newestAt(revision); entry != null; entry = entry.older()) {
-            if (entry.mainRevision > compacted) included.add(entry);
+            if (entry.mainRevision > compactRevision) includedEntries.add(entry);
             else {
-                if (!entry.tombstone() && (entry == visible || !anyLive)) included.add(entry);
+                if (!entry.tombstone() && (entry == visible || !anyLive)) {
+                    includedEntries.add(entry);
+                }
                 return; // Compaction deletes all older versions.
             }
         }
     }
 
     private int crc() {
-        byte[][] cached = new byte[included.size()][];
-        for (int i = 0; i < cached.length; i++) cached[i] = included.get(i).record();
+        byte[][] cachedRecords = new byte[includedEntries.size()][];
+        for (int i = 0; i < cachedRecords.length; i++) {
+            cachedRecords[i] = includedEntries.get(i).record();
+        }
         // Records that are not cached now are committed, so a view opened after this point has
         // them.
         ReadView view = records.view(revision);
@@ -96,10 +102,10 @@ public final class KvHasher {
         CRC32C crc = new CRC32C();
         crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
         try (Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
-            for (int i = 0; i < cached.length; i++) {
-                byte[] key = RevisionKey.of(included.get(i));
+            for (int i = 0; i < cachedRecords.length; i++) {
+                byte[] key = RevisionKey.of(includedEntries.get(i));
                 crc.update(key);
-                crc.update(cached[i] != null ? cached[i] : seek(cursor, key));
+                crc.update(cachedRecords[i] != null ? cachedRecords[i] : seek(cursor, key));
             }
         }
         return (int) crc.getValue();
@@ -111,6 +117,6 @@ public final class KvHasher {
      */
     private static byte[] seek(Cursor cursor, byte[] key) {
         while (cursor.next()) if (Arrays.equals(cursor.key(), key)) return cursor.value();
-        throw RecordReader.missing(key);
+        throw RecordReader.missingRecordException(key);
     }
 }

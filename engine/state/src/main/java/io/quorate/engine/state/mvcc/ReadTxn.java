@@ -55,9 +55,9 @@ public final class ReadTxn {
         if (query.countOnly()) {
             return new RangeResult(snapshot.revision(), List.of(), false, count(range, revision));
         }
-        List<IndexEntry> entries = collect(range, revision, fetchLimit(query), descending(query));
+        List<IndexEntry> entries = collect(range, revision, fetchLimit(query), isDescending(query));
         long count = isComplete(query, entries) ? entries.size() : count(range, revision);
-        return result(query, revision, entries, count);
+        return toResult(query, revision, entries, count);
     }
 
     /**
@@ -65,14 +65,14 @@ public final class ReadTxn {
      * that were fetched, because counting the rest of the range at a past revision would scan it
      * again for every page.
      */
-    public RangeResult page(RangeQuery query) {
+    public RangeResult readPage(RangeQuery query) {
         long revision = readRevision(query.revision());
         KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
-        List<IndexEntry> entries = collect(range, revision, fetchLimit(query), descending(query));
-        return result(query, revision, entries, entries.size());
+        List<IndexEntry> entries = collect(range, revision, fetchLimit(query), isDescending(query));
+        return toResult(query, revision, entries, entries.size());
     }
 
-    private RangeResult result(
+    private RangeResult toResult(
             RangeQuery query, long revision, List<IndexEntry> entries, long count) {
         if (query.hasRevisionFilters()) entries.removeIf(entry -> !passesFilters(entry, query));
         boolean more = query.limit() > 0 && entries.size() > query.limit();
@@ -118,18 +118,18 @@ public final class ReadTxn {
 
     /** Evaluates a compare against the current revision. */
     boolean evaluate(Command.Compare compare) {
-        boolean[] all = {true};
-        boolean[] any = {false};
+        boolean[] allMatch = {true};
+        boolean[] anyKeyExists = {false};
         KeyRange.of(compare.key(), compare.rangeEnd())
                 .ascend(
                         snapshot.root(),
                         newest -> {
                             if (newest.tombstone()) return true;
-                            any[0] = true;
-                            all[0] = evaluate(compare, newest);
-                            return all[0];
+                            anyKeyExists[0] = true;
+                            allMatch[0] = evaluate(compare, newest);
+                            return allMatch[0];
                         });
-        return any[0] ? all[0] : evaluateOnMissingKey(compare);
+        return anyKeyExists[0] ? allMatch[0] : evaluateOnMissingKey(compare);
     }
 
     private boolean evaluate(Command.Compare compare, IndexEntry entry) {
@@ -139,7 +139,7 @@ public final class ReadTxn {
                     case CREATE -> Long.compare(entry.createRevision(), compare.number());
                     case MOD -> Long.compare(entry.mainRevision, compare.number());
                     case LEASE -> Long.compare(entry.lease(), compare.number());
-                    case VALUE -> codec(entry).compareValue(compare.value());
+                    case VALUE -> parseRecord(entry).compareValue(compare.value());
                 };
         return evaluate(compare.relation(), comparison);
     }
@@ -163,7 +163,7 @@ public final class ReadTxn {
         };
     }
 
-    private KeyValueCodec codec(IndexEntry entry) {
+    private KeyValueCodec parseRecord(IndexEntry entry) {
         return new KeyValueCodec().read(records.read(entry, snapshot.revision()));
     }
 
@@ -190,16 +190,16 @@ public final class ReadTxn {
      * they must be filtered or sorted first.
      */
     private static long fetchLimit(RangeQuery query) {
-        boolean inOrder = query.hasDefaultOrder() || descending(query);
+        boolean inOrder = query.hasDefaultOrder() || isDescending(query);
         if (query.limit() <= 0 || query.hasRevisionFilters() || !inOrder) return Long.MAX_VALUE;
         return query.limit() == Long.MAX_VALUE ? query.limit() : query.limit() + 1;
     }
 
     /**
-     * Returns whether the query asks for descending key order, which needs no sort because the
+     * Returns whether the query specifies descending key order, which needs no sort because the
      * index can be scanned backward.
      */
-    private static boolean descending(RangeQuery query) {
+    private static boolean isDescending(RangeQuery query) {
         return query.sortTarget() == RangeQuery.SortTarget.KEY
                 && query.order() == RangeQuery.Order.DESCEND;
     }

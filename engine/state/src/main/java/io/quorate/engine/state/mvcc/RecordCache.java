@@ -26,7 +26,7 @@ public final class RecordCache {
     }
 
     /** Signals that all added records are in the store, and evicts the excess. */
-    public void committed() {
+    public void onCommitted() {
         while (bytes > maxBytes) {
             IndexEntry oldest = entries.removeFirst();
             bytes -= recordBytes(oldest);

@@ -31,6 +31,8 @@ public final class RecordReader implements AutoCloseable {
     private @Nullable ReadView view;
 
     /**
+     * Creates a reader.
+     *
      * @param compactRevision supplies the latest compact revision, not that of the read's snapshot
      * @param canceled whether the request was canceled; polled before each record
      */
@@ -58,7 +60,7 @@ public final class RecordReader implements AutoCloseable {
         // opened.
         close();
         record = view(revision).get(Keyspaces.KEY, key);
-        if (record == null) throw missing(key);
+        if (record == null) throw missingRecordException(key);
         return record;
     }
 
@@ -79,7 +81,7 @@ public final class RecordReader implements AutoCloseable {
         if (revision < compactRevision.getAsLong()) throw CompactedDuringReadException.INSTANCE;
     }
 
-    public static StorageException missing(byte[] key) {
+    public static StorageException missingRecordException(byte[] key) {
         return new StorageException.CorruptionException(
                 "keyspace key is missing the indexed record "
                         + HexFormat.of().formatHex(key)
@@ -89,7 +91,7 @@ public final class RecordReader implements AutoCloseable {
     }
 
     /** Returns the error for a record that cannot be parsed. */
-    public static StorageException malformed(Keyspace keyspace, String key) {
+    public static StorageException malformedRecordException(Keyspace keyspace, String key) {
         return new StorageException.CorruptionException(
                 "keyspace %s: record \"%s\" is malformed; restore this member from a snapshot or from its peers"
                         .formatted(keyspace.name(), key),

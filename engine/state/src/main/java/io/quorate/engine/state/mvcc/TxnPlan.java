@@ -40,18 +40,21 @@ public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nes
     }
 
     /**
-     * @param deleted the ranges that earlier operations delete
+     * Validates the operations of this branch and of its nested transactions.
+     *
+     * @param deletedRanges the ranges that earlier operations delete
      */
-    private void check(ReadTxn readTxn, LongPredicate leaseExists, List<KeyRange> deleted) {
-        int next = 0;
+    private void check(ReadTxn readTxn, LongPredicate leaseExists, List<KeyRange> deletedRanges) {
+        int nestedIndex = 0;
         for (Command.Op op : ops) {
             switch (op) {
                 case Command.RangeOp(RangeQuery query) -> readTxn.checkTxnRange(query);
-                case Command.PutOp(Command.Put put) -> checkPut(readTxn, leaseExists, put, deleted);
+                case Command.PutOp(Command.Put put) ->
+                        checkPut(readTxn, leaseExists, put, deletedRanges);
                 case Command.DeleteRangeOp(Command.DeleteRange delete) ->
-                        deleted.add(KeyRange.of(delete.key(), delete.rangeEnd()));
+                        deletedRanges.add(KeyRange.of(delete.key(), delete.rangeEnd()));
                 case Command.TxnOp ignored ->
-                        nested.get(next++).check(readTxn, leaseExists, deleted);
+                        nested.get(nestedIndex++).check(readTxn, leaseExists, deletedRanges);
                 case Command.EmptyOp ignored -> throw EtcdError.KEY_NOT_FOUND.exception();
             }
         }
@@ -59,19 +62,23 @@ public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nes
 
     /** Validates the lease and the ignore flags of a put against the state before the command. */
     public static void checkPut(
-            ReadTxn readTxn, LongPredicate leaseExists, Command.Put put, List<KeyRange> deleted) {
+            ReadTxn readTxn,
+            LongPredicate leaseExists,
+            Command.Put put,
+            List<KeyRange> deletedRanges) {
         if (put.lease() != 0 && !leaseExists.test(put.lease())) {
             throw EtcdError.LEASE_NOT_FOUND.exception();
         }
         if (!put.ignoreValue() && !put.ignoreLease()) return;
-        boolean deletedEarlier = deleted.stream().anyMatch(range -> range.contains(put.key()));
+        boolean deletedEarlier =
+                deletedRanges.stream().anyMatch(range -> range.contains(put.key()));
         if (deletedEarlier || readTxn.current(put.key()) == null) {
             throw EtcdError.KEY_NOT_FOUND.exception();
         }
     }
 
     /** Executes a plan that contains only range operations. */
-    public Result.Txn read(ReadTxn readTxn) {
+    public Result.Txn executeReadOnly(ReadTxn readTxn) {
         List<Result.OpResult> results = new ArrayList<>(ops.size());
         for (Command.Op op : ops) {
             if (!(op instanceof Command.RangeOp(RangeQuery query))) {

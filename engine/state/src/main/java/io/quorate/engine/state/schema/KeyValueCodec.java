@@ -16,12 +16,12 @@ import java.util.Arrays;
 public final class KeyValueCodec {
     private static final byte[] EMPTY = new byte[0];
 
-    private static final int KEY = 1 << 3 | 2;
-    private static final int CREATE_REVISION = 2 << 3;
-    private static final int MOD_REVISION = 3 << 3;
-    private static final int VERSION = 4 << 3;
-    private static final int VALUE = 5 << 3 | 2;
-    private static final int LEASE = 6 << 3;
+    private static final int KEY_TAG = 1 << 3 | 2;
+    private static final int CREATE_REVISION_TAG = 2 << 3;
+    private static final int MOD_REVISION_TAG = 3 << 3;
+    private static final int VERSION_TAG = 4 << 3;
+    private static final int VALUE_TAG = 5 << 3 | 2;
+    private static final int LEASE_TAG = 6 << 3;
 
     /** Maximum size of a tag plus the varint that follows it. */
     private static final int MAX_FIELD_HEADER_BYTES = 20;
@@ -46,24 +46,24 @@ public final class KeyValueCodec {
             byte[] value,
             long lease) {
         int size =
-                bytesSize(key)
-                        + numberSize(createRevision)
-                        + numberSize(modRevision)
-                        + numberSize(version)
-                        + bytesSize(value)
-                        + numberSize(lease);
+                bytesFieldSize(key)
+                        + varintFieldSize(createRevision)
+                        + varintFieldSize(modRevision)
+                        + varintFieldSize(version)
+                        + bytesFieldSize(value)
+                        + varintFieldSize(lease);
         byte[] record = new byte[size];
-        int offset = putBytes(record, 0, KEY, key);
-        offset = putNumber(record, offset, CREATE_REVISION, createRevision);
-        offset = putNumber(record, offset, MOD_REVISION, modRevision);
-        offset = putNumber(record, offset, VERSION, version);
-        offset = putBytes(record, offset, VALUE, value);
-        putNumber(record, offset, LEASE, lease);
+        int offset = putBytesField(record, 0, KEY_TAG, key);
+        offset = putVarintField(record, offset, CREATE_REVISION_TAG, createRevision);
+        offset = putVarintField(record, offset, MOD_REVISION_TAG, modRevision);
+        offset = putVarintField(record, offset, VERSION_TAG, version);
+        offset = putBytesField(record, offset, VALUE_TAG, value);
+        putVarintField(record, offset, LEASE_TAG, lease);
         return record;
     }
 
     /** Encodes a tombstone, which contains only the key. */
-    public static byte[] tombstone(byte[] key) {
+    public static byte[] encodeTombstone(byte[] key) {
         return encode(key, 0, 0, 0, EMPTY, 0);
     }
 
@@ -147,20 +147,20 @@ public final class KeyValueCodec {
 
     private void readField(int tag) {
         switch (tag) {
-            case KEY -> {
-                keyTo = skipBytes();
+            case KEY_TAG -> {
+                keyTo = readBytesFieldEnd();
                 keyFrom = offset;
                 offset = keyTo;
             }
-            case VALUE -> {
-                valueTo = skipBytes();
+            case VALUE_TAG -> {
+                valueTo = readBytesFieldEnd();
                 valueFrom = offset;
                 offset = valueTo;
             }
-            case CREATE_REVISION -> createRevision = readVarint();
-            case MOD_REVISION -> modRevision = readVarint();
-            case VERSION -> version = readVarint();
-            case LEASE -> lease = readVarint();
+            case CREATE_REVISION_TAG -> createRevision = readVarint();
+            case MOD_REVISION_TAG -> modRevision = readVarint();
+            case VERSION_TAG -> version = readVarint();
+            case LEASE_TAG -> lease = readVarint();
             default -> skipUnknown(tag & 7);
         }
     }
@@ -169,7 +169,7 @@ public final class KeyValueCodec {
         switch (wireType) {
             case 0 -> readVarint();
             case 1 -> offset += 8;
-            case 2 -> offset = skipBytes();
+            case 2 -> offset = readBytesFieldEnd();
             case 5 -> offset += 4;
             default -> throw malformed();
         }
@@ -180,7 +180,7 @@ public final class KeyValueCodec {
      * Reads the length of a bytes field. Leaves {@code offset} at its first byte, and returns the
      * offset after its last.
      */
-    private int skipBytes() {
+    private int readBytesFieldEnd() {
         long length = readVarint();
         if (length < 0 || length > end - offset) throw malformed();
         return offset + (int) length;
@@ -231,11 +231,11 @@ public final class KeyValueCodec {
         return new KeyValue(key(), createRevision, modRevision, version, value(), lease);
     }
 
-    private static int bytesSize(byte[] bytes) {
+    private static int bytesFieldSize(byte[] bytes) {
         return bytes.length == 0 ? 0 : 1 + varintSize(bytes.length) + bytes.length;
     }
 
-    private static int numberSize(long number) {
+    private static int varintFieldSize(long number) {
         return number == 0 ? 0 : 1 + varintSize(number);
     }
 
@@ -243,7 +243,7 @@ public final class KeyValueCodec {
         return (70 - Long.numberOfLeadingZeros(number | 1)) / 7;
     }
 
-    private static int putBytes(byte[] record, int offset, int tag, byte[] bytes) {
+    private static int putBytesField(byte[] record, int offset, int tag, byte[] bytes) {
         if (bytes.length == 0) return offset;
         record[offset] = (byte) tag;
         int start = putVarint(record, offset + 1, bytes.length);
@@ -251,7 +251,7 @@ public final class KeyValueCodec {
         return start + bytes.length;
     }
 
-    private static int putNumber(byte[] record, int offset, int tag, long number) {
+    private static int putVarintField(byte[] record, int offset, int tag, long number) {
         if (number == 0) return offset;
         record[offset] = (byte) tag;
         return putVarint(record, offset + 1, number);

@@ -21,11 +21,11 @@ public final class RevisionKey {
 
     private RevisionKey() {}
 
-    public static byte[] of(long main, long sub, boolean tombstone) {
+    public static byte[] of(long mainRevision, long subRevision, boolean tombstone) {
         byte[] key = new byte[tombstone ? LENGTH + 1 : LENGTH];
-        LONG.set(key, 0, main);
+        LONG.set(key, 0, mainRevision);
         key[8] = '_';
-        LONG.set(key, 9, sub);
+        LONG.set(key, 9, subRevision);
         if (tombstone) key[LENGTH] = 't';
         return key;
     }

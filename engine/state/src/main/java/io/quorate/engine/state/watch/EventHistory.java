@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The events of the most recent revisions, kept on the heap. It holds all uncommitted revisions,
- * which are not available in order anywhere else, and the latest committed ones, so that a slightly
- * lagging watcher need not read the store.
+ * The events of the most recent revisions, kept on the heap. The history holds all uncommitted
+ * revisions, which are not available in order anywhere else, and the latest committed ones, so that
+ * a slightly lagging watcher need not read the store.
  *
- * <p>It is a singly linked list that the apply thread appends to and trims. Any thread may traverse
- * it from {@link #oldest()}, but reaches a premature end if it is trimmed concurrently. Evicted
- * nodes are unlinked, because a dead node in the old generation would keep all its successors alive
- * in every young collection.
+ * <p>The history is a singly linked list that the apply thread appends to and trims. Any thread may
+ * traverse it from {@link #oldest()}, but the traversal ends early if the list is trimmed
+ * concurrently. Evicted nodes are unlinked, because a dead node in the old generation would keep
+ * all its successors alive in every young collection.
  */
 public final class EventHistory {
     /** Size limit for the events of committed revisions. */
@@ -25,6 +25,8 @@ public final class EventHistory {
     private long bytes;
 
     /**
+     * Creates an empty history.
+     *
      * @param revision the last revision that is in the store
      */
     public EventHistory(long revision, long maxCommittedBytes) {
@@ -54,7 +56,7 @@ public final class EventHistory {
     /**
      * Signals that all appended revisions are in the store, and trims the list to its size limit.
      */
-    public synchronized void committed() {
+    public synchronized void onCommitted() {
         while (bytes > maxCommittedBytes
                 && oldest.next != null
                 && oldest.revision < retainedAfter) {

@@ -57,15 +57,15 @@ final class HistoryReader {
 
     private final StateStore store;
     private final EventHistory history;
-    private final Supplier<IndexSnapshot> snapshots;
+    private final Supplier<IndexSnapshot> snapshotSupplier;
 
-    private final WatcherIndex index = new WatcherIndex();
+    private final WatcherIndex watcherIndex = new WatcherIndex();
     private final List<Watcher> matchedWatchers = new ArrayList<>();
-    private final Consumer<Watcher> collect = this::collect;
+    private final Consumer<Watcher> collector = this::collectIfAccepted;
 
-    /** The event that {@link #collect} matches against. */
+    /** The event that {@link #collector} matches against. */
     @SuppressWarnings("NullAway.Init")
-    private WatchEvent event;
+    private WatchEvent currentEvent;
 
     private boolean matched;
 
@@ -73,14 +73,15 @@ final class HistoryReader {
     private long endRevision;
 
     private long lastMatchedRevision;
-    private int revisions;
-    private int scanned;
+    private int matchedRevisionCount;
+    private int scannedEventCount;
     private long bytes;
 
-    HistoryReader(StateStore store, EventHistory history, Supplier<IndexSnapshot> snapshots) {
+    HistoryReader(
+            StateStore store, EventHistory history, Supplier<IndexSnapshot> snapshotSupplier) {
         this.store = store;
         this.history = history;
-        this.snapshots = snapshots;
+        this.snapshotSupplier = snapshotSupplier;
     }
 
     /**
@@ -99,21 +100,23 @@ final class HistoryReader {
     /** Reads one batch for the given unsynced watchers. May be called only once per instance. */
     Batch read(List<Watcher> unsynced) {
         EventHistory.Node oldest = history.oldest();
-        IndexSnapshot snapshot = snapshots.get();
+        IndexSnapshot snapshot = snapshotSupplier.get();
         try (ReadView view = needsStore(unsynced, oldest) ? store.view() : null) {
-            long compactRevision = snapshots.get().compactRevision();
+            long compactRevision = snapshotSupplier.get().compactRevision();
             List<Watcher> compacted = new ArrayList<>();
-            long from = Long.MAX_VALUE;
+            long fromRevision = Long.MAX_VALUE;
             for (Watcher watcher : unsynced) {
                 if (watcher.nextRevision < compactRevision) {
                     compacted.add(watcher);
                 } else {
-                    index.add(watcher);
-                    from = Math.min(from, watcher.nextRevision);
+                    watcherIndex.add(watcher);
+                    fromRevision = Math.min(fromRevision, watcher.nextRevision);
                 }
             }
-            endRevision = from - 1;
-            if (from <= snapshot.revision()) read(view, oldest, from, snapshot.revision());
+            endRevision = fromRevision - 1;
+            if (fromRevision <= snapshot.revision()) {
+                read(view, oldest, fromRevision, snapshot.revision());
+            }
             return new Batch(
                     messages(snapshot.revision()), endRevision, compacted, compactRevision);
         }
@@ -124,76 +127,85 @@ final class HistoryReader {
         return false;
     }
 
-    private void read(@Nullable ReadView view, EventHistory.Node oldest, long from, long last) {
-        if (from <= oldest.revision
+    private void read(
+            @Nullable ReadView view,
+            EventHistory.Node oldest,
+            long fromRevision,
+            long lastRevision) {
+        if (fromRevision <= oldest.revision
                 && !readStore(
-                        Objects.requireNonNull(view), from, Math.min(oldest.revision, last))) {
+                        Objects.requireNonNull(view),
+                        fromRevision,
+                        Math.min(oldest.revision, lastRevision))) {
             return;
         }
         // Stop at the end of the list: after a snapshot install, the old list ends before the
         // published revision.
-        long reached = Math.min(oldest.revision, last);
+        long reachedRevision = Math.min(oldest.revision, lastRevision);
         for (EventHistory.Node node = oldest.next;
-                node != null && node.revision <= last;
+                node != null && node.revision <= lastRevision;
                 node = node.next) {
-            reached = node.revision;
-            if (node.revision < from) continue;
+            reachedRevision = node.revision;
+            if (node.revision < fromRevision) continue;
             if (isFull()) return;
             for (WatchEvent candidate : node.events) match(candidate);
             endRevision = node.revision;
         }
-        endRevision = Math.max(endRevision, reached);
+        endRevision = Math.max(endRevision, reachedRevision);
     }
 
     /**
      * Reads revisions from the store, and returns false if the batch became full before {@code
      * last}.
      */
-    private boolean readStore(ReadView view, long from, long last) {
-        byte[] low = RevisionKey.of(from, 0, false);
-        byte[] high = RevisionKey.of(last + 1, 0, false);
+    private boolean readStore(ReadView view, long fromRevision, long lastRevision) {
+        byte[] low = RevisionKey.of(fromRevision, 0, false);
+        byte[] high = RevisionKey.of(lastRevision + 1, 0, false);
         KeyValueCodec codec = new KeyValueCodec();
-        long revision = from - 1;
+        long revision = fromRevision - 1;
         try (Cursor cursor = view.cursor(Keyspaces.KEY, low, high, false)) {
             while (cursor.next()) {
                 byte[] revisionKey = cursor.key();
-                long main = RevisionKey.mainRevision(revisionKey);
-                if (main != revision) {
+                long mainRevision = RevisionKey.mainRevision(revisionKey);
+                if (mainRevision != revision) {
                     // The previous revision is complete, and there are no records in between.
-                    endRevision = main - 1;
+                    endRevision = mainRevision - 1;
                     if (isFull()) return false;
-                    revision = main;
+                    revision = mainRevision;
                 }
                 byte[] key = codec.read(cursor.value()).key();
                 match(
                         WatchEvent.fromRecord(
-                                key, main, RevisionKey.isTombstone(revisionKey), cursor.value()));
+                                key,
+                                mainRevision,
+                                RevisionKey.isTombstone(revisionKey),
+                                cursor.value()));
             }
         }
-        endRevision = last;
+        endRevision = lastRevision;
         return true;
     }
 
     private boolean isFull() {
-        return revisions >= MAX_REVISIONS
+        return matchedRevisionCount >= MAX_REVISIONS
                 || bytes >= MAX_BATCH_BYTES
-                || scanned >= MAX_SCANNED_RECORDS;
+                || scannedEventCount >= MAX_SCANNED_RECORDS;
     }
 
     private void match(WatchEvent candidate) {
-        scanned++;
-        event = candidate;
+        scannedEventCount++;
+        currentEvent = candidate;
         matched = false;
-        index.visit(candidate.key(), collect);
+        watcherIndex.visit(candidate.key(), collector);
         if (!matched) return;
         bytes += candidate.bytes();
-        if (candidate.revision() != lastMatchedRevision) revisions++;
+        if (candidate.revision() != lastMatchedRevision) matchedRevisionCount++;
         lastMatchedRevision = candidate.revision();
     }
 
-    private void collect(Watcher watcher) {
-        if (!watcher.accepts(event)) return;
-        if (watcher.collect(event)) matchedWatchers.add(watcher);
+    private void collectIfAccepted(Watcher watcher) {
+        if (!watcher.accepts(currentEvent)) return;
+        if (watcher.collect(currentEvent)) matchedWatchers.add(watcher);
         bytes += REFERENCE_BYTES;
         matched = true;
     }
@@ -213,28 +225,34 @@ final class HistoryReader {
      * reported as absent.
      */
     static void loadPrevKvs(
-            WatchMessage.Events message, StateStore store, Supplier<IndexSnapshot> snapshots) {
+            WatchMessage.Events message,
+            StateStore store,
+            Supplier<IndexSnapshot> snapshotSupplier) {
         List<WatchEvent> events = message.events();
         // Versions are linked from newest to oldest, so traverse that chain only once per key.
         boolean unfiltered = !message.query().noPuts() && !message.query().noDeletes();
         Map<Key, WatchEvent> lastEventByKey =
                 unfiltered && events.size() > 1 ? new HashMap<>() : null;
-        for (WatchEvent event : events) {
+        for (WatchEvent currentEvent : events) {
             WatchEvent prior =
-                    lastEventByKey == null ? null : lastEventByKey.put(new Key(event.key()), event);
-            if (event.isPreviousLoaded()) continue;
-            if (event.isCreate()) event.setPrevious(null);
+                    lastEventByKey == null
+                            ? null
+                            : lastEventByKey.put(new Key(currentEvent.key()), currentEvent);
+            if (currentEvent.isPreviousLoaded()) continue;
+            if (currentEvent.isCreate()) currentEvent.setPrevious(null);
             else if (prior != null) {
-                event.setPrevious(prior.isDelete() ? null : prior.keyValue());
-            } else event.setPrevious(readPrevious(event, store, snapshots));
+                currentEvent.setPrevious(prior.isDelete() ? null : prior.keyValue());
+            } else currentEvent.setPrevious(readPrevious(currentEvent, store, snapshotSupplier));
         }
     }
 
     private static byte @Nullable [] readPrevious(
-            WatchEvent event, StateStore store, Supplier<IndexSnapshot> snapshots) {
-        IndexEntry newest = event.entry();
-        if (newest == null) newest = KeyIndex.get(snapshots.get().root(), event.key());
-        IndexEntry prior = newest == null ? null : newest.visibleAt(event.revision() - 1);
+            WatchEvent currentEvent, StateStore store, Supplier<IndexSnapshot> snapshotSupplier) {
+        IndexEntry newest = currentEvent.entry();
+        if (newest == null) {
+            newest = KeyIndex.get(snapshotSupplier.get().root(), currentEvent.key());
+        }
+        IndexEntry prior = newest == null ? null : newest.visibleAt(currentEvent.revision() - 1);
         if (prior == null) return null;
         byte[] record = prior.record();
         byte[] key = RevisionKey.of(prior);
@@ -247,8 +265,8 @@ final class HistoryReader {
         }
         // A running compaction can leave gaps in the version chain, but it publishes its revision
         // first.
-        if (event.revision() - 1 < snapshots.get().compactRevision()) return null;
-        if (record == null) throw RecordReader.missing(key);
+        if (currentEvent.revision() - 1 < snapshotSupplier.get().compactRevision()) return null;
+        if (record == null) throw RecordReader.missingRecordException(key);
         return record;
     }
 

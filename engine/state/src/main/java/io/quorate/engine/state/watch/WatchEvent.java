@@ -89,7 +89,7 @@ public final class WatchEvent {
     }
 
     /** Returns {@link #keyValue()} in decoded form. */
-    public KeyValue decoded() {
+    public KeyValue decodedKeyValue() {
         return KeyValueCodec.decode(keyValue());
     }
 

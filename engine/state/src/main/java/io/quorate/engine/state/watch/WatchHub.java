@@ -60,15 +60,18 @@ import java.util.function.Supplier;
  * }</pre>
  */
 public final class WatchHub implements AutoCloseable {
-    /** The apply thread dispatches a revision inline if watchers times events is at most this. */
+    /**
+     * The apply thread dispatches a revision inline if the number of watchers times the number of
+     * events is at most this value.
+     */
     private static final int MAX_INLINE_DISPATCH_WORK = 128;
 
     private final StateStore store;
     private final EventHistory history;
-    private final Supplier<IndexSnapshot> snapshots;
+    private final Supplier<IndexSnapshot> snapshotSupplier;
     private final StateSeqLock seqLock;
     private final Executor dispatcher;
-    private final AtomicBoolean dispatching = new AtomicBoolean();
+    private final AtomicBoolean dispatchScheduled = new AtomicBoolean();
 
     /**
      * Guards the fields below, each stream's watchers, and the watchers' states. Normally held only
@@ -77,7 +80,7 @@ public final class WatchHub implements AutoCloseable {
     private final ReentrantLock lock = new ReentrantLock();
 
     private final Set<WatchStream> streams = new HashSet<>();
-    private final WatcherIndex synced = new WatcherIndex();
+    private final WatcherIndex syncedWatchers = new WatcherIndex();
 
     /** The apply thread reads this without the lock. */
     private volatile int watcherCount;
@@ -97,28 +100,30 @@ public final class WatchHub implements AutoCloseable {
     /** The watchers that match the revision being dispatched. */
     private final List<Watcher> matchedWatchers = new ArrayList<>();
 
-    /** The event that {@link #collect} matches against. */
+    /** The event that {@link #collector} matches against. */
     @SuppressWarnings("NullAway.Init")
-    private WatchEvent event;
+    private WatchEvent currentEvent;
 
-    private final Consumer<Watcher> collect = this::collect;
+    private final Consumer<Watcher> collector = this::collectIfAccepted;
 
     private final LongAdder queuedEvents = new LongAdder();
     private final LongAdder deliveredEvents = new LongAdder();
 
     /**
+     * Creates a hub.
+     *
      * @param dispatcher runs short tasks promptly, possibly on the calling thread, and never
-     *     rejects one
+     *     rejects a task
      */
     public WatchHub(
             StateStore store,
             EventHistory history,
-            Supplier<IndexSnapshot> snapshots,
+            Supplier<IndexSnapshot> snapshotSupplier,
             StateSeqLock seqLock,
             Executor dispatcher) {
         this.store = store;
         this.history = history;
-        this.snapshots = snapshots;
+        this.snapshotSupplier = snapshotSupplier;
         this.seqLock = seqLock;
         this.dispatcher = dispatcher;
     }
@@ -166,7 +171,7 @@ public final class WatchHub implements AutoCloseable {
     }
 
     /** Returns the number of open streams. */
-    public int streamCount() {
+    public int openStreamCount() {
         return streamCount;
     }
 
@@ -196,8 +201,8 @@ public final class WatchHub implements AutoCloseable {
     public void onPublished() {
         // A watcher that is created after this check either starts after the revision or reads it
         // from the history.
-        if (watcherCount == 0 || dispatching.get() || tryDispatchInline()) return;
-        if (dispatching.compareAndSet(false, true)) dispatcher.execute(this::dispatch);
+        if (watcherCount == 0 || dispatchScheduled.get() || tryDispatchInline()) return;
+        if (dispatchScheduled.compareAndSet(false, true)) dispatcher.execute(this::dispatch);
     }
 
     /**
@@ -234,8 +239,8 @@ public final class WatchHub implements AutoCloseable {
                 for (Watcher watcher : stream.watchers.values()) markUnsynced(watcher);
                 toWake.add(stream);
             }
-            // Finishes before the lock is released, so the next holder either reads the new state
-            // or is woken.
+            // The replacement finishes before the lock is released, so the next holder of the lock
+            // either reads the new state or is woken.
             seqLock.write(replacement);
             if (watcherCount > 0) setLastDispatched(history.newest());
         } finally {
@@ -248,14 +253,14 @@ public final class WatchHub implements AutoCloseable {
     private void markUnsynced(Watcher watcher) {
         if (watcher.state != Watcher.State.SYNCED) return;
         watcher.nextRevision = Math.max(watcher.nextRevision, lastDispatched.revision + 1);
-        synced.remove(watcher);
+        syncedWatchers.remove(watcher);
         addUnsynced(watcher);
     }
 
     // ---- dispatcher ----
 
     private void dispatch() {
-        dispatching.set(false);
+        dispatchScheduled.set(false);
         Set<WatchStream> toWake = new LinkedHashSet<>();
         lock.lock();
         try {
@@ -269,11 +274,11 @@ public final class WatchHub implements AutoCloseable {
     /** Dispatches all published revisions to the synced watchers. */
     private void dispatchPending(Set<WatchStream> toWake) {
         if (lastDispatched == null) return;
-        long revision = snapshots.get().revision();
+        long revision = snapshotSupplier.get().revision();
         for (EventHistory.Node node = lastDispatched.next;
                 node != null && node.revision <= revision;
                 node = lastDispatched.next) {
-            if (synced.size() > 0) dispatch(node, toWake);
+            if (syncedWatchers.size() > 0) dispatch(node, toWake);
             lastDispatched = node;
         }
         history.retainAfter(lastDispatched.revision);
@@ -286,8 +291,8 @@ public final class WatchHub implements AutoCloseable {
 
     private void dispatch(EventHistory.Node node, Set<WatchStream> toWake) {
         for (WatchEvent candidate : node.events) {
-            event = candidate;
-            synced.visit(candidate.key(), collect);
+            currentEvent = candidate;
+            syncedWatchers.visit(candidate.key(), collector);
         }
         for (Watcher watcher : matchedWatchers) {
             List<WatchEvent> events = watcher.takeCollected();
@@ -299,8 +304,10 @@ public final class WatchHub implements AutoCloseable {
         matchedWatchers.clear();
     }
 
-    private void collect(Watcher watcher) {
-        if (watcher.accepts(event) && watcher.collect(event)) matchedWatchers.add(watcher);
+    private void collectIfAccepted(Watcher watcher) {
+        if (watcher.accepts(currentEvent) && watcher.collect(currentEvent)) {
+            matchedWatchers.add(watcher);
+        }
     }
 
     private void enqueue(Watcher watcher, List<WatchEvent> events, EventHistory.Node node) {
@@ -309,7 +316,7 @@ public final class WatchHub implements AutoCloseable {
             watcher.nextRevision = node.revision + 1;
             queuedEvents.add(events.size());
         } else {
-            synced.remove(watcher);
+            syncedWatchers.remove(watcher);
             watcher.nextRevision = node.revision;
             addUnsynced(watcher);
         }
@@ -317,14 +324,14 @@ public final class WatchHub implements AutoCloseable {
 
     private void addUnsynced(Watcher watcher) {
         watcher.state = Watcher.State.UNSYNCED;
-        watcher.stream.unsynced.add(watcher);
-        watcher.unsyncedAt = watcher.stream.onUnsynced();
+        watcher.stream.unsyncedWatchers.add(watcher);
+        watcher.unsyncedAtDrainCount = watcher.stream.onUnsynced();
         unsyncedCount = unsyncedCount + 1;
     }
 
     private void addSynced(Watcher watcher) {
         watcher.state = Watcher.State.SYNCED;
-        synced.add(watcher);
+        syncedWatchers.add(watcher);
     }
 
     private static void wake(Iterable<WatchStream> toWake) {
@@ -341,7 +348,7 @@ public final class WatchHub implements AutoCloseable {
         long id;
         lock.lock();
         try {
-            if (stream.isClosed()) return WatchStream.ALL;
+            if (stream.isClosed()) return WatchStream.ALL_WATCHES;
             id = createLocked(stream, watchId, query);
         } finally {
             lock.unlock();
@@ -354,7 +361,8 @@ public final class WatchHub implements AutoCloseable {
         lock.lock();
         try {
             if (stream.isClosed()) return;
-            stream.enqueueControl(new WatchMessage.Rejected(snapshots.get().revision(), reason));
+            stream.enqueueControl(
+                    new WatchMessage.Rejected(snapshotSupplier.get().revision(), reason));
         } finally {
             lock.unlock();
         }
@@ -365,8 +373,9 @@ public final class WatchHub implements AutoCloseable {
         KeyRange range = range(query);
         String rejection = rejectionReason(stream, watchId, query, range);
         if (rejection != null) {
-            stream.enqueueControl(new WatchMessage.Rejected(snapshots.get().revision(), rejection));
-            return WatchStream.ALL;
+            stream.enqueueControl(
+                    new WatchMessage.Rejected(snapshotSupplier.get().revision(), rejection));
+            return WatchStream.ALL_WATCHES;
         }
         long id = watchId == 0 ? stream.nextFreeId() : watchId;
         Watcher watcher = new Watcher(stream, id, query, range);
@@ -375,7 +384,7 @@ public final class WatchHub implements AutoCloseable {
         watcherCount++;
         if (lastDispatched == null) history.retainAfter(0);
         EventHistory.Node oldest = history.oldest();
-        long revision = snapshots.get().revision();
+        long revision = snapshotSupplier.get().revision();
         if (lastDispatched == null) setLastDispatched(findNode(oldest, revision));
         stream.enqueueControl(new WatchMessage.Created(id, revision, query));
         boolean startsInPast = query.startRevision() != 0 && query.startRevision() <= revision;
@@ -431,7 +440,8 @@ public final class WatchHub implements AutoCloseable {
             Watcher watcher = stream.watchers.remove(watchId);
             if (watcher == null) return false;
             end(watcher);
-            stream.enqueueControl(new WatchMessage.Canceled(watchId, snapshots.get().revision()));
+            stream.enqueueControl(
+                    new WatchMessage.Canceled(watchId, snapshotSupplier.get().revision()));
         } finally {
             lock.unlock();
         }
@@ -442,10 +452,10 @@ public final class WatchHub implements AutoCloseable {
     /** Ends a watcher and removes it from everything except its stream's map. */
     private void end(Watcher watcher) {
         switch (watcher.state) {
-            case SYNCED -> synced.remove(watcher);
+            case SYNCED -> syncedWatchers.remove(watcher);
             case UNSYNCED -> {
-                watcher.stream.unsynced.remove(watcher);
-                if (watcher.stream.unsynced.isEmpty()) watcher.stream.onAllSynced();
+                watcher.stream.unsyncedWatchers.remove(watcher);
+                if (watcher.stream.unsyncedWatchers.isEmpty()) watcher.stream.onAllSynced();
                 unsyncedCount = unsyncedCount - 1;
             }
             case ENDED -> {
@@ -457,20 +467,22 @@ public final class WatchHub implements AutoCloseable {
         if (watcherCount == 0) setLastDispatched(null);
     }
 
-    boolean progress(WatchStream stream) {
-        return progress(
+    boolean queueProgress(WatchStream stream) {
+        return queueProgress(
                 stream,
                 revision -> {
-                    if (stream.watchers.isEmpty() || !stream.unsynced.isEmpty()) return null;
+                    if (stream.watchers.isEmpty() || !stream.unsyncedWatchers.isEmpty()) {
+                        return null;
+                    }
                     for (Watcher watcher : stream.watchers.values()) {
                         if (watcher.query.startRevision() > revision) return null;
                     }
-                    return new WatchMessage.Progress(WatchStream.ALL, revision);
+                    return new WatchMessage.Progress(WatchStream.ALL_WATCHES, revision);
                 });
     }
 
-    boolean progress(WatchStream stream, long watchId) {
-        return progress(
+    boolean queueProgress(WatchStream stream, long watchId) {
+        return queueProgress(
                 stream,
                 revision -> {
                     Watcher watcher = stream.watchers.get(watchId);
@@ -487,7 +499,7 @@ public final class WatchHub implements AutoCloseable {
         WatchMessage.@Nullable Progress create(long revision);
     }
 
-    private boolean progress(WatchStream stream, ProgressFactory progress) {
+    private boolean queueProgress(WatchStream stream, ProgressFactory factory) {
         Set<WatchStream> toWake = new LinkedHashSet<>();
         boolean queued;
         lock.lock();
@@ -495,7 +507,7 @@ public final class WatchHub implements AutoCloseable {
             // Queue all published events before the notification that covers them.
             dispatchPending(toWake);
             WatchMessage.Progress message =
-                    lastDispatched == null ? null : progress.create(lastDispatched.revision);
+                    lastDispatched == null ? null : factory.create(lastDispatched.revision);
             queued = message != null;
             if (message != null) {
                 stream.enqueueControl(message);
@@ -539,7 +551,7 @@ public final class WatchHub implements AutoCloseable {
 
     private void loadPrevKvs(WatchMessage.Events events) {
         seqLock.read(() -> {
-            HistoryReader.loadPrevKvs(events, store, snapshots);
+            HistoryReader.loadPrevKvs(events, store, snapshotSupplier);
             return events;
         });
     }
@@ -558,16 +570,17 @@ public final class WatchHub implements AutoCloseable {
         List<Watcher> unsynced;
         lock.lock();
         try {
-            unsynced = new ArrayList<>(stream.unsynced.size());
-            for (Watcher watcher : stream.unsynced) {
-                if (stream.canReadHistory(watcher.unsyncedAt)) unsynced.add(watcher);
+            unsynced = new ArrayList<>(stream.unsyncedWatchers.size());
+            for (Watcher watcher : stream.unsyncedWatchers) {
+                if (stream.canReadHistory(watcher.unsyncedAtDrainCount)) unsynced.add(watcher);
             }
         } finally {
             lock.unlock();
         }
         if (unsynced.isEmpty()) return;
         long sequence = seqLock.sequence();
-        HistoryReader.Batch batch = new HistoryReader(store, history, snapshots).read(unsynced);
+        HistoryReader.Batch batch =
+                new HistoryReader(store, history, snapshotSupplier).read(unsynced);
         // The read overlapped a snapshot install. The consumer is woken again when the install
         // completes.
         if (!seqLock.validate(sequence)) return;
@@ -576,7 +589,7 @@ public final class WatchHub implements AutoCloseable {
         try {
             for (Watcher watcher : batch.compacted()) endCompacted(watcher, batch, output);
             for (Watcher watcher : unsynced) advance(watcher, batch);
-            if (stream.unsynced.isEmpty()) stream.onAllSynced();
+            if (stream.unsyncedWatchers.isEmpty()) stream.onAllSynced();
         } finally {
             lock.unlock();
         }
@@ -599,7 +612,7 @@ public final class WatchHub implements AutoCloseable {
         if (watcher.state != Watcher.State.UNSYNCED) return;
         watcher.nextRevision = Math.max(watcher.nextRevision, batch.endRevision() + 1);
         if (batch.endRevision() < lastDispatched.revision) return;
-        watcher.stream.unsynced.remove(watcher);
+        watcher.stream.unsyncedWatchers.remove(watcher);
         unsyncedCount = unsyncedCount - 1;
         addSynced(watcher);
     }

@@ -41,7 +41,7 @@ public sealed interface WatchMessage {
 
     /**
      * All events up to and including {@code revision} have been delivered, either for one watch or,
-     * with {@link WatchStream#ALL}, for all watches of the stream.
+     * with {@link WatchStream#ALL_WATCHES}, for all watches of the stream.
      */
     record Progress(long watchId, long revision) implements WatchMessage {}
 

@@ -25,7 +25,7 @@ public final class WatchStream implements AutoCloseable {
      * The watch ID in a {@link WatchMessage.Progress} that covers all watches of the stream. etcd
      * uses the same value on the wire.
      */
-    public static final long ALL = -1;
+    public static final long ALL_WATCHES = -1;
 
     /** Size limit of the queued events. The queue may exceed it by one revision. */
     static final long MAX_QUEUE_BYTES = 1 << 20;
@@ -39,7 +39,7 @@ public final class WatchStream implements AutoCloseable {
     /** Indexed by watch ID. This and the following three fields are guarded by the hub's lock. */
     final Map<Long, Watcher> watchers = new HashMap<>();
 
-    final Set<Watcher> unsynced = new LinkedHashSet<>();
+    final Set<Watcher> unsyncedWatchers = new LinkedHashSet<>();
     private long nextId;
     private boolean closed;
 
@@ -58,7 +58,7 @@ public final class WatchStream implements AutoCloseable {
     private boolean parked = true;
 
     /** Messages drained from the queue or read from the history. Confined to the consumer. */
-    private ArrayDeque<WatchMessage> drained = new ArrayDeque<>();
+    private ArrayDeque<WatchMessage> drainedMessages = new ArrayDeque<>();
 
     private boolean mustReadHistory;
 
@@ -72,7 +72,7 @@ public final class WatchStream implements AutoCloseable {
      * WatchMessage.Rejected}.
      *
      * @param watchId an ID that is not in use on this stream, or 0 to assign one
-     * @return the watch ID, or {@link #ALL} if the watch was rejected
+     * @return the watch ID, or {@link #ALL_WATCHES} if the watch was rejected
      */
     public long create(long watchId, WatchQuery query) {
         return hub.create(this, watchId, query);
@@ -95,18 +95,18 @@ public final class WatchStream implements AutoCloseable {
     }
 
     /**
-     * Queues a {@link WatchMessage.Progress} for {@link #ALL} watches, provided that all of them
-     * are synced and have reached their start revision.
+     * Queues a {@link WatchMessage.Progress} for {@link #ALL_WATCHES} watches, provided that all of
+     * them are synced and have reached their start revision.
      *
      * @return whether a notification was queued
      */
     public boolean requestProgress() {
-        return hub.progress(this);
+        return hub.queueProgress(this);
     }
 
     /** Like {@link #requestProgress()}, for one watch. */
     public boolean requestProgress(long watchId) {
-        return hub.progress(this, watchId);
+        return hub.queueProgress(this, watchId);
     }
 
     /**
@@ -129,14 +129,14 @@ public final class WatchStream implements AutoCloseable {
 
     private @Nullable WatchMessage poll() {
         while (true) {
-            WatchMessage message = drained.poll();
+            WatchMessage message = drainedMessages.poll();
             if (message != null) {
                 hub.onDelivered(message);
                 return message;
             }
             if (mustReadHistory) {
                 mustReadHistory = false;
-                hub.readHistory(this, drained);
+                hub.readHistory(this, drainedMessages);
             } else if (!drainQueue()) {
                 return null;
             }
@@ -146,8 +146,8 @@ public final class WatchStream implements AutoCloseable {
     /** Drains the queue. Returns false if there is nothing to deliver and no history to read. */
     private boolean drainQueue() {
         synchronized (queueLock) {
-            ArrayDeque<WatchMessage> empty = drained;
-            drained = queue;
+            ArrayDeque<WatchMessage> empty = drainedMessages;
+            drainedMessages = queue;
             queue = empty;
             queuedBytes = 0;
             queuedRevision = 0;
@@ -155,7 +155,7 @@ public final class WatchStream implements AutoCloseable {
             queuedEvents = 0;
             drainCount++;
             mustReadHistory = hasUnsynced;
-            parked = drained.isEmpty() && !hasUnsynced;
+            parked = drainedMessages.isEmpty() && !hasUnsynced;
             return !parked;
         }
     }
@@ -257,7 +257,7 @@ public final class WatchStream implements AutoCloseable {
     /** Closes the stream and discards the queued messages. The caller must hold the hub's lock. */
     void markClosed() {
         closed = true;
-        unsynced.clear();
+        unsyncedWatchers.clear();
         watchers.clear();
         synchronized (queueLock) {
             hub.onDequeued(queuedEvents);

@@ -45,13 +45,13 @@ final class Watcher {
      * The stream's drain count when this watcher became unsynced; see {@link
      * WatchStream#canReadHistory}.
      */
-    long unsyncedAt;
+    long unsyncedAtDrainCount;
 
     /** The position in its bucket. A watcher is in at most one {@link WatcherIndex} at a time. */
     int slot;
 
     /** The matching events of the current dispatch or history read; otherwise null. */
-    private @Nullable List<WatchEvent> collected;
+    private @Nullable List<WatchEvent> collectedEvents;
 
     Watcher(WatchStream stream, long id, WatchQuery query, KeyRange range) {
         this.stream = stream;
@@ -66,15 +66,15 @@ final class Watcher {
 
     /** Collects an event, and returns whether it is the first since {@link #takeCollected()}. */
     boolean collect(WatchEvent event) {
-        boolean first = collected == null;
-        if (collected == null) collected = new ArrayList<>(4);
-        collected.add(event);
+        boolean first = collectedEvents == null;
+        if (collectedEvents == null) collectedEvents = new ArrayList<>(4);
+        collectedEvents.add(event);
         return first;
     }
 
     List<WatchEvent> takeCollected() {
-        List<WatchEvent> events = Objects.requireNonNull(collected);
-        collected = null;
+        List<WatchEvent> events = Objects.requireNonNull(collectedEvents);
+        collectedEvents = null;
         return events;
     }
 }

@@ -20,9 +20,11 @@ import java.util.function.Consumer;
  * Watchers of the same key or range share a bucket.
  */
 final class WatcherIndex {
-    private final Map<Key, Bucket> keys = new HashMap<>();
+    private final Map<Key, Bucket> bucketsByKey = new HashMap<>();
 
-    /** A reusable lookup key, which avoids allocation. It is never stored in {@link #keys}. */
+    /**
+     * A reusable lookup key, which avoids allocation. It is never stored in {@link #bucketsByKey}.
+     */
     private final Key probe = new Key(new byte[0]);
 
     private final SplittableRandom priorities = new SplittableRandom(1);
@@ -37,10 +39,10 @@ final class WatcherIndex {
         size++;
         if (watcher.range.single()) {
             byte[] key = watcher.range.from();
-            Bucket bucket = keys.get(probe.set(key));
+            Bucket bucket = bucketsByKey.get(probe.set(key));
             if (bucket == null) {
                 bucket = new Bucket();
-                keys.put(new Key(key), bucket);
+                bucketsByKey.put(new Key(key), bucket);
             }
             bucket.add(watcher);
             return;
@@ -58,9 +60,9 @@ final class WatcherIndex {
     void remove(Watcher watcher) {
         size--;
         if (watcher.range.single()) {
-            Bucket bucket = keys.get(probe.set(watcher.range.from()));
+            Bucket bucket = bucketsByKey.get(probe.set(watcher.range.from()));
             bucket.remove(watcher);
-            if (bucket.size == 0) keys.remove(probe);
+            if (bucket.size == 0) bucketsByKey.remove(probe);
             return;
         }
         Node node = find(watcher.range);
@@ -73,17 +75,17 @@ final class WatcherIndex {
      * modify this index.
      */
     void visit(byte[] key, Consumer<Watcher> visitor) {
-        Bucket exact = keys.get(probe.set(key));
-        if (exact != null) exact.forEach(visitor);
-        if (root != null) stab(root, key, visitor);
+        Bucket keyBucket = bucketsByKey.get(probe.set(key));
+        if (keyBucket != null) keyBucket.forEach(visitor);
+        if (root != null) visitContaining(root, key, visitor);
     }
 
-    private static void stab(Node node, byte[] key, Consumer<Watcher> visitor) {
+    private static void visitContaining(Node node, byte[] key, Consumer<Watcher> visitor) {
         if (!endsAfter(node.maxEnd, key)) return;
-        if (node.left != null) stab(node.left, key, visitor);
+        if (node.left != null) visitContaining(node.left, key, visitor);
         if (Arrays.compareUnsigned(node.range.from(), key) > 0) return;
         if (endsAfter(node.range.to(), key)) node.bucket.forEach(visitor);
-        if (node.right != null) stab(node.right, key, visitor);
+        if (node.right != null) visitContaining(node.right, key, visitor);
     }
 
     private static boolean endsAfter(byte @Nullable [] end, byte[] key) {
@@ -109,7 +111,7 @@ final class WatcherIndex {
             subtree.right = insert(subtree.right, node);
             if (subtree.right.priority > subtree.priority) return rotateLeft(subtree);
         }
-        return subtree.update();
+        return subtree.updateMaxEnd();
     }
 
     @SuppressWarnings("NullAway") // the range is present, so the search never reaches null
@@ -118,7 +120,7 @@ final class WatcherIndex {
         if (comparison == 0) return merge(subtree.left, subtree.right);
         if (comparison < 0) subtree.left = delete(subtree.left, range);
         else subtree.right = delete(subtree.right, range);
-        return subtree.update();
+        return subtree.updateMaxEnd();
     }
 
     private static @Nullable Node merge(@Nullable Node left, @Nullable Node right) {
@@ -126,26 +128,26 @@ final class WatcherIndex {
         if (right == null) return left;
         if (left.priority > right.priority) {
             left.right = merge(left.right, right);
-            return left.update();
+            return left.updateMaxEnd();
         }
         right.left = merge(left, right.left);
-        return right.update();
+        return right.updateMaxEnd();
     }
 
     private static Node rotateRight(Node subtree) {
         Node left = Objects.requireNonNull(subtree.left);
         subtree.left = left.right;
-        subtree.update();
+        subtree.updateMaxEnd();
         left.right = subtree;
-        return left.update();
+        return left.updateMaxEnd();
     }
 
     private static Node rotateLeft(Node subtree) {
         Node right = Objects.requireNonNull(subtree.right);
         subtree.right = right.left;
-        subtree.update();
+        subtree.updateMaxEnd();
         right.left = subtree;
-        return right.update();
+        return right.updateMaxEnd();
     }
 
     private static int compare(KeyRange a, KeyRange b) {
@@ -224,7 +226,7 @@ final class WatcherIndex {
             this.maxEnd = range.to();
         }
 
-        Node update() {
+        Node updateMaxEnd() {
             maxEnd = range.to();
             if (left != null) extendMaxEnd(left.maxEnd);
             if (right != null) extendMaxEnd(right.maxEnd);

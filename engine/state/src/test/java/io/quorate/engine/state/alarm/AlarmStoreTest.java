@@ -119,8 +119,8 @@ class AlarmStoreTest {
         assertEquals(List.of(CORRUPT), fixture.state.alarms());
         assertEquals(1, fixture.store.recordCount(Keyspaces.ALARM));
         try (ReadView view = fixture.store.view()) {
-            byte[] member = HexFormat.of().parseHex("08fbffffffffffffffff011002");
-            assertArrayEquals(new byte[0], view.get(Keyspaces.ALARM, member));
+            byte[] alarmKey = HexFormat.of().parseHex("08fbffffffffffffffff011002");
+            assertArrayEquals(new byte[0], view.get(Keyspaces.ALARM, alarmKey));
         }
         fixture.assertRejected(EtcdError.CORRUPT_CLUSTER, Requests.put("a", "2"));
     }
@@ -136,11 +136,11 @@ class AlarmStoreTest {
                         new Alarm(Long.MIN_VALUE, 300))) {
             assertEquals(alarm, AlarmCodec.decode(AlarmCodec.encode(alarm)));
         }
-        for (String bad : List.of("08", "0880", "ff01", "08ffffffffffffffffffffff01")) {
+        for (String malformedHex : List.of("08", "0880", "ff01", "08ffffffffffffffffffffff01")) {
             assertThrows(
                     StorageException.CorruptionException.class,
-                    () -> AlarmCodec.decode(HexFormat.of().parseHex(bad)),
-                    bad);
+                    () -> AlarmCodec.decode(HexFormat.of().parseHex(malformedHex)),
+                    malformedHex);
         }
     }
 
@@ -155,16 +155,16 @@ class AlarmStoreTest {
     @Test
     @Tag("SE-45")
     void onlyCommandsThatAddDataHaveQuotaCost() {
-        Command.Put small = Requests.put("a", "1");
-        Command.Put large = Requests.put("ab", "123");
-        assertEquals(258, QuotaCost.of(small));
-        assertEquals(261, QuotaCost.of(large));
+        Command.Put smallPut = Requests.put("a", "1");
+        Command.Put largePut = Requests.put("ab", "123");
+        assertEquals(258, QuotaCost.of(smallPut));
+        assertEquals(261, QuotaCost.of(largePut));
         assertEquals(0, QuotaCost.of(Requests.delete("a")));
         assertEquals(0, QuotaCost.of(Requests.compact(3)));
         Command.Txn nested =
                 new Command.Txn(
                         List.of(),
-                        List.of(new Command.PutOp(small), new Command.PutOp(large)),
+                        List.of(new Command.PutOp(smallPut), new Command.PutOp(largePut)),
                         List.of());
         assertEquals(519, QuotaCost.of(nested));
         assertEquals(
@@ -172,7 +172,7 @@ class AlarmStoreTest {
                 QuotaCost.of(
                         new Command.Txn(
                                 List.of(),
-                                List.of(new Command.PutOp(large)),
+                                List.of(new Command.PutOp(largePut)),
                                 List.of(new Command.TxnOp(nested)))));
     }
 

@@ -68,7 +68,7 @@ class AuthTest {
         return fixture.state.apply(command, caller, fixture.nextPosition());
     }
 
-    private static AuthCommand.UserAdd user(String name) {
+    private static AuthCommand.UserAdd userAdd(String name) {
         return new AuthCommand.UserAdd(name, HASH, false);
     }
 
@@ -82,9 +82,9 @@ class AuthTest {
      * as a caller.
      */
     private Caller enableAuthWithUser(String name, AuthCommand... setup) {
-        apply(user("root"));
+        apply(userAdd("root"));
         apply(new AuthCommand.UserGrantRole("root", "root"));
-        apply(user(name));
+        apply(userAdd(name));
         apply(new AuthCommand.RoleAdd(name));
         apply(new AuthCommand.UserGrantRole(name, name));
         for (AuthCommand command : setup) apply(command);
@@ -108,25 +108,25 @@ class AuthTest {
 
     @Test
     void rejectsGrantThatMakesRoleRecordTooLarge() {
-        String mebibyte = "k".repeat(1 << 20);
+        String largeKey = "k".repeat(1 << 20);
         apply(new AuthCommand.RoleAdd("r"));
-        for (int i = 0; i < 7; i++) apply(grant("r", Permission.READ, i + mebibyte, NONE));
-        AuthCommand last = grant("r", Permission.READ, 7 + mebibyte, NONE);
-        assertRejected(EtcdError.TOO_MANY_GRANTS, last);
+        for (int i = 0; i < 7; i++) apply(grant("r", Permission.READ, i + largeKey, NONE));
+        AuthCommand lastGrant = grant("r", Permission.READ, 7 + largeKey, NONE);
+        assertRejected(EtcdError.TOO_MANY_GRANTS, lastGrant);
 
-        apply(new AuthCommand.RoleRevokePermission("r", bytes(0 + mebibyte), NONE));
-        apply(last);
+        apply(new AuthCommand.RoleRevokePermission("r", bytes(0 + largeKey), NONE));
+        apply(lastGrant);
     }
 
     @Test
     void rejectsGrantThatMakesUserRecordTooLarge() {
-        String first = "a".repeat(4 << 20);
-        String second = "b".repeat(4 << 20);
-        apply(user("u"));
-        apply(new AuthCommand.RoleAdd(first));
-        apply(new AuthCommand.RoleAdd(second));
-        apply(new AuthCommand.UserGrantRole("u", first));
-        assertRejected(EtcdError.TOO_MANY_GRANTS, new AuthCommand.UserGrantRole("u", second));
+        String firstRole = "a".repeat(4 << 20);
+        String secondRole = "b".repeat(4 << 20);
+        apply(userAdd("u"));
+        apply(new AuthCommand.RoleAdd(firstRole));
+        apply(new AuthCommand.RoleAdd(secondRole));
+        apply(new AuthCommand.UserGrantRole("u", firstRole));
+        assertRejected(EtcdError.TOO_MANY_GRANTS, new AuthCommand.UserGrantRole("u", secondRole));
     }
 
     @Test
@@ -138,11 +138,11 @@ class AuthTest {
     @Tag("ER-30")
     @Tag("ER-31")
     void addsListsAndDeletesUsers() {
-        assertRejected(EtcdError.USER_EMPTY, user(""));
-        apply(user("b"));
-        apply(user("ä"));
-        apply(user("a"));
-        assertRejected(EtcdError.USER_EXISTS, user("b"));
+        assertRejected(EtcdError.USER_EMPTY, userAdd(""));
+        apply(userAdd("b"));
+        apply(userAdd("ä"));
+        apply(userAdd("a"));
+        assertRejected(EtcdError.USER_EXISTS, userAdd("b"));
         assertEquals(List.of("a", "b", "ä"), names(new AuthCommand.UserList()));
         assertEquals(List.of(), names(new AuthCommand.UserGet("b")));
         apply(new AuthCommand.UserDelete("b"));
@@ -161,7 +161,7 @@ class AuthTest {
     @Tag("ER-34")
     @Tag("ER-38")
     void grantsRevokesAndDeletesRoles() {
-        apply(user("u"));
+        apply(userAdd("u"));
         assertRejected(EtcdError.ROLE_EMPTY, new AuthCommand.RoleAdd(""));
         assertRejected(EtcdError.ROLE_NOT_FOUND, new AuthCommand.UserGrantRole("u", "r"));
         for (String role : List.of("r", "q")) {
@@ -241,7 +241,7 @@ class AuthTest {
     @Tag("ER-28")
     void enablingAuthRequiresRootUserWithRootRole() {
         assertRejected(EtcdError.ROOT_USER_NOT_EXIST, new AuthCommand.Enable());
-        apply(user("root"));
+        apply(userAdd("root"));
         assertRejected(EtcdError.ROOT_ROLE_NOT_EXIST, new AuthCommand.Enable());
         apply(new AuthCommand.UserGrantRole("root", "root"));
         long revision = fixture.state.auth().revision();
@@ -325,11 +325,11 @@ class AuthTest {
         assertRejected(EtcdError.PERMISSION_DENIED, put("a"), caller("x"));
         applyAs(fixture.state.auth().root(), put("z"));
 
-        assertRejected(EtcdError.PERMISSION_DENIED, user("v"), user);
-        assertRejected(EtcdError.USER_EMPTY, user("v"), Caller.ANONYMOUS);
-        assertRejected(EtcdError.USER_NOT_FOUND, user("v"), caller("x"));
+        assertRejected(EtcdError.PERMISSION_DENIED, userAdd("v"), user);
+        assertRejected(EtcdError.USER_EMPTY, userAdd("v"), Caller.ANONYMOUS);
+        assertRejected(EtcdError.USER_NOT_FOUND, userAdd("v"), caller("x"));
         Caller root = fixture.state.auth().root();
-        apply(user("v"));
+        apply(userAdd("v"));
         assertRejected(EtcdError.AUTH_OLD_REVISION, put("a"), user);
         applyAs(caller("u"), put("a"));
         assertRejected(EtcdError.AUTH_OLD_REVISION, put("z"), root);
@@ -340,7 +340,7 @@ class AuthTest {
     @Tag("AU-07")
     @Tag("AU-14")
     void usersCanReadOnlyTheirOwnUserAndRoles() {
-        Caller user = enableAuthWithUser("u", user("v"), new AuthCommand.RoleAdd("r"));
+        Caller user = enableAuthWithUser("u", userAdd("v"), new AuthCommand.RoleAdd("r"));
         assertEquals(
                 List.of("u"), ((Result.Names) applyAs(user, new AuthCommand.UserGet("u"))).names());
         applyAs(user, new AuthCommand.RoleGet("u"));
@@ -424,14 +424,14 @@ class AuthTest {
     @Tag("TX-26")
     void txnRequiresPermissionForAllComparesAndBranches() {
         Caller user = enableAuthWithUser("u", grant("u", Permission.READWRITE, "a", NONE));
-        Command.Op allowed = new Command.PutOp(put("a"));
-        Command.Op denied = new Command.PutOp(put("b"));
-        Command.Txn inner = Requests.txn(List.of(), List.of(), List.of(denied));
-        applyAs(user, Requests.txn(List.of(), List.of(allowed), List.of()));
+        Command.Op allowedOp = new Command.PutOp(put("a"));
+        Command.Op deniedOp = new Command.PutOp(put("b"));
+        Command.Txn inner = Requests.txn(List.of(), List.of(), List.of(deniedOp));
+        applyAs(user, Requests.txn(List.of(), List.of(allowedOp), List.of()));
         // The branch that is not taken is checked too.
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
-                Requests.txn(List.of(), List.of(allowed), List.of(denied)),
+                Requests.txn(List.of(), List.of(allowedOp), List.of(deniedOp)),
                 user);
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
@@ -443,7 +443,7 @@ class AuthTest {
                         List.of(
                                 Requests.compare(
                                         "b", Command.Target.MOD, Command.Relation.EQUAL, 0)),
-                        List.of(allowed),
+                        List.of(allowedOp),
                         List.of()),
                 user);
         Command.Txn read =
@@ -470,7 +470,7 @@ class AuthTest {
         assertRejected(EtcdError.PERMISSION_DENIED, new Command.LeaseRevoke(5), user);
         assertRejected(EtcdError.USER_EMPTY, new Command.LeaseRevoke(5), Caller.ANONYMOUS);
         // The server expires leases as root, which must work even with a stale auth revision.
-        apply(user("v"));
+        apply(userAdd("v"));
         applyAs(root, new Command.LeaseRevoke(5));
         assertEquals("", fixture.content(0));
     }
@@ -480,7 +480,7 @@ class AuthTest {
         Caller user = enableAuthWithUser("u", grant("u", Permission.READ, "a", NONE));
         fixture.state.auth().requireCurrentRevision(user);
         fixture.state.auth().requireCurrentRevision(Caller.ANONYMOUS);
-        apply(user("v"));
+        apply(userAdd("v"));
         assertEquals(
                 EtcdError.AUTH_OLD_REVISION,
                 assertThrows(

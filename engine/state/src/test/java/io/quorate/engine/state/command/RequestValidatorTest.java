@@ -1,6 +1,6 @@
 package io.quorate.engine.state.command;
 
-import static io.quorate.engine.state.Requests.NONE;
+import static io.quorate.engine.state.Requests.EMPTY;
 import static io.quorate.engine.state.Requests.bytes;
 import static io.quorate.engine.state.Requests.compare;
 import static io.quorate.engine.state.Requests.delete;
@@ -36,16 +36,16 @@ class RequestValidatorTest {
 
     private static void assertRejected(
             EtcdError error, int code, String message, Executable check) {
-        EtcdException rejected = assertThrows(EtcdException.class, check);
-        assertEquals(error, rejected.error());
-        assertEquals(code, rejected.error().grpcCode());
-        assertEquals(message, rejected.getMessage());
+        EtcdException exception = assertThrows(EtcdException.class, check);
+        assertEquals(error, exception.error());
+        assertEquals(code, exception.error().grpcCode());
+        assertEquals(message, exception.getMessage());
     }
 
     private static void assertRejected(EtcdError error, Command.Txn txn) {
-        EtcdException rejected =
+        EtcdException exception =
                 assertThrows(EtcdException.class, () -> RequestValidator.check(txn, 128));
-        assertEquals(error, rejected.error());
+        assertEquals(error, exception.error());
     }
 
     private static Command.Txn txnOf(Command.Op... ops) {
@@ -77,9 +77,9 @@ class RequestValidatorTest {
         EtcdError error = EtcdError.INVALID_SORT_OPTION;
         assertEquals(RangeQuery.Order.DESCEND, RangeQuery.Order.of(2));
         assertEquals(RangeQuery.SortTarget.VALUE, RangeQuery.SortTarget.of(4));
-        for (int bad : new int[] {-1, 5, Integer.MAX_VALUE}) {
-            assertRejected(error, 3, message, () -> RangeQuery.Order.of(bad));
-            assertRejected(error, 3, message, () -> RangeQuery.SortTarget.of(bad));
+        for (int invalidNumber : new int[] {-1, 5, Integer.MAX_VALUE}) {
+            assertRejected(error, 3, message, () -> RangeQuery.Order.of(invalidNumber));
+            assertRejected(error, 3, message, () -> RangeQuery.SortTarget.of(invalidNumber));
         }
     }
 
@@ -89,19 +89,19 @@ class RequestValidatorTest {
     @Tag("ER-03")
     @Tag("ER-04")
     void rejectsValueOrLeaseThatIsAlsoIgnored() {
-        var value = new Command.Put(bytes("a"), bytes("1"), 0, false, true, false);
-        var lease = new Command.Put(bytes("a"), bytes("1"), 7, false, false, true);
+        var putIgnoringValue = new Command.Put(bytes("a"), bytes("1"), 0, false, true, false);
+        var putIgnoringLease = new Command.Put(bytes("a"), bytes("1"), 7, false, false, true);
         assertRejected(
                 EtcdError.VALUE_PROVIDED,
                 3,
                 "etcdserver: value is provided",
-                () -> RequestValidator.check(value));
+                () -> RequestValidator.check(putIgnoringValue));
         assertRejected(
                 EtcdError.LEASE_PROVIDED,
                 3,
                 "etcdserver: lease is provided",
-                () -> RequestValidator.check(lease));
-        assertRejected(EtcdError.VALUE_PROVIDED, txnOf(op(value)));
+                () -> RequestValidator.check(putIgnoringLease));
+        assertRejected(EtcdError.VALUE_PROVIDED, txnOf(op(putIgnoringValue)));
     }
 
     @Test
@@ -145,9 +145,9 @@ class RequestValidatorTest {
     @Tag("TX-08")
     void emptyOperationFailsWithKeyNotFound() {
         assertRejected(EtcdError.KEY_NOT_FOUND, txnOf(new Command.EmptyOp()));
-        Command.Op[] many = new Command.Op[129];
-        Arrays.fill(many, new Command.EmptyOp());
-        assertRejected(EtcdError.TOO_MANY_OPS, txnOf(many));
+        Command.Op[] tooManyOps = new Command.Op[129];
+        Arrays.fill(tooManyOps, new Command.EmptyOp());
+        assertRejected(EtcdError.TOO_MANY_OPS, txnOf(tooManyOps));
     }
 
     @Test
@@ -157,8 +157,8 @@ class RequestValidatorTest {
     void rejectsDuplicateWritesInOneBranch() {
         String message = "etcdserver: duplicate key given in txn request";
         EtcdError error = EtcdError.DUPLICATE_KEY;
-        Command.Txn twice = txnOf(op(put("a", "1")), op(put("a", "2")));
-        assertRejected(error, 3, message, () -> RequestValidator.check(twice, 128));
+        Command.Txn duplicatePuts = txnOf(op(put("a", "1")), op(put("a", "2")));
+        assertRejected(error, 3, message, () -> RequestValidator.check(duplicatePuts, 128));
         assertRejected(error, txnOf(op(put("a", "1")), op(delete("a"))));
         assertRejected(error, txnOf(op(delete("a")), op(put("a", "1"))));
         assertRejected(error, txnOf(op(delete("a", "c")), op(put("b", "1"))));
@@ -172,13 +172,14 @@ class RequestValidatorTest {
     @Tag("TX-06")
     void allowsSameKeyInBothBranches() {
         List<Command.Op> puts = List.of(op(put("a", "1")));
-        Command.Txn both = txn(List.of(), puts, puts);
-        RequestValidator.check(both, 128);
-        RequestValidator.check(txnOf(op(both)), 128);
-        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(op(both), op(put("a", "1"))));
-        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(op(both), op(both)));
-        Command.Txn elseOnly = txn(List.of(), NO_OPS, puts);
-        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(op(elseOnly), op(put("a", "1"))));
+        Command.Txn putInBothBranches = txn(List.of(), puts, puts);
+        RequestValidator.check(putInBothBranches, 128);
+        RequestValidator.check(txnOf(op(putInBothBranches)), 128);
+        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(op(putInBothBranches), op(put("a", "1"))));
+        assertRejected(
+                EtcdError.DUPLICATE_KEY, txnOf(op(putInBothBranches), op(putInBothBranches)));
+        Command.Txn putInFailureBranch = txn(List.of(), NO_OPS, puts);
+        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(op(putInFailureBranch), op(put("a", "1"))));
     }
 
     @Test
@@ -298,8 +299,10 @@ class RequestValidatorTest {
         return writes;
     }
 
-    private static void referencePut(Writes writes, String key, Set<String> allowed) {
-        if (writes.puts.contains(key) && !allowed.contains(key)) throw new DuplicateKeyException();
+    private static void referencePut(Writes writes, String key, Set<String> allowedDuplicates) {
+        if (writes.puts.contains(key) && !allowedDuplicates.contains(key)) {
+            throw new DuplicateKeyException();
+        }
         for (byte[][] range : writes.deletes) {
             if (Arrays.compareUnsigned(range[0], bytes(key)) <= 0
                     && Arrays.compareUnsigned(bytes(key), range[1]) < 0) {
@@ -311,7 +314,7 @@ class RequestValidatorTest {
 
     @Test
     void onlyTxnOfRangesIsReadOnly() {
-        Command.Put put = new Command.Put(bytes("a"), NONE, 0, false, false, false);
+        Command.Put put = new Command.Put(bytes("a"), EMPTY, 0, false, false, false);
         assertEquals(true, RequestValidator.isReadOnly(txnOf()));
         assertEquals(true, RequestValidator.isReadOnly(txnOf(op(get("a").build()))));
         assertEquals(false, RequestValidator.isReadOnly(txnOf(op(get("a").build()), op(put))));

@@ -49,7 +49,7 @@ class V2StoreStateTest {
         return new Command.V2Write(new V2Command.Delete(path, false, true, 0));
     }
 
-    private static String value(StateMachine state, String path) {
+    private static String valueWithIndex(StateMachine state, String path) {
         return state.v2Store().get(path) instanceof V2Result.Found(var found, var node, var index)
                 ? ((V2Node.File) node).value() + " @" + index
                 : "";
@@ -61,20 +61,20 @@ class V2StoreStateTest {
         fixture.apply(set("/1/a", "x"));
         fixture.apply(set("/1/a", "y"));
         fixture.restart();
-        assertEquals("y @2", value(fixture.state, "/1/a"));
+        assertEquals("y @2", valueWithIndex(fixture.state, "/1/a"));
         assertEquals(1, fixture.state.revision());
         fixture.apply(set("/1/a", "lost"));
         fixture.crash();
-        assertEquals("y @2", value(fixture.state, "/1/a"));
+        assertEquals("y @2", valueWithIndex(fixture.state, "/1/a"));
         var watch = (V2Watcher) fixture.state.v2Store().watch("/1/a", false, false, 1, () -> {});
         assertEquals(1, watch.poll().map(V2StoreEvent::index).orElseThrow());
     }
 
     @Test
-    void snapshotInstallReplacesV2Store(@TempDir Path unused) {
+    void snapshotInstallReplacesV2Store(@TempDir Path directory) {
         fixture.apply(set("/1/a", "x"));
         fixture.commit();
-        try (StateStore store = TestBackend.MEMORY.open(unused, Runnable::run);
+        try (StateStore store = TestBackend.MEMORY.open(directory, Runnable::run);
                 StateMachine follower = StateMachine.open(store);
                 ReadView view = fixture.store.view()) {
             var watch = (V2Watcher) follower.v2Store().watch("/1/a", false, false, 0, () -> {});
@@ -85,7 +85,7 @@ class V2StoreStateTest {
                 }
             }
             follower.installSnapshot(installer);
-            assertEquals("x @1", value(follower, "/1/a"));
+            assertEquals("x @1", valueWithIndex(follower, "/1/a"));
             assertEquals(fixture.state.v2Store().hash(), follower.v2Store().hash());
             assertEquals("/1/a", watch.poll().orElseThrow().path());
         }
@@ -111,7 +111,7 @@ class V2StoreStateTest {
         fixture.apply(new Command.MemberAttributes(1, "a", List.of("http://a:2379")));
         fixture.apply(new Command.ClusterVersion("3.7.0"));
         fixture.apply(set("/1/a", "x"));
-        assertEquals("x @4", value(fixture.state, "/1/a"));
+        assertEquals("x @4", valueWithIndex(fixture.state, "/1/a"));
     }
 
     @Test
@@ -122,7 +122,7 @@ class V2StoreStateTest {
         fixture.apply(new AuthCommand.Enable());
         fixture.assertRejected(EtcdError.USER_EMPTY, set("/1/a", "x"));
         fixture.state.apply(set("/1/a", "x"), fixture.state.auth().root(), fixture.nextPosition());
-        assertEquals("x @1", value(fixture.state, "/1/a"));
+        assertEquals("x @1", valueWithIndex(fixture.state, "/1/a"));
     }
 
     @Test
@@ -131,6 +131,6 @@ class V2StoreStateTest {
         fixture.apply(new Command.RaiseAlarm(new Alarm(6, Alarm.NOSPACE)));
         fixture.assertRejected(EtcdError.NO_SPACE, set("/1/b", "x"));
         fixture.apply(delete("/1/a"));
-        assertEquals("", value(fixture.state, V2Store.KEYS_ROOT + "/a"));
+        assertEquals("", valueWithIndex(fixture.state, V2Store.KEYS_ROOT + "/a"));
     }
 }

@@ -24,7 +24,7 @@ import java.util.Set;
  * references and 8-byte alignment.
  */
 class IndexMemoryTest {
-    private static final int KEYS = 50_000;
+    private static final int KEY_COUNT = 50_000;
 
     @Test
     void entrySizeDependsOnFieldsInUse() {
@@ -39,21 +39,21 @@ class IndexMemoryTest {
     @Test
     void overheadPerKeyIsBelowSixtyBytes() {
         List<IndexEntry> entries = new ArrayList<>();
-        for (int i = 0; i < KEYS; i++) {
+        for (int i = 0; i < KEY_COUNT; i++) {
             byte[] key = Requests.bytes("/registry/pods/%08d".formatted(i));
             entries.add(IndexEntry.put(key, i, 0, i, 1, 0, null, null));
         }
-        KeyIndex loaded = KeyIndex.of(entries.toArray(IndexEntry[]::new), KEYS);
-        assertBytesPerKeyBelow(55, loaded);
+        KeyIndex bulkLoadedIndex = KeyIndex.of(entries.toArray(IndexEntry[]::new), KEY_COUNT);
+        assertBytesPerKeyBelow(55, bulkLoadedIndex);
 
-        KeyIndex grown = new KeyIndex();
+        KeyIndex incrementalIndex = new KeyIndex();
         Collections.shuffle(entries, new Random(1));
-        for (IndexEntry entry : entries) grown.put(entry.key, newest -> entry);
-        assertBytesPerKeyBelow(60, grown);
+        for (IndexEntry entry : entries) incrementalIndex.put(entry.key, newest -> entry);
+        assertBytesPerKeyBelow(60, incrementalIndex);
     }
 
     private static void assertBytesPerKeyBelow(int limit, KeyIndex index) {
-        double bytesPerKey = (double) retainedSize(index.root()) / KEYS;
+        double bytesPerKey = (double) retainedSize(index.root()) / KEY_COUNT;
         assertTrue(bytesPerKey < limit, bytesPerKey + " bytes per key");
     }
 
@@ -82,14 +82,14 @@ class IndexMemoryTest {
         long bytes = 12;
         if (object.getClass().isArray()) {
             int length = Array.getLength(object);
-            bytes += 4 + (long) length * size(object.getClass().componentType());
+            bytes += 4 + (long) length * fieldSize(object.getClass().componentType());
         } else {
-            for (Field field : fields(object.getClass())) bytes += size(field.getType());
+            for (Field field : fields(object.getClass())) bytes += fieldSize(field.getType());
         }
         return bytes + 7 & ~7;
     }
 
-    private static int size(Class<?> type) {
+    private static int fieldSize(Class<?> type) {
         if (type == long.class) return 8;
         if (type == int.class || !type.isPrimitive()) return 4;
         throw new IllegalArgumentException("unsupported field type: " + type);

@@ -23,7 +23,7 @@ class KeyIndexTest {
     private KeyIndex index = new KeyIndex();
     private final NavigableMap<byte[], IndexEntry> model = new TreeMap<>(Arrays::compareUnsigned);
 
-    private record Frozen(KeyIndex.Node root, NavigableMap<byte[], IndexEntry> model) {}
+    private record FrozenTree(KeyIndex.Node root, NavigableMap<byte[], IndexEntry> model) {}
 
     @Test
     void frozenTreesMatchModelAndNeverChange() {
@@ -36,7 +36,7 @@ class KeyIndexTest {
     }
 
     private void runRandomOperations(Random random) {
-        List<Frozen> frozen = new ArrayList<>();
+        List<FrozenTree> frozen = new ArrayList<>();
         for (int phase = 0; phase < 12; phase++) {
             if (phase % 5 == 4) index = bulkLoad();
             // Alternate between growing and shrinking, so that nodes are split, merged and removed.
@@ -52,7 +52,7 @@ class KeyIndexTest {
         }
         while (!model.isEmpty()) removeOne(random);
         frozen.add(freeze());
-        for (Frozen snapshot : frozen) assertMatches(snapshot, random);
+        for (FrozenTree snapshot : frozen) assertMatches(snapshot, random);
     }
 
     /** Returns a bulk-loaded index with the same keys, as after a restart. */
@@ -60,10 +60,10 @@ class KeyIndexTest {
         return KeyIndex.of(model.values().toArray(IndexEntry[]::new), model.size());
     }
 
-    private Frozen freeze() {
+    private FrozenTree freeze() {
         NavigableMap<byte[], IndexEntry> copy = new TreeMap<>(Arrays::compareUnsigned);
         copy.putAll(model);
-        return new Frozen(index.freeze(), copy);
+        return new FrozenTree(index.freeze(), copy);
     }
 
     /**
@@ -80,11 +80,11 @@ class KeyIndexTest {
         return Requests.bytes((phase % 4 == 1 ? "b" : "a") + number);
     }
 
-    private void put(byte[] key, long main, boolean tombstone) {
+    private void put(byte[] key, long mainRevision, boolean tombstone) {
         IndexEntry entry =
                 tombstone
-                        ? IndexEntry.tombstone(key, main, 0, null, null)
-                        : IndexEntry.put(key, main, 0, main, 1, 0, null, null);
+                        ? IndexEntry.tombstone(key, mainRevision, 0, null, null)
+                        : IndexEntry.put(key, mainRevision, 0, mainRevision, 1, 0, null, null);
         index.put(key, newest -> entry);
         model.put(key, entry);
     }
@@ -97,7 +97,7 @@ class KeyIndexTest {
         index.remove(key);
     }
 
-    private static void assertMatches(Frozen frozen, Random random) {
+    private static void assertMatches(FrozenTree frozen, Random random) {
         assertSameEntries(frozen.model, scan(frozen.root, null, null, false));
         for (int i = 0; i < 200; i++) {
             byte[] from = random.nextInt(10) == 0 ? null : key(random, i);
@@ -105,8 +105,8 @@ class KeyIndexTest {
             NavigableMap<byte[], IndexEntry> subMap = subMap(frozen.model, from, to);
             assertSameEntries(subMap, scan(frozen.root, from, to, false));
             assertSameEntries(subMap.descendingMap(), scan(frozen.root, from, to, true));
-            long live = subMap.values().stream().filter(entry -> !entry.tombstone()).count();
-            assertEquals(live, KeyIndex.count(frozen.root, from, to));
+            long liveCount = subMap.values().stream().filter(entry -> !entry.tombstone()).count();
+            assertEquals(liveCount, KeyIndex.count(frozen.root, from, to));
             if (from != null) assertSame(frozen.model.get(from), KeyIndex.get(frozen.root, from));
         }
     }

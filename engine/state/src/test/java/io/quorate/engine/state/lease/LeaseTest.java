@@ -70,8 +70,8 @@ class LeaseTest {
     void revokeDeletesKeysInOrderInOneRevision() {
         fixture.apply(new Command.LeaseGrant(7, 60));
         fixture.put("b0", "stays");
-        for (String key : "c a b".split(" ")) fixture.apply(leased(key, 7));
-        assertEquals("a b c", keys(7));
+        for (String key : "c a b".split(" ")) fixture.apply(putWithLease(key, 7));
+        assertEquals("a b c", attachedKeys(7));
         assertEquals(new Result.Done(6), fixture.apply(new Command.LeaseRevoke(7)));
         assertEquals("b0=stays", fixture.content(0));
         assertEquals("a=v b=v b0=stays c=v", fixture.content(5));
@@ -103,13 +103,13 @@ class LeaseTest {
     void keyIsAttachedToLeaseOfLastPut() {
         fixture.apply(new Command.LeaseGrant(7, 60));
         fixture.apply(new Command.LeaseGrant(8, 60));
-        for (String key : "a b c d".split(" ")) fixture.apply(leased(key, 7));
-        fixture.apply(leased("a", 8));
+        for (String key : "a b c d".split(" ")) fixture.apply(putWithLease(key, 7));
+        fixture.apply(putWithLease("a", 8));
         fixture.put("b", "free");
         fixture.apply(new Command.Put(bytes("c"), bytes("kept"), 0, false, false, true));
         fixture.delete("d");
-        assertEquals("c", keys(7));
-        assertEquals("a", keys(8));
+        assertEquals("c", attachedKeys(7));
+        assertEquals("a", attachedKeys(8));
         assertEquals(8, fixture.range(get("a")).kvs().getFirst().lease());
         assertEquals(7, fixture.range(get("c")).kvs().getFirst().lease());
         fixture.apply(new Command.LeaseRevoke(7));
@@ -122,19 +122,19 @@ class LeaseTest {
     void txnComparesLeasesAndFailsAtomicallyOnUnknownLease() {
         fixture.apply(new Command.LeaseGrant(7, 60));
         var hasLease7 = compare("a", Command.Target.LEASE, Command.Relation.EQUAL, 7);
-        var attach = op(leased("a", 7));
+        var attach = op(putWithLease("a", 7));
         assertEquals(
                 false,
                 fixture.txn(txn(List.of(hasLease7), List.of(), List.of(attach))).succeeded());
         assertEquals(true, fixture.txn(txn(List.of(hasLease7), List.of(), List.of())).succeeded());
         fixture.assertRejected(
                 EtcdError.LEASE_NOT_FOUND,
-                txn(List.of(), List.of(op(put("x", "1")), op(leased("y", 9))), List.of()));
-        assertEquals("a", keys(7));
+                txn(List.of(), List.of(op(put("x", "1")), op(putWithLease("y", 9))), List.of()));
+        assertEquals("a", attachedKeys(7));
         // Deleting a key in a transaction detaches it.
         fixture.txn(
                 txn(List.of(), List.of(op(Requests.delete("a")), op(put("b", "1"))), List.of()));
-        assertEquals("", keys(7));
+        assertEquals("", attachedKeys(7));
     }
 
     @Test
@@ -155,16 +155,16 @@ class LeaseTest {
     @Tag("SE-75")
     void onlyCommittedLeasesAndAttachmentsSurviveCrash() {
         fixture.apply(new Command.LeaseGrant(7, 60));
-        fixture.apply(leased("a", 7));
-        fixture.apply(leased("gone", 7));
+        fixture.apply(putWithLease("a", 7));
+        fixture.apply(putWithLease("gone", 7));
         fixture.delete("gone");
         fixture.restart();
-        assertEquals("a", keys(7));
+        assertEquals("a", attachedKeys(7));
         fixture.apply(new Command.LeaseGrant(8, 60));
-        fixture.apply(leased("a", 8));
+        fixture.apply(putWithLease("a", 8));
         fixture.crash();
         assertEquals(List.of(new Lease(7, 60, 0)), fixture.state.leases());
-        assertEquals("a", keys(7));
+        assertEquals("a", attachedKeys(7));
         fixture.apply(new Command.LeaseRevoke(7));
         fixture.restart();
         assertEquals(List.of(), fixture.state.leases());
@@ -174,13 +174,15 @@ class LeaseTest {
     @Test
     @Tag("DD-05")
     void recordFormatMatchesEtcd() {
-        // Field by field: 1 = 1234, 2 = 300, 3 = 120.
+        // ID (field 1) = 1234, TTL (field 2) = 300, RemainingTTL (field 3) = 120.
         byte[] record = HexFormat.of().parseHex("08d20910ac021878");
         Lease lease = new Lease(1234, 300, 120);
         assertArrayEquals(record, LeaseCodec.encode(lease));
         assertEquals(lease, LeaseCodec.decode(LeaseCodec.key(1234), record));
-        Lease negative = new Lease(-5, 2, 0);
-        assertEquals(negative, LeaseCodec.decode(LeaseCodec.key(-5), LeaseCodec.encode(negative)));
+        Lease negativeIdLease = new Lease(-5, 2, 0);
+        assertEquals(
+                negativeIdLease,
+                LeaseCodec.decode(LeaseCodec.key(-5), LeaseCodec.encode(negativeIdLease)));
     }
 
     @Test
@@ -199,28 +201,30 @@ class LeaseTest {
     @Test
     @Tag("T27")
     void revokesLeaseWithManyKeysInOneRevision() {
-        int keys = Integer.getInteger("quorate.state.leaseKeys", 20_000);
+        int keyCount = Integer.getInteger("quorate.state.leaseKeys", 20_000);
         fixture.apply(new Command.LeaseGrant(7, 60));
-        for (int i = 0; i < keys; i++) fixture.apply(leased("key-%08d".formatted(i), 7));
+        for (int i = 0; i < keyCount; i++) fixture.apply(putWithLease("key-%08d".formatted(i), 7));
         fixture.commit();
         long start = System.nanoTime();
         fixture.apply(new Command.LeaseRevoke(7));
-        long applied = System.nanoTime();
+        long appliedNanos = System.nanoTime();
         fixture.commit();
         System.out.printf(
                 "revoke of %d keys: apply %d ms, commit %d ms%n",
-                keys, (applied - start) / 1_000_000, (System.nanoTime() - applied) / 1_000_000);
-        assertEquals(keys + 2, fixture.state.revision());
+                keyCount,
+                (appliedNanos - start) / 1_000_000,
+                (System.nanoTime() - appliedNanos) / 1_000_000);
+        assertEquals(keyCount + 2, fixture.state.revision());
         assertEquals(0, fixture.range(all().countOnly()).count());
     }
 
-    private String keys(long lease) {
+    private String attachedKeys(long lease) {
         return fixture.state.leaseKeys(lease).stream()
                 .map(Requests::text)
                 .collect(Collectors.joining(" "));
     }
 
-    private static Command.Put leased(String key, long lease) {
+    private static Command.Put putWithLease(String key, long lease) {
         return new Command.Put(bytes(key), bytes("v"), lease, false, false, false);
     }
 

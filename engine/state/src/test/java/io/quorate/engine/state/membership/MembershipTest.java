@@ -48,8 +48,8 @@ class MembershipTest {
         List<String> urls = List.of("http://a:2379");
         fixture.apply(new Command.MemberAttributes(FIRST.id(), "one", urls));
         fixture.assertRejected(EtcdError.MEMBER_EXISTS, new Command.MemberAdd(FIRST));
-        Member sameUrl = new Member(5, "", FIRST.peerUrls(), List.of(), true);
-        fixture.assertRejected(EtcdError.PEER_URL_EXISTS, new Command.MemberAdd(sameUrl));
+        Member memberWithSameUrl = new Member(5, "", FIRST.peerUrls(), List.of(), true);
+        fixture.assertRejected(EtcdError.PEER_URL_EXISTS, new Command.MemberAdd(memberWithSameUrl));
         Member learner = new Member(5, "", List.of("http://b:2380"), List.of(), true);
         fixture.apply(new Command.MemberAdd(learner));
         fixture.restart();
@@ -192,11 +192,12 @@ class MembershipTest {
                 " { \"new\" : {\"a\":[1,{}],\"b\":null}, \"id\" : 18446744073709551615 ,"
                         + " \"peerURLs\" : null, \"isLearner\": true,\"name\":\"n\" }";
         assertEquals(new Member(-1, "n", List.of(), List.of(), true), MemberJson.read(bytes(json)));
-        for (String bad : new String[] {"", "[]", "{\"id\":}", "{\"id\":1", "{\"name\":7}"}) {
+        for (String malformedJson :
+                new String[] {"", "[]", "{\"id\":}", "{\"id\":1", "{\"name\":7}"}) {
             assertThrows(
                     StorageException.CorruptionException.class,
-                    () -> MemberJson.read(bytes(bad)),
-                    () -> "accepted " + bad);
+                    () -> MemberJson.read(bytes(malformedJson)),
+                    () -> "accepted " + malformedJson);
         }
     }
 }

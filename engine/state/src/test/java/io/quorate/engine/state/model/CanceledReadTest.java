@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Tests the cancellation of reads. */
 class CanceledReadTest {
-    private static final int KEYS = 100;
+    private static final int KEY_COUNT = 100;
 
     private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -27,17 +27,19 @@ class CanceledReadTest {
     @Tag("KV-24")
     @Tag("ER-62")
     void canceledRangeStopsReadingRecords() {
-        for (int i = 0; i < KEYS; i++) fixture.put("k%03d".formatted(i), "v");
-        RangeQuery everything = Requests.all().build();
+        for (int i = 0; i < KEY_COUNT; i++) fixture.put("k%03d".formatted(i), "v");
+        RangeQuery allKeysQuery = Requests.all().build();
         AtomicInteger polls = new AtomicInteger();
 
         EtcdException exception =
                 assertThrows(
                         EtcdException.class,
-                        () -> fixture.state.range(everything, () -> polls.incrementAndGet() == 10));
+                        () ->
+                                fixture.state.range(
+                                        allKeysQuery, () -> polls.incrementAndGet() == 10));
 
         assertEquals(EtcdError.CANCELED, exception.error());
         assertEquals(10, polls.get());
-        assertEquals(KEYS, fixture.state.range(everything, () -> false).count());
+        assertEquals(KEY_COUNT, fixture.state.range(allKeysQuery, () -> false).count());
     }
 }

@@ -39,7 +39,7 @@ import java.util.concurrent.TimeUnit;
  */
 class ConcurrentReadTest {
     private static final int WRITES = Integer.getInteger("quorate.state.writes", 6000);
-    private static final int KEYS = 10;
+    private static final int KEY_COUNT = 10;
     private static final int READERS = 3;
 
     private final FakeStateStore store = new FakeStateStore();
@@ -90,23 +90,23 @@ class ConcurrentReadTest {
 
     private static Command.Txn putAll(String value) {
         List<Command.Op> puts = new ArrayList<>();
-        for (int i = 0; i < KEYS; i++) puts.add(op(put("k" + i, value)));
+        for (int i = 0; i < KEY_COUNT; i++) puts.add(op(put("k" + i, value)));
         return txn(List.of(), puts, List.of());
     }
 
     private Void readUntilFinished(Random random) {
-        long last = 0;
+        long lastRevision = 0;
         while (!finished) {
             long currentRevision = state.revision();
-            assertTrue(currentRevision >= last, "the revision decreased");
-            last = currentRevision;
+            assertTrue(currentRevision >= lastRevision, "the revision decreased");
+            lastRevision = currentRevision;
             long requestedRevision =
                     random.nextBoolean() ? 0 : Math.max(1, currentRevision - random.nextInt(10));
             try {
                 switch (random.nextInt(5)) {
                     case 0 -> readInTxn(requestedRevision);
-                    case 1 -> count(requestedRevision);
-                    case 2 -> hash(requestedRevision);
+                    case 1 -> checkCounts(requestedRevision);
+                    case 2 -> checkHashIsStable(requestedRevision);
                     default -> readAll(requestedRevision, currentRevision);
                 }
             } catch (EtcdException e) {
@@ -120,16 +120,16 @@ class ConcurrentReadTest {
         return null;
     }
 
-    private void readAll(long requestedRevision, long before) {
-        RangeResult result = state.range(range("k", "l").at(requestedRevision).build());
-        assertTrue(result.revision() >= before);
+    private void readAll(long requestedRevision, long minRevision) {
+        RangeResult result = state.range(range("k", "l").atRevision(requestedRevision).build());
+        assertTrue(result.revision() >= minRevision);
         assertAtomic(result, requestedRevision > 0 ? requestedRevision : result.revision());
     }
 
     private static void assertAtomic(RangeResult result, long revision) {
         assertEquals(result.kvs().size(), result.count());
         if (result.kvs().isEmpty()) return;
-        assertEquals(KEYS, result.kvs().size());
+        assertEquals(KEY_COUNT, result.kvs().size());
         KeyValue first = result.kvs().getFirst();
         assertTrue(first.modRevision() <= revision);
         for (KeyValue kv : result.kvs()) {
@@ -141,8 +141,8 @@ class ConcurrentReadTest {
 
     /** Verifies that both ranges of a transaction see the same revision. */
     private void readInTxn(long requestedRevision) {
-        Command.Op rangeOp = op(range("k", "l").at(requestedRevision).build());
-        Command.Op getOp = op(get("k3").at(requestedRevision).build());
+        Command.Op rangeOp = op(range("k", "l").atRevision(requestedRevision).build());
+        Command.Op getOp = op(get("k3").atRevision(requestedRevision).build());
         Result.Txn result = state.txn(txn(List.of(), List.of(rangeOp, getOp), List.of()));
         RangeResult first = ((Result.RangeOpResult) result.results().get(0)).range();
         RangeResult second = ((Result.RangeOpResult) result.results().get(1)).range();
@@ -154,23 +154,25 @@ class ConcurrentReadTest {
         }
     }
 
-    private void count(long requestedRevision) {
-        long count = state.range(range("k", "l").at(requestedRevision).countOnly().build()).count();
-        assertTrue(count == 0 || count == KEYS, "counted " + count);
-        long limited =
+    private void checkCounts(long requestedRevision) {
+        long count =
+                state.range(range("k", "l").atRevision(requestedRevision).countOnly().build())
+                        .count();
+        assertTrue(count == 0 || count == KEY_COUNT, "counted " + count);
+        long limitedCount =
                 state.range(
                                 new Requests.QueryBuilder()
                                         .key("k")
                                         .end("l")
-                                        .at(requestedRevision)
+                                        .atRevision(requestedRevision)
                                         .limit(3)
                                         .build())
                         .count();
-        assertTrue(limited == 0 || limited == KEYS, "counted " + limited);
+        assertTrue(limitedCount == 0 || limitedCount == KEY_COUNT, "counted " + limitedCount);
     }
 
     /** Verifies that the same hash revision and compact revision give the same hash. */
-    private void hash(long requestedRevision) {
+    private void checkHashIsStable(long requestedRevision) {
         KvHash first = state.hashKv(requestedRevision);
         if (requestedRevision == 0) return;
         KvHash second = state.hashKv(requestedRevision);

@@ -78,8 +78,8 @@ class CompactorTest {
         fixture.compact(3);
         fixture.finishCompaction();
         assertEquals("a=2", fixture.content(3));
-        fixture.assertRejected(EtcdError.COMPACTED, all().at(2));
-        fixture.assertRejected(EtcdError.COMPACTED, get("nothing").at(1).countOnly());
+        fixture.assertRejected(EtcdError.COMPACTED, all().atRevision(2));
+        fixture.assertRejected(EtcdError.COMPACTED, get("nothing").atRevision(1).countOnly());
         assertEquals(2, recordCount());
     }
 
@@ -137,7 +137,7 @@ class CompactorTest {
             assertEquals(51, fixture.state.revision());
             assertEquals(51, fixture.state.compactRevision());
             assertEquals(content, fixture.content(0));
-            fixture.assertRejected(EtcdError.COMPACTED, all().at(50));
+            fixture.assertRejected(EtcdError.COMPACTED, all().atRevision(50));
         }
         assertTrue(recordCount() > 10);
         fixture.finishCompaction();
@@ -188,13 +188,13 @@ class CompactorTest {
         fixture.put("a", "1");
         fixture.put("a", "2");
         fixture.compact(3);
-        CompletableFuture<Void> done = fixture.state.whenCompacted(3);
+        CompletableFuture<Void> compactionFuture = fixture.state.whenCompacted(3);
         fixture.commit();
-        assertFalse(done.isDone());
+        assertFalse(compactionFuture.isDone());
         while (fixture.state.isCompactionPending()) fixture.state.compactStep(1000);
-        assertFalse(done.isDone());
+        assertFalse(compactionFuture.isDone());
         fixture.commit();
-        done.join();
+        compactionFuture.join();
         assertTrue(fixture.state.whenCompacted(2).isDone());
     }
 
@@ -206,14 +206,14 @@ class CompactorTest {
         fixture.put("a", "2");
         fixture.compact(3);
         fixture.commit();
-        CompletableFuture<Void> done = fixture.state.whenCompacted(3);
+        CompletableFuture<Void> compactionFuture = fixture.state.whenCompacted(3);
         while (fixture.state.isCompactionPending()) fixture.state.compactStep(1000);
         fixture.store.failSyncs(true);
         assertThrows(CompletionException.class, fixture::commit);
-        assertFalse(done.isDone());
+        assertFalse(compactionFuture.isDone());
         fixture.store.failSyncs(false);
         fixture.commit();
-        assertTrue(done.isDone());
+        assertTrue(compactionFuture.isDone());
     }
 
     @Test
@@ -235,9 +235,9 @@ class CompactorTest {
     void futureFailsWhenStateMachineCloses() {
         fixture.put("a", "1");
         fixture.compact(2);
-        CompletableFuture<Void> done = fixture.state.whenCompacted(2);
+        CompletableFuture<Void> compactionFuture = fixture.state.whenCompacted(2);
         fixture.state.close();
-        var failure = assertThrows(CompletionException.class, done::join);
+        var failure = assertThrows(CompletionException.class, compactionFuture::join);
         assertInstanceOf(StorageException.ClosedException.class, failure.getCause());
     }
 
@@ -259,8 +259,8 @@ class CompactorTest {
     @Test
     @Tag("SE-12")
     void stepHonorsByteLimit() {
-        String large = "x".repeat(600 << 10);
-        for (int i = 0; i < 10; i++) fixture.put("k" + i, large);
+        String largeValue = "x".repeat(600 << 10);
+        for (int i = 0; i < 10; i++) fixture.put("k" + i, largeValue);
         fixture.commit();
         fixture.compact(11);
         fixture.commit();

@@ -122,7 +122,10 @@ class HashKvTest {
                 fixture.state.compactionHashes().stream().map(KvHash::hashRevision).toList());
     }
 
-    /** The records that the unfinished compaction left would affect only this member's hash. */
+    /**
+     * The later compaction records no hash, because the records left by the unfinished one would
+     * make this member's hash differ from its peers'.
+     */
     @Test
     @Tag("SE-67")
     void compactionDuringUnfinishedCompactionHasNoHash() {
@@ -172,7 +175,7 @@ class HashKvTest {
     }
 
     private void assertError(EtcdError error, long revision) {
-        var rejected = assertThrows(EtcdException.class, () -> fixture.state.hashKv(revision));
-        assertEquals(error, rejected.error());
+        var exception = assertThrows(EtcdException.class, () -> fixture.state.hashKv(revision));
+        assertEquals(error, exception.error());
     }
 }

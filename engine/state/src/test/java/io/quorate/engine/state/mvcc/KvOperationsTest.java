@@ -58,15 +58,15 @@ class KvOperationsTest {
     private static void assertKv(
             String key,
             String value,
-            long created,
-            long modified,
+            long createRevision,
+            long modRevision,
             long version,
             RangeResult result) {
         KeyValue kv = result.kvs().getFirst();
         assertEquals(key, text(kv.key()));
         assertEquals(value, text(kv.value()));
-        assertEquals(created, kv.createRevision());
-        assertEquals(modified, kv.modRevision());
+        assertEquals(createRevision, kv.createRevision());
+        assertEquals(modRevision, kv.modRevision());
         assertEquals(version, kv.version());
         assertEquals(0, kv.lease());
     }
@@ -83,20 +83,20 @@ class KvOperationsTest {
     @Tag("KV-33")
     @Tag("ER-02")
     void putWithIgnoreValueKeepsValue() {
-        Command.Put keep = new Command.Put(bytes("a"), new byte[0], 0, false, true, false);
-        fixture.assertRejected(EtcdError.KEY_NOT_FOUND, keep);
+        Command.Put put = new Command.Put(bytes("a"), new byte[0], 0, false, true, false);
+        fixture.assertRejected(EtcdError.KEY_NOT_FOUND, put);
         fixture.put("a", "1");
-        fixture.apply(keep);
+        fixture.apply(put);
         assertKv("a", "1", 2, 3, 2, fixture.range(get("a")));
     }
 
     @Test
     @Tag("KV-34")
     void putWithIgnoreLeaseRequiresExistingKey() {
-        Command.Put keep = new Command.Put(bytes("a"), bytes("2"), 0, false, false, true);
-        fixture.assertRejected(EtcdError.KEY_NOT_FOUND, keep);
+        Command.Put put = new Command.Put(bytes("a"), bytes("2"), 0, false, false, true);
+        fixture.assertRejected(EtcdError.KEY_NOT_FOUND, put);
         fixture.put("a", "1");
-        fixture.apply(keep);
+        fixture.apply(put);
         assertKv("a", "2", 2, 3, 2, fixture.range(get("a")));
     }
 
@@ -150,20 +150,20 @@ class KvOperationsTest {
     @Tag("KV-12")
     void limitTruncatesResultButNotCount() {
         for (String key : "a b c d".split(" ")) fixture.put(key, key);
-        RangeResult limited = fixture.range(all().limit(2));
+        RangeResult limitedResult = fixture.range(all().limit(2));
         assertEquals("a b", fixture.keys(all().limit(2)));
-        assertTrue(limited.more());
-        assertEquals(4, limited.count());
+        assertTrue(limitedResult.more());
+        assertEquals(4, limitedResult.count());
         assertFalse(fixture.range(all().limit(4)).more());
         assertEquals(4, fixture.range(all().limit(-1)).kvs().size());
         assertEquals(4, fixture.range(all().limit(Long.MAX_VALUE)).kvs().size());
-        RangeResult counted = fixture.range(all().limit(2).countOnly());
-        assertEquals(0, counted.kvs().size());
-        assertEquals(4, counted.count());
-        assertFalse(counted.more());
-        RangeResult past = fixture.range(all().limit(1).at(3));
-        assertTrue(past.more());
-        assertEquals(2, past.count());
+        RangeResult countOnlyResult = fixture.range(all().limit(2).countOnly());
+        assertEquals(0, countOnlyResult.kvs().size());
+        assertEquals(4, countOnlyResult.count());
+        assertFalse(countOnlyResult.more());
+        RangeResult historicalResult = fixture.range(all().limit(1).atRevision(3));
+        assertTrue(historicalResult.more());
+        assertEquals(2, historicalResult.count());
     }
 
     @Test
@@ -215,15 +215,15 @@ class KvOperationsTest {
     void revisionFiltersApplyBeforeLimit() {
         for (String key : "a b c d".split(" ")) fixture.put(key, key);
         fixture.put("a", "2");
-        assertEquals("a d", fixture.keys(all().mod(5, 0)));
-        assertEquals("b c", fixture.keys(all().mod(0, 4)));
-        assertEquals("a b", fixture.keys(all().create(0, 3)));
-        assertEquals("c", fixture.keys(all().create(4, 4)));
-        assertEquals("c", fixture.keys(all().mod(4, 0).create(3, 4)));
-        RangeResult limited = fixture.range(all().create(3, 0).limit(1));
-        assertTrue(limited.more());
-        assertEquals(4, limited.count());
-        assertEquals("b", text(limited.kvs().getFirst().key()));
+        assertEquals("a d", fixture.keys(all().modRevisionBetween(5, 0)));
+        assertEquals("b c", fixture.keys(all().modRevisionBetween(0, 4)));
+        assertEquals("a b", fixture.keys(all().createRevisionBetween(0, 3)));
+        assertEquals("c", fixture.keys(all().createRevisionBetween(4, 4)));
+        assertEquals("c", fixture.keys(all().modRevisionBetween(4, 0).createRevisionBetween(3, 4)));
+        RangeResult limitedResult = fixture.range(all().createRevisionBetween(3, 0).limit(1));
+        assertTrue(limitedResult.more());
+        assertEquals(4, limitedResult.count());
+        assertEquals("b", text(limitedResult.kvs().getFirst().key()));
     }
 
     @Test
@@ -237,9 +237,9 @@ class KvOperationsTest {
         assertEquals("a=1", fixture.content(2));
         assertEquals("", fixture.content(1));
         assertEquals("a=2", fixture.content(-5));
-        assertEquals(3, fixture.range(all().at(2)).revision());
-        fixture.assertRejected(EtcdError.FUTURE_REVISION, all().at(4));
-        fixture.assertRejected(EtcdError.FUTURE_REVISION, get("b").at(4).countOnly());
+        assertEquals(3, fixture.range(all().atRevision(2)).revision());
+        fixture.assertRejected(EtcdError.FUTURE_REVISION, all().atRevision(4));
+        fixture.assertRejected(EtcdError.FUTURE_REVISION, get("b").atRevision(4).countOnly());
     }
 
     @Test

@@ -1,6 +1,6 @@
 package io.quorate.engine.state.mvcc;
 
-import static io.quorate.engine.state.Requests.NONE;
+import static io.quorate.engine.state.Requests.EMPTY;
 import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.bytes;
 import static io.quorate.engine.state.Requests.compare;
@@ -93,10 +93,10 @@ class TransactionTest {
     void rangeCompareMustHoldForAllKeys() {
         fixture.put("a", "1");
         fixture.put("b", "1");
-        assertTrue(succeeds(new Command.Compare(bytes("a"), bytes("c"), VERSION, EQUAL, 1, NONE)));
-        assertFalse(succeeds(new Command.Compare(bytes("a"), bytes("c"), MOD, LESS, 3, NONE)));
-        assertTrue(succeeds(new Command.Compare(bytes("x"), bytes("z"), MOD, LESS, 3, NONE)));
-        assertFalse(succeeds(new Command.Compare(bytes("x"), bytes("z"), VALUE, EQUAL, 0, NONE)));
+        assertTrue(succeeds(new Command.Compare(bytes("a"), bytes("c"), VERSION, EQUAL, 1, EMPTY)));
+        assertFalse(succeeds(new Command.Compare(bytes("a"), bytes("c"), MOD, LESS, 3, EMPTY)));
+        assertTrue(succeeds(new Command.Compare(bytes("x"), bytes("z"), MOD, LESS, 3, EMPTY)));
+        assertFalse(succeeds(new Command.Compare(bytes("x"), bytes("z"), VALUE, EQUAL, 0, EMPTY)));
     }
 
     @Test
@@ -166,9 +166,9 @@ class TransactionTest {
     @Tag("TX-20")
     void failedOperationAbortsWholeTxn() {
         fixture.put("a", "1");
-        var ignoreValuePut = new Command.Put(bytes("missing"), NONE, 0, false, true, false);
-        var leased = new Command.Put(bytes("b"), NONE, 9, false, false, false);
-        Command.Txn inner = txn(List.of(), List.of(op(put("c", "1")), op(leased)), NO_OPS);
+        var ignoreValuePut = new Command.Put(bytes("missing"), EMPTY, 0, false, true, false);
+        var unknownLeasePut = new Command.Put(bytes("b"), EMPTY, 9, false, false, false);
+        Command.Txn inner = txn(List.of(), List.of(op(put("c", "1")), op(unknownLeasePut)), NO_OPS);
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
                 txn(List.of(), List.of(op(put("a", "2")), op(ignoreValuePut)), NO_OPS));
@@ -189,16 +189,17 @@ class TransactionTest {
         Command.Compare neverTrue = compare("a", VERSION, EQUAL, 99);
         for (long revision : new long[] {3, 6, -1}) {
             EtcdError error = revision > 5 ? EtcdError.FUTURE_REVISION : EtcdError.COMPACTED;
-            List<Command.Op> ops = List.of(op(put("b", "1")), op(get("a").at(revision).build()));
-            Command.Txn bad = txn(List.of(), ops, NO_OPS);
-            fixture.assertRejected(error, bad);
+            List<Command.Op> ops =
+                    List.of(op(put("b", "1")), op(get("a").atRevision(revision).build()));
+            Command.Txn invalidTxn = txn(List.of(), ops, NO_OPS);
+            fixture.assertRejected(error, invalidTxn);
             fixture.assertRejected(error, txn(List.of(neverTrue), NO_OPS, ops));
             fixture.assertRejected(
-                    error, txn(List.of(), List.of(op(put("c", "1")), op(bad)), NO_OPS));
+                    error, txn(List.of(), List.of(op(put("c", "1")), op(invalidTxn)), NO_OPS));
         }
         assertEquals(5, fixture.state.revision());
         assertTrue(
-                fixture.txn(txn(List.of(), List.of(op(get("a").at(4).build())), NO_OPS))
+                fixture.txn(txn(List.of(), List.of(op(get("a").atRevision(4).build())), NO_OPS))
                         .succeeded());
     }
 
@@ -226,8 +227,9 @@ class TransactionTest {
         assertEquals(2, result.results().size());
         assertEquals(DeepToString.of(result), DeepToString.of(fixture.txn(read)));
 
-        Command.Txn future = txn(List.of(), List.of(op(get("a").at(9).build())), NO_OPS);
-        assertThrows(EtcdException.class, () -> fixture.state.txn(future));
+        Command.Txn futureRevisionTxn =
+                txn(List.of(), List.of(op(get("a").atRevision(9).build())), NO_OPS);
+        assertThrows(EtcdException.class, () -> fixture.state.txn(futureRevisionTxn));
         Command.Txn nested = txn(List.of(), List.of(op(read)), NO_OPS);
         assertFalse(RequestValidator.isReadOnly(nested));
         assertFalse(RequestValidator.isReadOnly(txn(List.of(), NO_OPS, List.of(op(delete("a"))))));
@@ -238,18 +240,18 @@ class TransactionTest {
     @Tag("TX-27")
     void kubernetesUpdateSucceedsOrReturnsCurrentValue() {
         fixture.put("pod", "1");
-        assertTrue(update(2, "2").succeeded());
-        Result.Txn conflict = update(2, "3");
+        assertTrue(compareAndUpdate(2, "2").succeeded());
+        Result.Txn conflict = compareAndUpdate(2, "3");
         assertFalse(conflict.succeeded());
         RangeResult current = ((Result.RangeOpResult) conflict.results().getFirst()).range();
         assertEquals(3, current.kvs().getFirst().modRevision());
         assertEquals(3, conflict.revision());
     }
 
-    private Result.Txn update(long expected, String value) {
+    private Result.Txn compareAndUpdate(long expectedModRevision, String value) {
         return fixture.txn(
                 txn(
-                        List.of(compare("pod", MOD, EQUAL, expected)),
+                        List.of(compare("pod", MOD, EQUAL, expectedModRevision)),
                         List.of(op(put("pod", value))),
                         List.of(op(get("pod").build()))));
     }
@@ -257,20 +259,21 @@ class TransactionTest {
     @Test
     @Tag("TX-24")
     void allowsPutAfterUnboundedDelete() {
-        // etcd's overlap check takes the end "\0" literally, so this passes there too.
+        // etcd's overlap check takes the range end "\0" literally, so etcd accepts this transaction
+        // too.
         fixture.put("a", "1");
         fixture.put("b", "1");
-        Command.DeleteRange fromA = delete("a", "\0");
-        fixture.txn(txn(List.of(), List.of(op(fromA), op(put("a", "2"))), NO_OPS));
+        Command.DeleteRange deleteFromA = delete("a", "\0");
+        fixture.txn(txn(List.of(), List.of(op(deleteFromA), op(put("a", "2"))), NO_OPS));
         assertEquals("a=2", fixture.content(0));
         assertEquals("a=2", fixture.content(4));
         KeyValue recreated = fixture.range(get("a")).kvs().getFirst();
         assertEquals(1, recreated.version());
         assertEquals(4, recreated.createRevision());
-        var ignoreValuePut = new Command.Put(bytes("a"), NONE, 0, false, true, false);
+        var ignoreValuePut = new Command.Put(bytes("a"), EMPTY, 0, false, true, false);
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
-                txn(List.of(), List.of(op(fromA), op(ignoreValuePut)), NO_OPS));
+                txn(List.of(), List.of(op(deleteFromA), op(ignoreValuePut)), NO_OPS));
         fixture.compact(4);
         fixture.finishCompaction();
         fixture.restart();

@@ -31,9 +31,9 @@ class KeyValueCodecTest {
         assertArrayEquals(
                 hex("0a0161 1002 1803 2002"),
                 KeyValueCodec.encode(bytes("a"), 2, 3, 2, new byte[0], 0));
-        assertArrayEquals(hex("0a0161"), KeyValueCodec.tombstone(bytes("a")));
-        byte[] large = KeyValueCodec.encode(bytes("a"), 0, 0, 0, new byte[200], 0);
-        assertArrayEquals(hex("0a0161 2ac801"), Arrays.copyOf(large, 6));
+        assertArrayEquals(hex("0a0161"), KeyValueCodec.encodeTombstone(bytes("a")));
+        byte[] largeRecord = KeyValueCodec.encode(bytes("a"), 0, 0, 0, new byte[200], 0);
+        assertArrayEquals(hex("0a0161 2ac801"), Arrays.copyOf(largeRecord, 6));
     }
 
     @Test
@@ -115,12 +115,12 @@ class KeyValueCodecTest {
 
     @Test
     void rejectsMalformedRecords() {
-        for (String bad :
+        for (String malformedHex :
                 "0a0561 | 10 | 10ffffffffffffffffffff01 | 0b | 49 | 0affffffff0f".split("\\|")) {
             assertThrows(
                     StorageException.CorruptionException.class,
-                    () -> KeyValueCodec.decode(hex(bad)),
-                    () -> "accepted " + bad);
+                    () -> KeyValueCodec.decode(hex(malformedHex)),
+                    () -> "accepted " + malformedHex);
         }
     }
 
@@ -133,12 +133,12 @@ class KeyValueCodecTest {
                 hex("0000000000000102 5f 0000000000000003 74"), RevisionKey.of(258, 3, true));
         assertEquals(258, RevisionKey.mainRevision(RevisionKey.of(258, 3, true)));
         assertEquals(3, RevisionKey.subRevision(RevisionKey.of(258, 3, true)));
-        for (String bad :
+        for (String malformedHex :
                 "00 | 0000000000000102 5e 0000000000000003 | 0000000000000102 5f 0000000000000003 75"
                         .split("\\|")) {
             assertThrows(
                     StorageException.CorruptionException.class,
-                    () -> RevisionKey.mainRevision(hex(bad)));
+                    () -> RevisionKey.mainRevision(hex(malformedHex)));
         }
     }
 }

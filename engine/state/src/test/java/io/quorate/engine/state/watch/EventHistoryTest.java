@@ -24,7 +24,7 @@ class EventHistoryTest {
     @Test
     void evictedNodesAreUnlinked() {
         append(1, 5);
-        history.committed();
+        history.onCommitted();
         assertEquals(5, history.oldest().revision);
         for (EventHistory.Node node : nodes) assertNull(node.next);
         append(6, 6);
@@ -35,12 +35,12 @@ class EventHistoryTest {
     void retainedRevisionsStayLinkedUntilReleased() {
         append(1, 5);
         history.retainAfter(3);
-        history.committed();
+        history.onCommitted();
         assertEquals(3, history.oldest().revision);
         assertNull(nodes.get(2).next);
         assertSame(nodes.get(4), nodes.get(3).next);
         history.retainAfter(Long.MAX_VALUE);
-        history.committed();
+        history.onCommitted();
         assertEquals(5, history.oldest().revision);
         assertNull(nodes.get(3).next);
     }

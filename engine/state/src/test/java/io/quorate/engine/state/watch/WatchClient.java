@@ -20,12 +20,12 @@ final class WatchClient implements AutoCloseable {
         stream = state.watches().open(() -> wakeups++);
     }
 
-    long watch(String key, long start) {
-        return stream.create(0, WatchQuery.key(bytes(key), start));
+    long watch(String key, long startRevision) {
+        return stream.create(0, WatchQuery.key(bytes(key), startRevision));
     }
 
-    long watch(String key, String end, long start) {
-        return stream.create(0, WatchQuery.range(bytes(key), bytes(end), start));
+    long watch(String key, String end, long startRevision) {
+        return stream.create(0, WatchQuery.range(bytes(key), bytes(end), startRevision));
     }
 
     /** Returns the number of wakeups since the last call. */
@@ -70,7 +70,7 @@ final class WatchClient implements AutoCloseable {
     }
 
     private static String format(WatchEvent event, boolean withPrevious) {
-        KeyValue kv = event.decoded();
+        KeyValue kv = event.decodedKeyValue();
         String change =
                 event.isDelete()
                         ? "del " + Requests.text(kv.key())
@@ -78,16 +78,16 @@ final class WatchClient implements AutoCloseable {
                                 + Requests.text(kv.key())
                                 + "="
                                 + Requests.text(kv.value());
-        String before = "";
+        String previousSuffix = "";
         if (withPrevious) {
             byte[] record = event.previousKeyValue();
-            before =
+            previousSuffix =
                     " was "
                             + (record == null
                                     ? "nothing"
                                     : Requests.text(KeyValueCodec.decode(record).value()));
         }
-        return change + " " + event.revision() + before;
+        return change + " " + event.revision() + previousSuffix;
     }
 
     @Override

@@ -25,9 +25,9 @@ class WatchDispatchTest {
         state.close();
     }
 
-    private WatchClient idleStream(int watches) {
+    private WatchClient openIdleStream(int watchCount) {
         WatchClient client = new WatchClient(state);
-        for (int i = 0; i < watches; i++) client.watch("a", 0);
+        for (int i = 0; i < watchCount; i++) client.watch("a", 0);
         client.drain();
         client.takeWakeupCount();
         return client;
@@ -39,17 +39,17 @@ class WatchDispatchTest {
 
     @Test
     void applyThreadDispatchesInlineToSingleStream() {
-        WatchClient single = idleStream(1);
+        WatchClient singleWatchClient = openIdleStream(1);
         put("1");
         assertEquals(0, dispatcher.size());
-        assertEquals(1, single.takeWakeupCount());
-        assertEquals("0 @2: new a=1 2", single.read());
+        assertEquals(1, singleWatchClient.takeWakeupCount());
+        assertEquals("0 @2: new a=1 2", singleWatchClient.read());
     }
 
     @Test
     void dispatcherWakesMultipleStreams() {
-        WatchClient first = idleStream(1);
-        WatchClient second = idleStream(1);
+        WatchClient first = openIdleStream(1);
+        WatchClient second = openIdleStream(1);
         put("1");
         assertEquals(0, first.takeWakeupCount() + second.takeWakeupCount());
 
@@ -60,16 +60,17 @@ class WatchDispatchTest {
 
     @Test
     void inlineDispatchDoesNotOvertakeDispatcher() {
-        WatchClient single = idleStream(1);
-        WatchClient manyWatches = idleStream(1_000);
+        WatchClient singleWatchClient = openIdleStream(1);
+        WatchClient manyWatchesClient = openIdleStream(1_000);
         put("1");
-        manyWatches.close();
+        manyWatchesClient.close();
         put("2");
-        assertEquals("", single.read());
+        assertEquals("", singleWatchClient.read());
 
         dispatcher.remove().run();
         put("3");
-        assertEquals("0 @2: new a=1 2 | 0 @3: put a=2 3 | 0 @4: put a=3 4", single.read());
+        assertEquals(
+                "0 @2: new a=1 2 | 0 @3: put a=2 3 | 0 @4: put a=3 4", singleWatchClient.read());
         assertEquals(0, dispatcher.size());
     }
 }

@@ -61,7 +61,7 @@ class WatchLoadTest {
     private static final int KEYS = 20;
     private static final long TIMEOUT_MINUTES = 3;
 
-    private final ExecutorService background = Executors.newSingleThreadExecutor();
+    private final ExecutorService backgroundExecutor = Executors.newSingleThreadExecutor();
     private final WatchValidator validator = new WatchValidator();
 
     @TempDir Path directory;
@@ -75,15 +75,15 @@ class WatchLoadTest {
     /** The running state machine, or null during recovery. Guarded by this. */
     private StateMachine state;
 
-    /** Guarded by this. */
-    private long written = 1;
+    /** The highest revision written so far. Guarded by this. */
+    private long writtenRevision = 1;
 
-    /** Guarded by this. */
+    /** Whether the writer has finished. Guarded by this. */
     private boolean finished;
 
     @AfterEach
     void stop() {
-        background.shutdown();
+        backgroundExecutor.shutdown();
     }
 
     @ParameterizedTest
@@ -107,7 +107,7 @@ class WatchLoadTest {
     }
 
     private void runScenario(Random random) throws Exception {
-        store = backend.open(directory, background);
+        store = backend.open(directory, backgroundExecutor);
         setState(open(random));
         List<Reader> readers = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -127,8 +127,8 @@ class WatchLoadTest {
         }
         int watches = 0;
         for (Reader reader : readers) {
-            watches += reader.watched.size();
-            assertEquals(List.of(), validator.check(reader.watched, written));
+            watches += reader.sessions.size();
+            assertEquals(List.of(), validator.check(reader.sessions, writtenRevision));
         }
         assertTrue(watches >= 2 * READERS, "too few watches were re-created");
         assertEquals(0, state.watches().pendingEventCount());
@@ -148,7 +148,7 @@ class WatchLoadTest {
     }
 
     private synchronized void recordWritten(long revision) {
-        written = Math.max(written, revision);
+        writtenRevision = Math.max(writtenRevision, revision);
         notifyAll();
     }
 
@@ -161,14 +161,15 @@ class WatchLoadTest {
         return finished;
     }
 
-    /** Waits until a state machine other than {@code closed} is running. */
-    private synchronized StateMachine awaitState(StateMachine closed) throws InterruptedException {
-        while (state == null || state == closed) wait();
+    /** Waits until a state machine other than the given closed one is running. */
+    private synchronized StateMachine awaitState(StateMachine closedMachine)
+            throws InterruptedException {
+        while (state == null || state == closedMachine) wait();
         return state;
     }
 
     private synchronized void awaitWritten(long revision) throws InterruptedException {
-        while (written < revision && !finished) wait();
+        while (writtenRevision < revision && !finished) wait();
     }
 
     // ---- writer ----
@@ -177,7 +178,7 @@ class WatchLoadTest {
         StateMachine machine = state;
         for (int i = 0; i < WRITES; i++) {
             long before = machine.revision();
-            apply(machine, command(random, before, machine.compactRevision()));
+            apply(machine, randomCommand(random, before, machine.compactRevision()));
             recordWritten(machine.revision());
             if (random.nextInt(8) == 0) machine.commit(Durability.LAZY).join();
             if (machine.isCompactionPending() && random.nextInt(4) == 0) {
@@ -200,7 +201,7 @@ class WatchLoadTest {
 
     private StateMachine crash(StateMachine machine, Random random) {
         switchState(null, machine);
-        store = backend.crash(store, directory, background);
+        store = backend.crash(store, directory, backgroundExecutor);
         StateMachine next = open(random);
         setState(next);
         // Replay while the readers are already reconnecting, so their start revisions may be in the
@@ -211,23 +212,23 @@ class WatchLoadTest {
         return next;
     }
 
-    private void switchState(StateMachine next, StateMachine closed) {
+    private void switchState(StateMachine next, StateMachine oldMachine) {
         setState(next);
-        closed.close();
+        oldMachine.close();
     }
 
-    private Command command(Random random, long revision, long compacted) {
+    private Command randomCommand(Random random, long revision, long compactRevision) {
         return switch (random.nextInt(40)) {
             case 0 -> {
                 long target = revision - random.nextInt(300);
-                yield target > compacted && target > 1
+                yield target > compactRevision && target > 1
                         ? Requests.compact(target)
-                        : Requests.put(key(random), "again");
+                        : Requests.put(randomKey(random), "again");
             }
-            case 1, 2, 3 -> Requests.delete(key(random), key(random) + "~");
-            case 4, 5, 6, 7 -> Requests.delete(key(random));
+            case 1, 2, 3 -> Requests.delete(randomKey(random), randomKey(random) + "~");
+            case 4, 5, 6, 7 -> Requests.delete(randomKey(random));
             case 8, 9, 10, 11, 12 -> multiKeyTxn(random);
-            default -> Requests.put(key(random), "v" + random.nextInt());
+            default -> Requests.put(randomKey(random), "v" + random.nextInt());
         };
     }
 
@@ -236,17 +237,17 @@ class WatchLoadTest {
         List<Command.Op> ops = new ArrayList<>();
         int first = random.nextInt(KEYS - 5);
         for (int i = 0; i < 4; i++) {
-            ops.add(op(Requests.put(name(first + i), "t" + random.nextInt())));
+            ops.add(op(Requests.put(keyName(first + i), "t" + random.nextInt())));
         }
-        ops.add(random.nextInt(5), op(Requests.delete(name(first + 4))));
+        ops.add(random.nextInt(5), op(Requests.delete(keyName(first + 4))));
         return txn(List.of(), ops, List.of());
     }
 
-    private static String key(Random random) {
-        return name(random.nextInt(KEYS));
+    private static String randomKey(Random random) {
+        return keyName(random.nextInt(KEYS));
     }
 
-    private static String name(int key) {
+    private static String keyName(int key) {
         return "k%02d".formatted(key);
     }
 
@@ -286,19 +287,19 @@ class WatchLoadTest {
         private final boolean noDeletes;
         private final boolean prevKv;
         private final Semaphore available = new Semaphore(0);
-        final List<Session> watched = new ArrayList<>();
+        final List<Session> sessions = new ArrayList<>();
         private List<Response> received;
         private long nextRevision;
         private boolean ended;
-        private boolean closed;
+        private boolean hubClosed;
         private long progressRevision;
 
         Reader(Random random, boolean slow) {
             this.random = random;
             this.slow = slow;
             boolean singleKey = random.nextInt(4) == 0;
-            from = bytes(singleKey ? key(random) : "k0");
-            to = singleKey ? Requests.NONE : bytes("k" + (1 + random.nextInt(2)));
+            from = bytes(singleKey ? randomKey(random) : "k0");
+            to = singleKey ? Requests.EMPTY : bytes("k" + (1 + random.nextInt(2)));
             noPuts = random.nextInt(6) == 0;
             noDeletes = random.nextInt(6) == 0;
             prevKv = random.nextBoolean();
@@ -308,7 +309,7 @@ class WatchLoadTest {
         Void readAll() throws InterruptedException {
             StateMachine machine = null;
             while (!hasSeenAll()) {
-                machine = awaitState(closed ? machine : null);
+                machine = awaitState(hubClosed ? machine : null);
                 read(machine);
             }
             return null;
@@ -317,7 +318,7 @@ class WatchLoadTest {
         private void read(StateMachine machine) throws InterruptedException {
             KeyRange range = KeyRange.of(from, to);
             received = new ArrayList<>();
-            watched.add(
+            sessions.add(
                     new Session(
                             new Request(
                                     key -> range.contains(bytes(key)),
@@ -327,7 +328,7 @@ class WatchLoadTest {
                                     prevKv),
                             received));
             ended = false;
-            closed = false;
+            hubClosed = false;
             try (WatchStream stream = machine.watches().open(available::release)) {
                 // A second watch on the same stream, whose events are ignored but must not
                 // interfere.
@@ -352,7 +353,8 @@ class WatchLoadTest {
          * that starts after the last write receives neither.
          */
         private boolean hasSeenAll() {
-            return isFinished() && Math.max(progressRevision, nextRevision - 1) >= written();
+            return isFinished()
+                    && Math.max(progressRevision, nextRevision - 1) >= writtenRevision();
         }
 
         private void injectRandomActions(WatchStream stream, StateMachine machine)
@@ -384,7 +386,7 @@ class WatchLoadTest {
                 }
                 case WatchMessage.Closed closedMessage -> {
                     ended = true;
-                    closed = true;
+                    hubClosed = true;
                 }
                 case WatchMessage.Created created -> {}
                 case WatchMessage.Events other -> {}
@@ -395,7 +397,7 @@ class WatchLoadTest {
         }
 
         private ObservedEvent toObserved(WatchEvent event) {
-            KeyValue kv = event.decoded();
+            KeyValue kv = event.decodedKeyValue();
             byte[] before = prevKv ? event.previousKeyValue() : null;
             assertEquals(event.isCreate(), !event.isDelete() && kv.version() == 1);
             return new ObservedEvent(
@@ -408,7 +410,7 @@ class WatchLoadTest {
         }
     }
 
-    private synchronized long written() {
-        return written;
+    private synchronized long writtenRevision() {
+        return writtenRevision;
     }
 }

@@ -66,11 +66,11 @@ class WatchTest {
         fixture.put("a", "2");
         fixture.delete("a");
         List<WatchMessage> messages = client.drain();
-        KeyValue put = event(messages.get(2)).decoded();
+        KeyValue put = firstEvent(messages.get(2)).decodedKeyValue();
         assertEquals(2, put.createRevision());
         assertEquals(3, put.modRevision());
         assertEquals(2, put.version());
-        KeyValue deleted = event(messages.get(3)).decoded();
+        KeyValue deleted = firstEvent(messages.get(3)).decodedKeyValue();
         assertArrayEquals(bytes("a"), deleted.key());
         assertEquals(4, deleted.modRevision());
         assertEquals(0, deleted.createRevision());
@@ -78,7 +78,7 @@ class WatchTest {
         assertEquals(0, deleted.value().length);
     }
 
-    private static WatchEvent event(WatchMessage message) {
+    private static WatchEvent firstEvent(WatchMessage message) {
         return ((WatchMessage.Events) message).events().getFirst();
     }
 
@@ -100,14 +100,14 @@ class WatchTest {
                 "created 0 @4 | created 1 @4"
                         + " | 0 @5: new c=1 5, del d0 5, del d1 5, del d2 5, new a=2 5, new e=5 5,"
                         + " new b=6 5 | 1 @5: new b=6 5",
-                sorted(client.read()));
+                sortEventMessages(client.read()));
     }
 
     /**
      * Sorts the event messages, because the order of one revision's messages across watches is
      * unspecified.
      */
-    private static String sorted(String output) {
+    private static String sortEventMessages(String output) {
         String[] parts = output.split(" \\| ");
         Arrays.sort(parts, 2, parts.length);
         return String.join(" | ", parts);
@@ -121,7 +121,7 @@ class WatchTest {
         WatchMessage.Events first = (WatchMessage.Events) messages.get(3);
         WatchMessage.Events second = (WatchMessage.Events) messages.get(4);
         assertSame(first.events(), second.events());
-        assertSame(event(first).keyValue(), event(second).keyValue());
+        assertSame(firstEvent(first).keyValue(), firstEvent(second).keyValue());
     }
 
     @Test
@@ -161,17 +161,17 @@ class WatchTest {
         }
         client.watch("a", "c", 1);
         List<WatchMessage> messages = client.drain();
-        long last = 1;
+        long lastRevision = 1;
         for (WatchMessage message : messages.subList(1, messages.size())) {
             List<WatchEvent> events = ((WatchMessage.Events) message).events();
             assertTrue(events.size() <= 2 * HistoryReader.MAX_REVISIONS);
             assertEquals(0, events.size() % 2, "a revision was split");
             for (int i = 0; i < events.size(); i += 2) {
-                assertEquals(++last, events.get(i).revision());
-                assertEquals(last, events.get(i + 1).revision());
+                assertEquals(++lastRevision, events.get(i).revision());
+                assertEquals(lastRevision, events.get(i + 1).revision());
             }
         }
-        assertEquals(2501, last);
+        assertEquals(2501, lastRevision);
         assertEquals(4, messages.size());
     }
 
@@ -194,24 +194,26 @@ class WatchTest {
     @Tag("WA-04")
     @Tag("WA-05")
     void emptyKeyAndUnboundedRangeMatchEtcd() {
-        long smallest = client.watch("", 0);
-        long all = client.watch("", "\0", 0);
-        long fromB = client.watch("b", "\0", 0);
+        long emptyKeyWatchId = client.watch("", 0);
+        long allKeysWatchId = client.watch("", "\0", 0);
+        long fromBWatchId = client.watch("b", "\0", 0);
         client.read();
         fixture.put("\0", "1");
-        assertEquals(smallest + " @2: new \0=1 2 | " + all + " @2: new \0=1 2", client.read());
+        assertEquals(
+                emptyKeyWatchId + " @2: new \0=1 2 | " + allKeysWatchId + " @2: new \0=1 2",
+                client.read());
         fixture.put("b", "1");
-        String both = client.read();
-        assertTrue(both.contains(all + " @3: new b=1 3"), both);
-        assertTrue(both.contains(fromB + " @3: new b=1 3"), both);
+        String output = client.read();
+        assertTrue(output.contains(allKeysWatchId + " @3: new b=1 3"), output);
+        assertTrue(output.contains(fromBWatchId + " @3: new b=1 3"), output);
     }
 
     @Test
     @Tag("WA-06")
     @Tag("WA-09")
     void rejectsEmptyRangeAndNegativeRevision() {
-        assertEquals(WatchStream.ALL, client.watch("b", "b", 0));
-        assertEquals(WatchStream.ALL, client.watch("b", "a", -1));
+        assertEquals(WatchStream.ALL_WATCHES, client.watch("b", "b", 0));
+        assertEquals(WatchStream.ALL_WATCHES, client.watch("b", "a", -1));
         assertEquals(
                 "rejected @1 mvcc: watcher range is empty"
                         + " | rejected @1 etcdserver: mvcc: required revision has been compacted",
@@ -227,7 +229,7 @@ class WatchTest {
         assertEquals(1, client.stream.create(1, query));
         assertEquals(0, client.stream.create(0, query));
         assertEquals(2, client.stream.create(0, query));
-        assertEquals(WatchStream.ALL, client.stream.create(2, query));
+        assertEquals(WatchStream.ALL_WATCHES, client.stream.create(2, query));
         assertTrue(client.stream.cancel(2));
         assertEquals(2, client.stream.create(2, query));
         assertEquals(3, client.stream.create(0, query));
@@ -254,17 +256,17 @@ class WatchTest {
     @Tag("WA-14")
     void filtersDropPutsOrDeletes() {
         client.stream.create(
-                1, new WatchQuery(bytes("a"), Requests.NONE, 0, true, false, false, false, false));
+                1, new WatchQuery(bytes("a"), Requests.EMPTY, 0, true, false, false, false, false));
         client.stream.create(
-                2, new WatchQuery(bytes("a"), Requests.NONE, 0, false, true, false, false, false));
+                2, new WatchQuery(bytes("a"), Requests.EMPTY, 0, false, true, false, false, false));
         fixture.put("a", "1");
         fixture.delete("a");
         assertEquals(
                 "created 1 @1 | created 2 @1 | 2 @2: new a=1 2 | 1 @3: del a 3", client.read());
         client.stream.create(
-                3, new WatchQuery(bytes("a"), Requests.NONE, 1, true, false, true, false, false));
+                3, new WatchQuery(bytes("a"), Requests.EMPTY, 1, true, false, true, false, false));
         client.stream.create(
-                4, new WatchQuery(bytes("a"), Requests.NONE, 1, true, true, false, false, false));
+                4, new WatchQuery(bytes("a"), Requests.EMPTY, 1, true, true, false, false, false));
         assertEquals("created 3 @3 | created 4 @3 | 3 @3: del a 3 was 1", client.read());
     }
 
@@ -273,27 +275,29 @@ class WatchTest {
     void prevKvIsIncludedOnlyWhenRequested() {
         fixture.put("a", "0");
         WatchQuery query =
-                new WatchQuery(bytes("a"), Requests.NONE, 0, false, false, true, false, false);
+                new WatchQuery(bytes("a"), Requests.EMPTY, 0, false, false, true, false, false);
         client.stream.create(0, query);
         client.watch("a", 0);
         fixture.put("a", "1");
         fixture.delete("a");
         fixture.put("a", "2");
         client.drain();
-        WatchQuery past =
-                new WatchQuery(bytes("a"), Requests.NONE, 2, false, false, true, false, false);
-        client.stream.create(9, past);
+        WatchQuery historicalQuery =
+                new WatchQuery(bytes("a"), Requests.EMPTY, 2, false, false, true, false, false);
+        client.stream.create(9, historicalQuery);
         fixture.commit();
-        client.stream.create(8, past);
+        client.stream.create(8, historicalQuery);
         String history =
                 "new a=0 2 was nothing, put a=1 3 was 0, del a 4 was 1, new a=2 5 was nothing";
         assertEquals(
                 "created 9 @5 | created 8 @5 | 9 @5: " + history + " | 8 @5: " + history,
                 client.read());
         fixture.put("a", "3");
-        String live = client.read();
-        assertTrue(live.contains("0 @6: put a=3 6 was 2"), live);
-        assertTrue(live.contains("1 @6: put a=3 6 |") || live.endsWith("1 @6: put a=3 6"), live);
+        String liveOutput = client.read();
+        assertTrue(liveOutput.contains("0 @6: put a=3 6 was 2"), liveOutput);
+        assertTrue(
+                liveOutput.contains("1 @6: put a=3 6 |") || liveOutput.endsWith("1 @6: put a=3 6"),
+                liveOutput);
     }
 
     @Test
@@ -306,7 +310,7 @@ class WatchTest {
         fixture.commit();
         fixture.finishCompaction();
         client.stream.create(
-                0, new WatchQuery(bytes("a"), Requests.NONE, 3, false, false, true, false, false));
+                0, new WatchQuery(bytes("a"), Requests.EMPTY, 3, false, false, true, false, false));
         assertEquals("created 0 @4 | 0 @4: put a=1 3 was nothing, put a=2 4 was 1", client.read());
     }
 
@@ -406,32 +410,33 @@ class WatchTest {
     @Tag("WA-33")
     @Tag("T7")
     void stalledConsumerUsesBoundedMemoryAndCatchesUp() {
-        WatchClient other = new WatchClient(fixture.state);
+        WatchClient otherClient = new WatchClient(fixture.state);
         client.watch("k", 0);
-        other.watch("k", 0);
+        otherClient.watch("k", 0);
         String value = "v".repeat(10_000);
         int writes = 1000;
         for (int i = 0; i < writes; i++) {
             fixture.put("k", value + i);
             if (i % 10 == 0) fixture.commit();
-            assertEquals(i == 0 ? 2 : 1, other.drain().size(), "the other stream was blocked");
+            assertEquals(
+                    i == 0 ? 2 : 1, otherClient.drain().size(), "the other stream was blocked");
         }
         assertEquals(1, fixture.state.watches().slowWatcherCount());
         assertTrue(
                 fixture.state.watches().pendingEventCount() * 10_000
                         <= WatchStream.MAX_QUEUE_BYTES + 20_000);
         List<WatchMessage> messages = client.drain();
-        long last = 1;
+        long lastRevision = 1;
         for (WatchMessage message : messages.subList(1, messages.size())) {
             for (WatchEvent event : ((WatchMessage.Events) message).events()) {
-                assertEquals(++last, event.revision());
+                assertEquals(++lastRevision, event.revision());
             }
         }
-        assertEquals(writes + 1, last);
+        assertEquals(writes + 1, lastRevision);
         assertEquals(0, fixture.state.watches().slowWatcherCount());
         fixture.put("k", "end");
         assertEquals(1, client.drain().size());
-        other.close();
+        otherClient.close();
     }
 
     @Test
@@ -446,11 +451,11 @@ class WatchTest {
         fixture.finishCompaction();
         List<WatchMessage> messages = client.drain();
         assertEquals("compacted 0 40", WatchClient.format(messages.getLast()));
-        long last = 1;
+        long lastRevision = 1;
         for (WatchMessage message : messages.subList(1, messages.size() - 1)) {
-            assertEquals(++last, event(message).revision());
+            assertEquals(++lastRevision, firstEvent(message).revision());
         }
-        assertTrue(last < 39);
+        assertTrue(lastRevision < 39);
     }
 
     /** All watches share one stream, whose queue is bounded; no event may be lost. */
@@ -461,16 +466,16 @@ class WatchTest {
         int watches = 10_000;
         for (int i = 0; i < watches; i++) client.watch("k", 0);
         client.drain();
-        long[] seen = new long[watches];
-        Arrays.fill(seen, 1);
+        long[] lastRevisionByWatch = new long[watches];
+        Arrays.fill(lastRevisionByWatch, 1);
         for (int i = 0; i < 20; i++) fixture.put("k", "" + i);
         for (WatchMessage message : client.drain()) {
             WatchMessage.Events events = (WatchMessage.Events) message;
             for (WatchEvent event : events.events()) {
-                assertEquals(++seen[(int) events.watchId()], event.revision());
+                assertEquals(++lastRevisionByWatch[(int) events.watchId()], event.revision());
             }
         }
-        for (long last : seen) assertEquals(21, last);
+        for (long lastRevision : lastRevisionByWatch) assertEquals(21, lastRevision);
     }
 
     /** Each watch is on a different key. */
@@ -521,18 +526,18 @@ class WatchTest {
 
     @Test
     void closedStreamIsSilentAndClosedHubSendsClosed() {
-        WatchClient closed = new WatchClient(fixture.state);
-        closed.watch("a", 0);
-        closed.close();
-        assertEquals(WatchStream.ALL, closed.watch("a", 0));
+        WatchClient closedClient = new WatchClient(fixture.state);
+        closedClient.watch("a", 0);
+        closedClient.close();
+        assertEquals(WatchStream.ALL_WATCHES, closedClient.watch("a", 0));
         fixture.put("a", "1");
-        assertNull(closed.stream.next());
+        assertNull(closedClient.stream.next());
         client.watch("a", 0);
         client.read();
         fixture.state.watches().close();
         assertEquals("closed", client.read());
         assertEquals("closed", new WatchClient(fixture.state).read());
-        assertEquals(0, fixture.state.watches().streamCount());
+        assertEquals(0, fixture.state.watches().openStreamCount());
     }
 
     @Test
@@ -543,7 +548,7 @@ class WatchTest {
         client.watch("a", "c", 0);
         assertEquals(
                 List.of(1, 2, 1),
-                List.of(hub.streamCount(), hub.watcherCount(), hub.slowWatcherCount()));
+                List.of(hub.openStreamCount(), hub.watcherCount(), hub.slowWatcherCount()));
         fixture.put("b", "1");
         assertEquals(1, hub.pendingEventCount());
         client.read();

@@ -21,52 +21,52 @@ class WatcherIndexTest {
 
     private final Random random = new Random(SEED);
     private final WatcherIndex index = new WatcherIndex();
-    private final List<Watcher> present = new ArrayList<>();
+    private final List<Watcher> watchers = new ArrayList<>();
 
     /** Covers single keys, ranges, unbounded ranges and duplicates. */
     @Test
     @Tag("WA-05")
     void lookupMatchesLinearScan() {
         for (int step = 0; step < STEPS; step++) {
-            if (present.isEmpty() || random.nextInt(100) < 52) add();
-            else remove();
-            byte[] key = key();
+            if (watchers.isEmpty() || random.nextInt(100) < 52) addRandomWatcher();
+            else removeRandomWatcher();
+            byte[] key = randomKey();
             Set<Watcher> expected = new HashSet<>();
-            for (Watcher watcher : present) if (watcher.range.contains(key)) expected.add(watcher);
+            for (Watcher watcher : watchers) if (watcher.range.contains(key)) expected.add(watcher);
             List<Watcher> actual = new ArrayList<>();
             index.visit(key, actual::add);
-            assertEquals(expected.size(), actual.size(), this::seed);
-            assertEquals(expected, new HashSet<>(actual), this::seed);
-            assertEquals(present.size(), index.size());
+            assertEquals(expected.size(), actual.size(), this::seedMessage);
+            assertEquals(expected, new HashSet<>(actual), this::seedMessage);
+            assertEquals(watchers.size(), index.size());
         }
-        while (!present.isEmpty()) remove();
-        index.visit(key(), watcher -> assertEquals(null, watcher));
+        while (!watchers.isEmpty()) removeRandomWatcher();
+        index.visit(randomKey(), watcher -> assertEquals(null, watcher));
     }
 
-    private String seed() {
+    private String seedMessage() {
         return "seed " + SEED;
     }
 
-    private void add() {
+    private void addRandomWatcher() {
         byte[] end =
                 switch (random.nextInt(4)) {
                     case 0 -> Requests.TO_END;
-                    case 1 -> Requests.NONE;
-                    default -> key();
+                    case 1 -> Requests.EMPTY;
+                    default -> randomKey();
                 };
-        WatchQuery query = WatchQuery.range(key(), end, 0);
+        WatchQuery query = WatchQuery.range(randomKey(), end, 0);
         KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
         Watcher watcher = new Watcher(null, 1, query, range);
-        present.add(watcher);
+        watchers.add(watcher);
         index.add(watcher);
     }
 
-    private void remove() {
-        Watcher watcher = present.remove(random.nextInt(present.size()));
+    private void removeRandomWatcher() {
+        Watcher watcher = watchers.remove(random.nextInt(watchers.size()));
         index.remove(watcher);
     }
 
-    private byte[] key() {
+    private byte[] randomKey() {
         byte[] key = new byte[1 + random.nextInt(2)];
         for (int i = 0; i < key.length; i++) key[i] = (byte) (random.nextInt(8) * 36 + 1);
         return key;

@@ -68,7 +68,7 @@ public final class LinearizabilityChecker {
     private static final class Entry<I, O> {
         private final Operation<I, O> operation;
         private final int id;
-        private final boolean call;
+        private final boolean isCall;
         private @Nullable Entry<I, O> returnEntry;
         // The previous operation with an unknown outcome and the same input.
         private @Nullable Entry<I, O> previousDuplicate;
@@ -78,10 +78,10 @@ public final class LinearizabilityChecker {
 
         private @Nullable Entry<I, O> next;
 
-        private Entry(Operation<I, O> operation, int id, boolean call) {
+        private Entry(Operation<I, O> operation, int id, boolean isCall) {
             this.operation = operation;
             this.id = id;
-            this.call = call;
+            this.isCall = isCall;
         }
 
         @SuppressWarnings("NullAway") // The operation of a list head is never read.
@@ -90,25 +90,26 @@ public final class LinearizabilityChecker {
         }
 
         private long time() {
-            return call ? operation.callTime() : operation.returnTime();
+            return isCall ? operation.callTime() : operation.returnTime();
         }
     }
 
     private static final class Search<S, I, O> {
         private final Model<S, I, O> model;
         // Calls and returns of the remaining operations with a known outcome.
-        private final Entry<I, O> known = Entry.listHead();
-        // Calls with an unknown outcome. They are tried last because most of them are not needed.
-        private final Entry<I, O> unknown = Entry.listHead();
+        private final Entry<I, O> knownHead = Entry.listHead();
+        // Calls with an unknown outcome. They are tried last because most of them need not take
+        // effect to explain the history.
+        private final Entry<I, O> unknownHead = Entry.listHead();
         private final Deque<Choice<S, I, O>> stack = new ArrayDeque<>();
         private final Set<CacheKey<S>> cache = new HashSet<>();
         private final BitSet linearized = new BitSet();
-        private int remaining;
+        private int remainingCount;
         private S state;
         private List<Operation<?, ?>> longestPrefix = List.of();
         private List<Operation<?, ?>> candidates = List.of();
 
-        private record Choice<S, I, O>(Entry<I, O> call, S before) {}
+        private record Choice<S, I, O>(Entry<I, O> call, S previousState) {}
 
         private record CacheKey<S>(BitSet linearized, S state) {}
 
@@ -126,7 +127,7 @@ public final class LinearizabilityChecker {
                     call.returnEntry = end;
                     calls.add(call);
                     calls.add(end);
-                    remaining++;
+                    remainingCount++;
                 } else {
                     call.previousDuplicate = lastByInput.put(operation.input(), call);
                     unknownCalls.add(call);
@@ -135,9 +136,9 @@ public final class LinearizabilityChecker {
             // On equal timestamps calls sort first, so that such operations count as concurrent.
             calls.sort(
                     Comparator.<Entry<I, O>>comparingLong(Entry::time)
-                            .thenComparing(entry -> !entry.call));
-            link(known, calls);
-            link(unknown, unknownCalls);
+                            .thenComparing(entry -> !entry.isCall));
+            link(knownHead, calls);
+            link(unknownHead, unknownCalls);
         }
 
         private static <I, O> List<Operation<I, O>> sortedByCallTime(
@@ -155,14 +156,15 @@ public final class LinearizabilityChecker {
         }
 
         private Optional<Failure> run() {
-            Entry<I, O> cursor = known.next;
-            while (remaining > 0) {
+            Entry<I, O> cursor = knownHead.next;
+            while (remainingCount > 0) {
                 Entry<I, O> next = nextCandidate(cursor);
                 if (next != null) {
-                    S after = model.step(state, next.operation.input(), next.operation.output());
-                    if (after != null && addToCache(next, after)) {
-                        choose(next, after);
-                        cursor = known.next;
+                    S nextState =
+                            model.step(state, next.operation.input(), next.operation.output());
+                    if (nextState != null && addToCache(next, nextState)) {
+                        choose(next, nextState);
+                        cursor = knownHead.next;
                     } else {
                         cursor = next.next;
                     }
@@ -184,10 +186,10 @@ public final class LinearizabilityChecker {
         private @Nullable Entry<I, O> nextCandidate(@Nullable Entry<I, O> from) {
             Entry<I, O> cursor = from;
             if (cursor != null && cursor.operation.hasKnownOutcome()) {
-                if (cursor.call) {
+                if (cursor.isCall) {
                     return cursor;
                 }
-                cursor = unknown.next;
+                cursor = unknownHead.next;
             }
             long limit = firstReturnTime();
             while (cursor != null && cursor.operation.callTime() <= limit) {
@@ -201,42 +203,42 @@ public final class LinearizabilityChecker {
         }
 
         private long firstReturnTime() {
-            Entry<I, O> entry = requireNonNull(known.next);
-            while (entry.call) {
+            Entry<I, O> entry = requireNonNull(knownHead.next);
+            while (entry.isCall) {
                 entry = requireNonNull(entry.next);
             }
             return entry.time();
         }
 
-        private boolean addToCache(Entry<I, O> call, S after) {
+        private boolean addToCache(Entry<I, O> call, S nextState) {
             // An operation with an unknown outcome and no effect can be treated as never executed.
-            if (call.returnEntry == null && after.equals(state)) {
+            if (call.returnEntry == null && nextState.equals(state)) {
                 return false;
             }
             linearized.set(call.id);
-            boolean isNew = cache.add(new CacheKey<>((BitSet) linearized.clone(), after));
+            boolean isNew = cache.add(new CacheKey<>((BitSet) linearized.clone(), nextState));
             linearized.clear(call.id);
             return isNew;
         }
 
-        private void choose(Entry<I, O> call, S after) {
+        private void choose(Entry<I, O> call, S nextState) {
             stack.push(new Choice<>(call, state));
-            state = after;
+            state = nextState;
             linearized.set(call.id);
             unlink(call);
             if (call.returnEntry != null) {
                 unlink(call.returnEntry);
-                remaining--;
+                remainingCount--;
             }
         }
 
         private Entry<I, O> backtrack() {
             Choice<S, I, O> last = stack.pop();
-            state = last.before;
+            state = last.previousState;
             linearized.clear(last.call.id);
             if (last.call.returnEntry != null) {
                 relink(last.call.returnEntry);
-                remaining++;
+                remainingCount++;
             }
             relink(last.call);
             return last.call;
@@ -249,8 +251,8 @@ public final class LinearizabilityChecker {
             List<Operation<?, ?>> order = new ArrayList<>();
             stack.descendingIterator().forEachRemaining(c -> order.add(c.call.operation));
             List<Operation<?, ?>> next = new ArrayList<>();
-            for (Entry<I, O> entry = requireNonNull(known.next);
-                    entry.call;
+            for (Entry<I, O> entry = requireNonNull(knownHead.next);
+                    entry.isCall;
                     entry = requireNonNull(entry.next)) {
                 next.add(entry.operation);
             }

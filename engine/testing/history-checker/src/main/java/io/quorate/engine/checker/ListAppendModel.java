@@ -86,30 +86,30 @@ public final class ListAppendModel
         }
     }
 
-    private final Map<String, List<String>> longest = new HashMap<>();
+    private final Map<String, List<String>> longestReadByKey = new HashMap<>();
 
     private ListAppendModel() {}
 
     /** Returns a model for checking the given history. */
     public static ListAppendModel forHistory(List<Operation<Txn, Output>> history) {
-        ListAppendModel lists = new ListAppendModel();
-        history.stream().filter(Operation::hasKnownOutcome).forEach(lists::recordReads);
-        return lists;
+        ListAppendModel model = new ListAppendModel();
+        history.stream().filter(Operation::hasKnownOutcome).forEach(model::recordReads);
+        return model;
     }
 
     private void recordReads(Operation<Txn, Output> operation) {
-        int read = 0;
+        int readIndex = 0;
         for (Step step : operation.input().steps) {
             if (step instanceof Read(String key)) {
-                List<String> list = requireNonNull(operation.output()).reads.get(read++);
-                longest.merge(key, list, (a, b) -> a.size() < b.size() ? b : a);
+                List<String> list = requireNonNull(operation.output()).reads.get(readIndex++);
+                longestReadByKey.merge(key, list, (a, b) -> a.size() < b.size() ? b : a);
             }
         }
     }
 
     /** Returns whether appending the element agrees with the longest list read from the key. */
     private boolean isConsistentAppend(List<String> current, String key, String element) {
-        List<String> order = longest.getOrDefault(key, List.of());
+        List<String> order = longestReadByKey.getOrDefault(key, List.of());
         return current.size() >= order.size() || order.get(current.size()).equals(element);
     }
 
@@ -121,11 +121,11 @@ public final class ListAppendModel
     @Override
     public @Nullable State step(State state, Txn input, @Nullable Output output) {
         State current = state;
-        int read = 0;
+        int readIndex = 0;
         for (Step step : input.steps) {
             switch (step) {
                 case Read(String key) -> {
-                    if (output != null && !output.reads.get(read++).equals(current.get(key))) {
+                    if (output != null && !output.reads.get(readIndex++).equals(current.get(key))) {
                         return null;
                     }
                 }
@@ -145,16 +145,16 @@ public final class ListAppendModel
      * read. They cannot affect the result, because no later read contains their elements.
      */
     public static List<Operation<Txn, Output>> prune(List<Operation<Txn, Output>> history) {
-        ListAppendModel lists = forHistory(history);
+        ListAppendModel model = forHistory(history);
         return history.stream()
                 .filter(operation ->
                         operation.hasKnownOutcome()
-                                || operation.input().steps.stream().anyMatch(lists::wasRead))
+                                || operation.input().steps.stream().anyMatch(model::wasRead))
                 .toList();
     }
 
     private boolean wasRead(Step step) {
         return step instanceof Append(String key, String element)
-                && longest.getOrDefault(key, List.of()).contains(element);
+                && longestReadByKey.getOrDefault(key, List.of()).contains(element);
     }
 }

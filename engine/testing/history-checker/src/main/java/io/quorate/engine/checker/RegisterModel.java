@@ -79,7 +79,7 @@ public final class RegisterModel
         Set<String> observed = observedValues(history);
         List<Operation<Input, Output>> result = new ArrayList<>();
         for (Operation<Input, Output> operation : history) {
-            boolean matters =
+            boolean affectsResult =
                     operation.hasKnownOutcome()
                             || switch (operation.input()) {
                                 case Read read -> false;
@@ -88,7 +88,7 @@ public final class RegisterModel
                                 case CompareAndSwap(String expected, String value) ->
                                         value == null || observed.contains(value);
                             };
-            if (matters) {
+            if (affectsResult) {
                 result.add(operation);
             }
         }
@@ -111,9 +111,9 @@ public final class RegisterModel
                 }
             }
         }
-        int before;
+        int previousSize;
         do {
-            before = observed.size();
+            previousSize = observed.size();
             for (Operation<Input, Output> operation : history) {
                 if (!operation.hasKnownOutcome()
                         && operation.input()
@@ -122,7 +122,7 @@ public final class RegisterModel
                     observed.add(expected);
                 }
             }
-        } while (observed.size() > before);
+        } while (observed.size() > previousSize);
         return observed;
     }
 }

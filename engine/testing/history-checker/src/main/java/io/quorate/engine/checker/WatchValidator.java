@@ -75,7 +75,7 @@ public final class WatchValidator {
 
     private final TreeMap<Long, List<ExpectedEvent>> history = new TreeMap<>();
     private final Map<String, ExpectedEvent> latestByKey = new HashMap<>();
-    private long compacted = -1;
+    private long compactRevision = -1;
 
     private record ExpectedEvent(
             String key,
@@ -96,17 +96,18 @@ public final class WatchValidator {
     public void recordWrite(long revision, List<Change> changes) {
         List<ExpectedEvent> events = new ArrayList<>();
         for (Change change : changes) {
-            ExpectedEvent old = latestByKey.get(change.key);
-            ExpectedEvent live = old == null || old.isDelete() ? null : old;
+            ExpectedEvent previousEvent = latestByKey.get(change.key);
+            ExpectedEvent liveEvent =
+                    previousEvent == null || previousEvent.isDelete() ? null : previousEvent;
             boolean delete = change.value == null;
             ExpectedEvent event =
                     new ExpectedEvent(
                             change.key,
                             change.value,
                             revision,
-                            delete ? 0 : live != null ? live.createRevision : revision,
-                            delete ? 0 : live != null ? live.version + 1 : 1,
-                            live != null ? live.value : null);
+                            delete ? 0 : liveEvent != null ? liveEvent.createRevision : revision,
+                            delete ? 0 : liveEvent != null ? liveEvent.version + 1 : 1,
+                            liveEvent != null ? liveEvent.value : null);
             latestByKey.put(change.key, event);
             events.add(event);
         }
@@ -114,7 +115,7 @@ public final class WatchValidator {
     }
 
     public void recordCompaction(long revision) {
-        compacted = Math.max(compacted, revision);
+        compactRevision = Math.max(compactRevision, revision);
     }
 
     /**
@@ -125,56 +126,66 @@ public final class WatchValidator {
      */
     public List<String> check(List<Session> watches, long upTo) {
         List<String> violations = new ArrayList<>();
-        long next = watches.getFirst().request.startRevision;
+        long nextRevision = watches.getFirst().request.startRevision;
         for (Session watch : watches) {
-            if (watch.request.startRevision != next) {
+            if (watch.request.startRevision != nextRevision) {
                 violations.add(
-                        "resumed from " + watch.request.startRevision + " instead of " + next);
+                        "resumed from "
+                                + watch.request.startRevision
+                                + " instead of "
+                                + nextRevision);
             }
-            next = check(watch, violations);
+            nextRevision = check(watch, violations);
         }
-        if (next <= upTo) checkNoneMissing(watches.getLast().request, next, upTo, violations);
+        if (nextRevision <= upTo) {
+            checkNoneMissing(watches.getLast().request, nextRevision, upTo, violations);
+        }
         return violations;
     }
 
     /** Checks one watch and returns the revision to resume from. */
     private long check(Session watch, List<String> violations) {
-        long next = watch.request.startRevision;
+        long nextRevision = watch.request.startRevision;
         for (Response response : watch.responses) {
             switch (response) {
-                case Events message -> next = check(watch.request, message, next, violations);
+                case Events message ->
+                        nextRevision = check(watch.request, message, nextRevision, violations);
                 case Progress(long revision) -> {
-                    checkNoneMissing(watch.request, next, revision, violations);
+                    checkNoneMissing(watch.request, nextRevision, revision, violations);
                     if (revision < watch.request.startRevision) {
                         violations.add(
                                 "progress notification "
                                         + revision
                                         + " precedes the start revision");
                     }
-                    next = Math.max(next, revision + 1);
+                    nextRevision = Math.max(nextRevision, revision + 1);
                 }
                 case Compacted(long revision) -> {
-                    if (next >= revision || revision > compacted) {
+                    if (nextRevision >= revision || revision > compactRevision) {
                         violations.add(
                                 "unexpected compaction error for revision "
                                         + revision
                                         + " at revision "
-                                        + next);
+                                        + nextRevision);
                     }
-                    next = revision;
+                    nextRevision = revision;
                 }
             }
         }
-        return next;
+        return nextRevision;
     }
 
-    private long check(Request request, Events message, long next, List<String> violations) {
+    private long check(
+            Request request, Events message, long nextRevision, List<String> violations) {
         List<ObservedEvent> events = message.events;
         long first = events.getFirst().revision;
         long last = events.getLast().revision;
-        if (first < next) {
+        if (first < nextRevision) {
             violations.add(
-                    "duplicate or late event at revision " + first + ", expected at least " + next);
+                    "duplicate or late event at revision "
+                            + first
+                            + ", expected at least "
+                            + nextRevision);
         }
         if (message.headerRevision < last) {
             violations.add(
@@ -183,7 +194,7 @@ public final class WatchValidator {
                             + " is below event revision "
                             + last);
         }
-        List<ExpectedEvent> expected = expectedEvents(request, Math.min(first, next), last);
+        List<ExpectedEvent> expected = expectedEvents(request, Math.min(first, nextRevision), last);
         for (int i = 0; i < Math.max(expected.size(), events.size()); i++) {
             ObservedEvent actual = i < events.size() ? events.get(i) : null;
             ExpectedEvent expectedEvent = i < expected.size() ? expected.get(i) : null;
@@ -194,7 +205,7 @@ public final class WatchValidator {
                 break;
             }
         }
-        return Math.max(next, last + 1);
+        return Math.max(nextRevision, last + 1);
     }
 
     private boolean matches(Request request, ObservedEvent actual, ExpectedEvent expectedEvent) {
@@ -210,7 +221,7 @@ public final class WatchValidator {
     private boolean matchesPrevValue(
             Request request, ObservedEvent actual, ExpectedEvent expectedEvent) {
         if (!request.prevKv) return actual.prevValue == null;
-        if (actual.prevValue == null && expectedEvent.revision <= compacted) return true;
+        if (actual.prevValue == null && expectedEvent.revision <= compactRevision) return true;
         return Objects.equals(actual.prevValue, expectedEvent.prevValue);
     }
 

@@ -86,7 +86,7 @@ class LinearizabilityCheckerTest {
     @Tag("T20")
     void unknownWriteMayTakeEffectLateOrNever() {
         write("a", 1, 2);
-        unknownOutcome(new Write("b"), 3);
+        addWithUnknownOutcome(new Write("b"), 3);
         read("a", 4, 5);
         assertTrue(isLinearizable());
         read("b", 6, 7);
@@ -98,7 +98,7 @@ class LinearizabilityCheckerTest {
     @Test
     @Tag("T20")
     void unknownWriteTakesEffectAtMostOnce() {
-        unknownOutcome(new Write("b"), 1);
+        addWithUnknownOutcome(new Write("b"), 1);
         read("b", 2, 3);
         write("a", 4, 5);
         read("b", 6, 7);
@@ -107,8 +107,8 @@ class LinearizabilityCheckerTest {
 
     @Test
     void observedUnknownSwapRequiresItsExpectedValue() {
-        unknownOutcome(new Write("a"), 1);
-        unknownOutcome(new CompareAndSwap("a", "b"), 2);
+        addWithUnknownOutcome(new Write("a"), 1);
+        addWithUnknownOutcome(new CompareAndSwap("a", "b"), 2);
         read("b", 3, 4);
         assertTrue(isLinearizable());
         history.removeFirst();
@@ -128,8 +128,8 @@ class LinearizabilityCheckerTest {
     @Test
     void searchTerminatesWithManyUnknownOutcomes() {
         for (int i = 0; i < 300; i++) {
-            unknownOutcome(new Write("w" + i), i);
-            unknownOutcome(new Write(null), i);
+            addWithUnknownOutcome(new Write("w" + i), i);
+            addWithUnknownOutcome(new Write(null), i);
         }
         for (int i = 0; i < 300; i += 3) {
             read("w" + i, 1000 + 2 * i, 1001 + 2 * i);
@@ -172,7 +172,7 @@ class LinearizabilityCheckerTest {
                     default -> new Write(value);
                 };
         if (random.nextInt(4) == 0) {
-            unknownOutcome(input, callTime);
+            addWithUnknownOutcome(input, callTime);
             return;
         }
         boolean wrote =
@@ -187,11 +187,13 @@ class LinearizabilityCheckerTest {
             return true;
         }
         for (Operation<Input, Output> next : remaining) {
-            boolean late =
+            boolean violatesRealTimeOrder =
                     remaining.stream()
                             .anyMatch(o -> o.hasKnownOutcome() && o.returnTime() < next.callTime());
             Optional<String> after =
-                    late ? null : new RegisterModel().step(state, next.input(), next.output());
+                    violatesRealTimeOrder
+                            ? null
+                            : new RegisterModel().step(state, next.input(), next.output());
             if (after != null) {
                 List<Operation<Input, Output>> rest = new ArrayList<>(remaining);
                 rest.remove(next);
@@ -226,7 +228,7 @@ class LinearizabilityCheckerTest {
         history.add(new Operation<>(0, new Read(), Output.observed(value), callTime, returnTime));
     }
 
-    private void unknownOutcome(Input input, long callTime) {
+    private void addWithUnknownOutcome(Input input, long callTime) {
         history.add(new Operation<>(0, input, null, callTime, 0));
     }
 }

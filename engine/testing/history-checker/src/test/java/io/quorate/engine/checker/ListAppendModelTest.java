@@ -72,7 +72,7 @@ class ListAppendModelTest {
         assertFalse(isLinearizable());
     }
 
-    /** Trying all permutations of these appends would not terminate. */
+    /** The search would not finish in time if it tried all permutations of these appends. */
     @Test
     @Timeout(60)
     void readsDetermineOrderOfManyUnknownAppends() {
@@ -87,8 +87,8 @@ class ListAppendModelTest {
             addTxn(2L * seen + 2, 2L * seen + 3, List.of(new Read("x")), list);
         }
         assertTrue(isLinearizable());
-        List<String> stale = order.subList(0, 7);
-        addTxn(200, 201, List.of(new Read("x")), stale);
+        List<String> staleList = order.subList(0, 7);
+        addTxn(200, 201, List.of(new Read("x")), staleList);
         assertFalse(isLinearizable());
     }
 
@@ -113,21 +113,21 @@ class ListAppendModelTest {
         }
         Collections.shuffle(history, random);
         assertTrue(isLinearizable(), () -> "seed " + SEED);
-        int victim = random.nextInt(history.size());
-        while (history.get(victim).output().reads().getFirst().isEmpty()) {
-            victim = (victim + 1) % history.size();
+        int victimIndex = random.nextInt(history.size());
+        while (history.get(victimIndex).output().reads().getFirst().isEmpty()) {
+            victimIndex = (victimIndex + 1) % history.size();
         }
-        Operation<Txn, Output> good = history.get(victim);
-        List<String> shorter = new ArrayList<>(good.output().reads().getFirst());
-        shorter.removeFirst();
+        Operation<Txn, Output> validOperation = history.get(victimIndex);
+        List<String> truncatedList = new ArrayList<>(validOperation.output().reads().getFirst());
+        truncatedList.removeFirst();
         history.set(
-                victim,
+                victimIndex,
                 new Operation<>(
                         0,
-                        good.input(),
-                        new Output(List.of(shorter)),
-                        good.callTime(),
-                        good.returnTime()));
+                        validOperation.input(),
+                        new Output(List.of(truncatedList)),
+                        validOperation.callTime(),
+                        validOperation.returnTime()));
         assertFalse(isLinearizable(), () -> "seed " + SEED);
     }
 

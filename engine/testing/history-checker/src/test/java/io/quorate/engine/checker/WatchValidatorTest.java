@@ -32,7 +32,7 @@ class WatchValidatorTest {
     private final WatchValidator validator = new WatchValidator();
 
     @BeforeEach
-    void write() {
+    void recordWrites() {
         validator.recordWrite(2, List.of(new Change("a", "1")));
         validator.recordWrite(3, List.of(new Change("a", "2"), new Change("b", "2")));
         validator.recordWrite(4, List.of(new Change("a", null)));
@@ -100,12 +100,12 @@ class WatchValidatorTest {
 
     @Test
     void detectsWrongEventContent() {
-        ObservedEvent value = new ObservedEvent("a", "x", 2, 2, 1, null);
-        ObservedEvent created = new ObservedEvent("a", "3", 5, 2, 1, null);
+        ObservedEvent wrongValue = new ObservedEvent("a", "x", 2, 2, 1, null);
+        ObservedEvent wrongCreateRevision = new ObservedEvent("a", "3", 5, 2, 1, null);
         ObservedEvent wrongPrevValue = new ObservedEvent("a", null, 4, 0, 0, "1");
         ObservedEvent missingPrevValue = new ObservedEvent("a", null, 4, 0, 0, null);
-        assertInvalid(message(value), message(A3, B3), message(A4), message(A5));
-        assertInvalid(message(A2), message(A3, B3), message(A4), message(created));
+        assertInvalid(message(wrongValue), message(A3, B3), message(A4), message(A5));
+        assertInvalid(message(A2), message(A3, B3), message(A4), message(wrongCreateRevision));
         assertInvalid(message(A2), message(A3, B3), message(wrongPrevValue), message(A5));
         assertInvalid(message(A2), message(A3, B3), message(missingPrevValue), message(A5));
         assertInvalid(new Events(1, List.of(A2)), message(A3, B3), message(A4), message(A5));
@@ -114,15 +114,16 @@ class WatchValidatorTest {
     @Test
     void compactedWatchMayResumeAtCompactRevision() {
         validator.recordCompaction(4);
-        Request resumed = new Request(key -> true, 4, true, true, true);
-        List<Session> both =
+        Request resumedRequest = new Request(key -> true, 4, true, true, true);
+        List<Session> sessions =
                 new ArrayList<>(
                         List.of(
                                 new Session(ALL, List.of(message(A2), new Compacted(4))),
-                                new Session(resumed, List.of(message(A4), message(A5)))));
-        assertEquals(List.of(), validator.check(both, 5));
-        both.set(1, new Session(new Request(k -> true, 5, true, true, true), List.of(message(A5))));
-        assertFalse(validator.check(both, 5).isEmpty());
+                                new Session(resumedRequest, List.of(message(A4), message(A5)))));
+        assertEquals(List.of(), validator.check(sessions, 5));
+        sessions.set(
+                1, new Session(new Request(k -> true, 5, true, true, true), List.of(message(A5))));
+        assertFalse(validator.check(sessions, 5).isEmpty());
     }
 
     @Test
@@ -134,11 +135,11 @@ class WatchValidatorTest {
 
     @Test
     void detectsGapOnResume() {
-        Request resumed = new Request(key -> true, 4, true, true, true);
+        Request resumedRequest = new Request(key -> true, 4, true, true, true);
         List<Session> watches =
                 List.of(
                         new Session(ALL, List.of(message(A2))),
-                        new Session(resumed, List.of(message(A4), message(A5))));
+                        new Session(resumedRequest, List.of(message(A4), message(A5))));
         assertFalse(validator.check(watches, 5).isEmpty());
     }
 }

@@ -23,14 +23,14 @@ import java.util.logging.Logger;
 class CrashPointTest {
     private static final int MIN_SEEDS = Integer.getInteger("simulator.membershipSeeds", 25);
     private static final int MAX_SEEDS = Math.max(MIN_SEEDS, 5_000);
-    private static final long FIRST = Long.getLong("simulator.seed", 1);
+    private static final long FIRST_SEED = Long.getLong("simulator.seed", 1);
     private static final long EVENTS = Long.getLong("simulator.events", 20_000);
 
     // Keep a strong reference, or the logger and its level could be garbage-collected.
     private static final Logger LOGGER = Logger.getLogger("io.quorate");
 
     @BeforeAll
-    static void silence() {
+    static void disableLogging() {
         LOGGER.setLevel(Level.OFF);
     }
 
@@ -38,7 +38,7 @@ class CrashPointTest {
     void invariantsHoldAfterACrashAtEveryPoint() {
         Map<CrashPoint, Integer> crashes = new HashMap<>();
         int seeds = 0;
-        for (long seed = FIRST; seed < FIRST + MAX_SEEDS; seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + MAX_SEEDS; seed++) {
             // Beyond the minimum, run only the seeds that target a point not reached yet.
             if (seeds >= MIN_SEEDS && crashes.containsKey(CrashInjector.target(seed))) continue;
             seeds++;
@@ -54,20 +54,20 @@ class CrashPointTest {
         System.out.printf(
                 "crash points: %d seeds from %d, %,d crashes at %d points%n",
                 seeds,
-                FIRST,
+                FIRST_SEED,
                 crashes.values().stream().mapToInt(count -> count).sum(),
                 crashes.size());
-        assertEquals(List.of(), missing(crashes), "crash points that no seed has reached");
+        assertEquals(List.of(), unreachedPoints(crashes), "crash points that no seed has reached");
     }
 
     @Test
     void sameSeedGivesTheSameRun() {
         assertEquals(
-                Simulation.run(Scenario.MEMBERSHIP, FIRST, EVENTS),
-                Simulation.run(Scenario.MEMBERSHIP, FIRST, EVENTS));
+                Simulation.run(Scenario.MEMBERSHIP, FIRST_SEED, EVENTS),
+                Simulation.run(Scenario.MEMBERSHIP, FIRST_SEED, EVENTS));
     }
 
-    private static List<CrashPoint> missing(Map<CrashPoint, Integer> crashes) {
+    private static List<CrashPoint> unreachedPoints(Map<CrashPoint, Integer> crashes) {
         return CrashPoint.all().stream().filter(point -> !crashes.containsKey(point)).toList();
     }
 }

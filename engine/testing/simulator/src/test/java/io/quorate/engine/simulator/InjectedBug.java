@@ -34,12 +34,12 @@ enum InjectedBug {
     READ_CONFIRMED_BY_AN_OLD_ROUND(
             "raft/src/main/java/io/quorate/engine/raft/ReadOnly.java",
             """
-                    if (round.length != Long.BYTES) return;
+                    if (context.length != Long.BYTES) return;
                     // A response cannot acknowledge reads that were never requested.
-                    long number = Math.min((long) LONG.get(round, 0), confirmed + pending.size());
+                    long number = Math.min((long) LONG.get(context, 0), confirmedCount + pendingReads.size());
             """,
             """
-                    long number = confirmed + pending.size();
+                    long number = confirmedCount + pendingReads.size();
             """),
     READ_BEFORE_OWN_TERM_COMMITTED(
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
@@ -141,12 +141,12 @@ enum InjectedBug {
     INTERRUPTED_JOIN_CHECKED_AGAIN(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/FirstStartValidator.java",
-            "if (stored.isPresent()) return resume(",
+            "if (logIdentity.isPresent()) return resume(",
             "if (false) return resume("),
     INTERRUPTED_BOOTSTRAP_CHECKED_AGAIN(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/FirstStartValidator.java",
-            "if (stored.isPresent()) return;",
+            "if (logIdentity.isPresent()) return;",
             ""),
     STORED_COMMIT_INDEX_TRUSTED(
             Scenario.MEMBERSHIP,

@@ -25,7 +25,7 @@ import java.util.logging.Logger;
  */
 class InjectedBugTest {
     private static final int SEEDS = Integer.getInteger("simulator.bugSeeds", 0);
-    private static final List<String> ONLY =
+    private static final List<String> SELECTED_BUGS =
             Arrays.stream(System.getProperty("simulator.bugs", "").split(","))
                     .filter(name -> !name.isEmpty())
                     .toList();
@@ -37,53 +37,58 @@ class InjectedBugTest {
     }
 
     /** Bugs that are detected within a few seeds, and therefore run in every build. */
-    private static final Set<InjectedBug> QUICK =
+    private static final Set<InjectedBug> QUICKLY_DETECTED_BUGS =
             EnumSet.of(
                     InjectedBug.ACK_BEFORE_FSYNC,
                     InjectedBug.READ_BEFORE_APPLY,
                     InjectedBug.JOINER_REJECTS_ITS_EARLIER_STATE,
                     InjectedBug.LOG_COMPACTED_BEFORE_STATE_IS_DURABLE);
 
-    private static final int SEEDS_UNTIL_FOUND = 2_000;
+    private static final int MAX_SEEDS = 2_000;
     private static final long EVENTS = Long.getLong("simulator.events", 20_000);
 
-    @TempDir private Path scratch;
+    @TempDir private Path tempDir;
 
     @ParameterizedTest
     @EnumSource
     void simulatorDetectsBug(InjectedBug bug) throws IOException {
         boolean selected =
-                ONLY.contains(bug.name()) || ONLY.isEmpty() && (SEEDS > 0 || QUICK.contains(bug));
+                SELECTED_BUGS.contains(bug.name())
+                        || SELECTED_BUGS.isEmpty()
+                                && (SEEDS > 0 || QUICKLY_DETECTED_BUGS.contains(bug));
         assumeTrue(selected, "slow; run it with -Dsimulator.bugs=" + bug);
-        Mutant mutant = bug.inject(scratch);
+        Mutant mutant = bug.inject(tempDir);
         if (SEEDS > 0) {
-            count(bug, mutant);
+            printDetectionRate(bug, mutant);
             return;
         }
-        Optional<String> found = Optional.empty();
-        for (long seed = 1; seed <= SEEDS_UNTIL_FOUND && found.isEmpty(); seed++) {
-            found = mutant.run(seed, EVENTS);
+        Optional<String> violation = Optional.empty();
+        for (long seed = 1; seed <= MAX_SEEDS && violation.isEmpty(); seed++) {
+            violation = mutant.run(seed, EVENTS);
         }
-        assertFalse(found.isEmpty(), "no seed detected " + bug);
+        assertFalse(violation.isEmpty(), "no seed detected " + bug);
     }
 
-    private static void count(InjectedBug bug, Mutant mutant) {
-        Map<String, Integer> kinds = new TreeMap<>();
+    private static void printDetectionRate(InjectedBug bug, Mutant mutant) {
+        Map<String, Integer> countByViolation = new TreeMap<>();
         int total = 0;
-        long first = 0;
+        long firstDetectingSeed = 0;
         for (long seed = 1; seed <= SEEDS; seed++) {
-            Optional<String> found = mutant.run(seed, EVENTS);
-            if (found.isPresent()) {
+            Optional<String> violation = mutant.run(seed, EVENTS);
+            if (violation.isPresent()) {
                 total++;
-                first = first == 0 ? seed : first;
-                kinds.merge(
-                        found.get()
+                firstDetectingSeed = firstDetectingSeed == 0 ? seed : firstDetectingSeed;
+                countByViolation.merge(
+                        violation
+                                .get()
                                 .replaceAll(
                                         "[\\s\\S]*?failed: |[:\\n][\\s\\S]*| [0-9a-f]*[0-9].*", ""),
                         1,
                         Integer::sum);
             }
         }
-        System.out.printf("%s: %d of %d seeds, first %d: %s%n", bug, total, SEEDS, first, kinds);
+        System.out.printf(
+                "%s: %d of %d seeds, first %d: %s%n",
+                bug, total, SEEDS, firstDetectingSeed, countByViolation);
     }
 }

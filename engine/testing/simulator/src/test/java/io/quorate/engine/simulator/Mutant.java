@@ -20,12 +20,12 @@ import java.util.stream.Stream;
 /**
  * The engine with one injected bug. A source file is edited and compiled, and all engine classes
  * are loaded in a separate class loader together with the result. Production code therefore needs
- * no fault hooks, and the test fails if the mutated code changes.
+ * no fault hooks. The test fails if the text to be replaced no longer occurs in the source.
  */
 final class Mutant {
-    private static final Path ENGINE = Path.of("../..");
+    private static final Path ENGINE_DIRECTORY = Path.of("../..");
 
-    private final Method run;
+    private final Method runMethod;
     private final Object scenario;
 
     /**
@@ -36,8 +36,8 @@ final class Mutant {
      * @param mutated the replacement
      */
     record Edit(String source, String original, String mutated) {
-        private String text() throws IOException {
-            String text = Files.readString(ENGINE.resolve(source));
+        private String mutatedSource() throws IOException {
+            String text = Files.readString(ENGINE_DIRECTORY.resolve(source));
             int offset = text.indexOf(original);
             if (offset < 0 || text.indexOf(original, offset + 1) >= 0) {
                 throw new AssertionError(
@@ -48,26 +48,26 @@ final class Mutant {
         }
     }
 
-    Mutant(List<Edit> edits, Scenario scenario, Path scratch) throws IOException {
+    Mutant(List<Edit> edits, Scenario scenario, Path tempDir) throws IOException {
         for (Edit edit : edits) {
-            compile(edit.source, edit.text(), scratch);
+            compile(edit.source, edit.mutatedSource(), tempDir);
         }
         try {
-            Loader loader = new Loader(scratch.resolve("classes"));
-            Class<?> scenarios = loader.loadClass(Scenario.class.getName());
-            this.scenario = scenarios.getField(scenario.name()).get(null);
-            run =
+            MutantClassLoader loader = new MutantClassLoader(tempDir.resolve("classes"));
+            Class<?> scenarioClass = loader.loadClass(Scenario.class.getName());
+            this.scenario = scenarioClass.getField(scenario.name()).get(null);
+            runMethod =
                     loader.loadClass(Simulation.class.getName())
-                            .getMethod("run", scenarios, long.class, long.class);
+                            .getMethod("run", scenarioClass, long.class, long.class);
         } catch (ReflectiveOperationException e) {
             throw new AssertionError(e);
         }
     }
 
-    private static void compile(String source, String text, Path scratch) throws IOException {
-        Path file = scratch.resolve(Path.of(source).getFileName());
+    private static void compile(String source, String text, Path tempDir) throws IOException {
+        Path file = tempDir.resolve(Path.of(source).getFileName());
         Files.writeString(file, text);
-        String path =
+        String classPath =
                 Stream.of("java.class.path", "jdk.module.path")
                         .map(System::getProperty)
                         .filter(value -> value != null && !value.isEmpty())
@@ -83,9 +83,9 @@ final class Mutant {
                                 "-proc:none",
                                 "-nowarn",
                                 "-cp",
-                                path,
+                                classPath,
                                 "-d",
-                                scratch.resolve("classes").toString(),
+                                tempDir.resolve("classes").toString(),
                                 file.toString());
         if (status != 0) {
             throw new AssertionError("the mutated source does not compile");
@@ -95,7 +95,7 @@ final class Mutant {
     /** Runs one seed and returns the violation, or empty if there is none. */
     Optional<String> run(long seed, long events) {
         try {
-            run.invoke(null, scenario, seed, events);
+            runMethod.invoke(null, scenario, seed, events);
             return Optional.empty();
         } catch (InvocationTargetException e) {
             return Optional.of(String.valueOf(e.getCause().getMessage()));
@@ -105,10 +105,10 @@ final class Mutant {
     }
 
     /** Loads its own copy of all engine classes, preferring the mutated ones. */
-    private static final class Loader extends ClassLoader {
+    private static final class MutantClassLoader extends ClassLoader {
         private final Path mutatedClasses;
 
-        private Loader(Path mutatedClasses) {
+        private MutantClassLoader(Path mutatedClasses) {
             super(Mutant.class.getClassLoader());
             this.mutatedClasses = mutatedClasses;
         }
@@ -123,12 +123,12 @@ final class Mutant {
                 if (!name.startsWith("io.quorate.")) {
                     return super.loadClass(name, resolve);
                 }
-                byte[] bytes = bytes(name.replace('.', '/') + ".class", name);
+                byte[] bytes = readClassBytes(name.replace('.', '/') + ".class", name);
                 return defineClass(name, bytes, 0, bytes.length);
             }
         }
 
-        private byte[] bytes(String file, String name) throws ClassNotFoundException {
+        private byte[] readClassBytes(String file, String name) throws ClassNotFoundException {
             try {
                 Path mutatedClass = mutatedClasses.resolve(file);
                 if (Files.exists(mutatedClass)) {

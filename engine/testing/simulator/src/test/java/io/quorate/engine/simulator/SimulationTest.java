@@ -20,7 +20,7 @@ import java.util.logging.Logger;
  */
 class SimulationTest {
     private static final int SEEDS = Integer.getInteger("simulator.seeds", 25);
-    private static final long FIRST =
+    private static final long FIRST_SEED =
             Long.getLong("simulator.seed", new Random().nextLong() >>> 16);
     private static final long EVENTS = Long.getLong("simulator.events", 20_000);
 
@@ -28,7 +28,7 @@ class SimulationTest {
     private static final Logger LOGGER = Logger.getLogger("io.quorate");
 
     @BeforeAll
-    static void silence() {
+    static void disableLogging() {
         LOGGER.setLevel(Level.OFF);
     }
 
@@ -46,15 +46,15 @@ class SimulationTest {
         long events = 0;
         long completed = 0;
         long rejected = 0;
-        long changes = 0;
+        long authChanges = 0;
         long start = System.nanoTime();
-        for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             try {
                 SimulationResult result = Simulation.run(seed, EVENTS);
                 events += result.events();
                 completed += result.completed();
                 rejected += result.rejected();
-                changes += result.authChanges();
+                authChanges += result.authChanges();
             } catch (AssertionError e) {
                 throw new AssertionError(
                         "seed %d, %d events: %s".formatted(seed, EVENTS, e.getMessage()), e);
@@ -64,17 +64,24 @@ class SimulationTest {
         System.out.printf(
                 "simulator: seeds %d..%d, %,d events, %,d completed and %,d rejected operations,"
                         + " %,d auth changes, %,.0f events per minute%n",
-                FIRST, FIRST + SEEDS - 1, events, completed, rejected, changes, events / minutes);
+                FIRST_SEED,
+                FIRST_SEED + SEEDS - 1,
+                events,
+                completed,
+                rejected,
+                authChanges,
+                events / minutes);
         assertTrue(events >= SEEDS * EVENTS);
         assertTrue(completed > 0, "no client operation completed");
         // A single run may have no users, or no rejected operation.
-        assertTrue(SEEDS < 10 || rejected > 0 && changes > 0, "the auth workload had no effect");
+        assertTrue(
+                SEEDS < 10 || rejected > 0 && authChanges > 0, "the auth workload had no effect");
     }
 
     @Test
     void sameSeedGivesSameResult() {
-        SimulationResult first = Simulation.run(FIRST, EVENTS);
-        assertEquals(first, Simulation.run(FIRST, EVENTS));
-        assertNotEquals(first.digest(), Simulation.run(FIRST + 1, EVENTS).digest());
+        SimulationResult first = Simulation.run(FIRST_SEED, EVENTS);
+        assertEquals(first, Simulation.run(FIRST_SEED, EVENTS));
+        assertNotEquals(first.digest(), Simulation.run(FIRST_SEED + 1, EVENTS).digest());
     }
 }

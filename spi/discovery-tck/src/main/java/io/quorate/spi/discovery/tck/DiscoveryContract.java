@@ -40,7 +40,7 @@ public abstract class DiscoveryContract {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /**
-     * Long enough for a premature result to appear. A correct result that takes longer is awaited
+     * How long to wait for a premature result. A correct result that takes longer is awaited
      * separately.
      */
     private static final Duration SHORT_WAIT = Duration.ofMillis(300);
@@ -114,20 +114,21 @@ public abstract class DiscoveryContract {
     @Test
     final void earlyMemberNeverGetsPartialCluster() throws Exception {
         Map<String, String> settings = prepareCluster(members());
-        CompletableFuture<InitialCluster> early = discoverAsync("a", settings);
+        CompletableFuture<InitialCluster> earlyResult = discoverAsync("a", settings);
         try {
-            assertComplete("a", members(), early.get(SHORT_WAIT.toMillis(), TimeUnit.MILLISECONDS));
+            assertComplete(
+                    "a", members(), earlyResult.get(SHORT_WAIT.toMillis(), TimeUnit.MILLISECONDS));
         } catch (TimeoutException waiting) {
-            assertFalse(early.isDone());
+            assertFalse(earlyResult.isDone());
         }
         Map<String, InitialCluster> results = discoverAll(members(), settings);
-        assertEquals(results.get("a"), early.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+        assertEquals(results.get("a"), earlyResult.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
     }
 
     @Test
     final void interruptAbortsDiscovery() throws Exception {
         Map<String, String> settings = prepareCluster(members());
-        AtomicReference<Throwable> unexpected = new AtomicReference<>();
+        AtomicReference<Throwable> unexpectedFailure = new AtomicReference<>();
         Thread thread =
                 Thread.ofPlatform()
                         .daemon()
@@ -137,14 +138,14 @@ public abstract class DiscoveryContract {
                             } catch (DiscoveryException expected) {
                                 // Expected.
                             } catch (Throwable e) {
-                                unexpected.set(e);
+                                unexpectedFailure.set(e);
                             }
                         });
         thread.start();
         thread.join(SHORT_WAIT);
         thread.interrupt();
         assertTrue(thread.join(TIMEOUT), "discovery still blocks after an interrupt");
-        assertNull(unexpected.get(), "an interrupt must cause a DiscoveryException");
+        assertNull(unexpectedFailure.get(), "an interrupt must cause a DiscoveryException");
     }
 
     @Test

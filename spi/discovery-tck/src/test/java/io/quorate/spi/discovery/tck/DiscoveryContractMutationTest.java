@@ -186,7 +186,7 @@ class DiscoveryContractMutationTest {
     /**
      * The name does not end in {@code Test}, so that the build does not run this class directly.
      */
-    static final class DefectivePluginContract extends HeapRegistryTest {
+    static final class DefectivePluginContract extends InMemoryDiscoveryProviderTest {
         @Override
         protected DiscoveryProvider provider() {
             return activeDefect.plugin();

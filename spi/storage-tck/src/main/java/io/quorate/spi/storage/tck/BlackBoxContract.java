@@ -97,7 +97,7 @@ public abstract class BlackBoxContract {
         StateModel expected = new StateModel(position, model.keyspaces());
         store.close();
         TreeMap<String, byte[]> image = capture(storeDirectory);
-        AtomicInteger detected = new AtomicInteger();
+        AtomicInteger detectedCount = new AtomicInteger();
         Seeds.forEachSeed(
                 TRIALS,
                 seed -> {
@@ -111,11 +111,11 @@ public abstract class BlackBoxContract {
                             reopened.close();
                         }
                     } catch (StorageException.CorruptionException e) {
-                        detected.incrementAndGet();
+                        detectedCount.incrementAndGet();
                     }
                     delete(path);
                 });
-        assertTrue(detected.get() > 0, "no corruption was detected");
+        assertTrue(detectedCount.get() > 0, "no corruption was detected");
     }
 
     @Test
@@ -133,7 +133,7 @@ public abstract class BlackBoxContract {
         LogModel model = LogModel.of(log);
         log.close();
         TreeMap<String, byte[]> image = capture(storeDirectory);
-        AtomicInteger lastBatchLost = new AtomicInteger();
+        AtomicInteger lastBatchLostCount = new AtomicInteger();
         Seeds.forEachSeed(
                 TRIALS,
                 seed -> {
@@ -143,7 +143,7 @@ public abstract class BlackBoxContract {
                         try {
                             // Corruption of the last synced batch is indistinguishable from a torn
                             // write.
-                            if (reopened.lastIndex() == 99) lastBatchLost.incrementAndGet();
+                            if (reopened.lastIndex() == 99) lastBatchLostCount.incrementAndGet();
                             else assertEquals("", model.difference(reopened));
                         } finally {
                             reopened.close();
@@ -154,8 +154,8 @@ public abstract class BlackBoxContract {
                     delete(path);
                 });
         assertTrue(
-                lastBatchLost.get() <= Seeds.scaled(TRIALS) / 8,
-                lastBatchLost + " trials lost the last batch");
+                lastBatchLostCount.get() <= Seeds.scaled(TRIALS) / 8,
+                lastBatchLostCount + " trials lost the last batch");
     }
 
     // ---- power loss ----
@@ -166,33 +166,34 @@ public abstract class BlackBoxContract {
      */
     private static TreeMap<String, byte[]> mixImages(
             TreeMap<String, byte[]> before, TreeMap<String, byte[]> after, Random random) {
-        TreeMap<String, byte[]> mix = new TreeMap<>();
-        TreeMap<String, byte[]> all = new TreeMap<>(before);
-        all.putAll(after);
-        for (String name : all.keySet()) {
-            byte[] old = before.get(name);
-            byte[] updated = after.get(name);
-            if (old == null && random.nextBoolean()) continue;
-            if (updated == null && random.nextBoolean()) continue;
-            mix.put(
+        TreeMap<String, byte[]> mixed = new TreeMap<>();
+        TreeMap<String, byte[]> allFiles = new TreeMap<>(before);
+        allFiles.putAll(after);
+        for (String name : allFiles.keySet()) {
+            byte[] oldBytes = before.get(name);
+            byte[] newBytes = after.get(name);
+            if (oldBytes == null && random.nextBoolean()) continue;
+            if (newBytes == null && random.nextBoolean()) continue;
+            mixed.put(
                     name,
                     mixBlocks(
-                            old == null ? new byte[0] : old,
-                            updated == null ? Objects.requireNonNull(old) : updated,
+                            oldBytes == null ? new byte[0] : oldBytes,
+                            newBytes == null ? Objects.requireNonNull(oldBytes) : newBytes,
                             random));
         }
-        return mix;
+        return mixed;
     }
 
-    private static byte[] mixBlocks(byte[] old, byte[] updated, Random random) {
-        byte[] mix = Arrays.copyOf(old, random.nextBoolean() ? updated.length : old.length);
-        for (int offset = 0; offset < mix.length; offset += BLOCK_BYTES) {
-            int count = Math.min(BLOCK_BYTES, Math.min(mix.length, updated.length) - offset);
+    private static byte[] mixBlocks(byte[] oldBytes, byte[] newBytes, Random random) {
+        byte[] mixed =
+                Arrays.copyOf(oldBytes, random.nextBoolean() ? newBytes.length : oldBytes.length);
+        for (int offset = 0; offset < mixed.length; offset += BLOCK_BYTES) {
+            int count = Math.min(BLOCK_BYTES, Math.min(mixed.length, newBytes.length) - offset);
             if (count > 0 && random.nextBoolean()) {
-                System.arraycopy(updated, offset, mix, offset, count);
+                System.arraycopy(newBytes, offset, mixed, offset, count);
             }
         }
-        return mix;
+        return mixed;
     }
 
     /** For example, Xodus with its default file I/O fails this test by returning zeros. */

@@ -73,8 +73,12 @@ public abstract class CompositionContract {
     @Tag("T1")
     @Tag("T2")
     void logAndStateAreConsistentAfterEveryRestart(
-            String logName, String stateName, StorageProvider log, StorageProvider state) {
-        boolean durable = log.capabilities().durable() && state.capabilities().durable();
+            String logName,
+            String stateName,
+            StorageProvider logProvider,
+            StorageProvider stateProvider) {
+        boolean durable =
+                logProvider.capabilities().durable() && stateProvider.capabilities().durable();
         Seeds.forEachSeed(
                 12,
                 seed -> {
@@ -86,21 +90,26 @@ public abstract class CompositionContract {
                     for (int incarnation = 0;
                             incarnation < (durable ? RESTARTS : 1);
                             incarnation++) {
-                        int operations = durable ? random.nextInt(400) : Integer.MAX_VALUE;
-                        logDisk.powerOffAfter(operations);
+                        int operationsUntilPowerLoss =
+                                durable ? random.nextInt(400) : Integer.MAX_VALUE;
+                        logDisk.powerOffAfter(operationsUntilPowerLoss);
                         stateDisk.powerOffAfter(durable ? random.nextInt(400) : Integer.MAX_VALUE);
-                        runUntilPowerLoss(log, logDisk, state, stateDisk, oracle, random);
+                        runUntilPowerLoss(
+                                logProvider, logDisk, stateProvider, stateDisk, oracle, random);
                         logDisk = logDisk.crash(random);
                         stateDisk = stateDisk.crash(random);
                     }
-                    if (durable) runUntilPowerLoss(log, logDisk, state, stateDisk, oracle, random);
+                    if (durable) {
+                        runUntilPowerLoss(
+                                logProvider, logDisk, stateProvider, stateDisk, oracle, random);
+                    }
                 });
     }
 
     /** Records all appended entries and the highest acknowledged index. */
     private static final class Oracle {
         private final TreeMap<Long, byte[]> entries = new TreeMap<>();
-        private long acknowledged;
+        private long acknowledgedIndex;
         private long snapshotIndex; // of the latest install, which may be incomplete
 
         /** Returns the state that results from applying the entries up to {@code index}. */
@@ -191,15 +200,15 @@ public abstract class CompositionContract {
             assertEquals(oracle.snapshotIndex, applied, "I3: the state is ahead of the log");
             log.reset(applied, 1);
         }
-        oracle.acknowledged = Math.max(oracle.acknowledged, log.baseIndex());
+        oracle.acknowledgedIndex = Math.max(oracle.acknowledgedIndex, log.baseIndex());
         assertTrue(
-                log.lastIndex() >= oracle.acknowledged,
-                "I1: the log ends at " + log.lastIndex() + ", not " + oracle.acknowledged);
+                log.lastIndex() >= oracle.acknowledgedIndex,
+                "I1: the log ends at " + log.lastIndex() + ", not " + oracle.acknowledgedIndex);
         oracle.entries.tailMap(log.lastIndex(), false).clear();
         for (LogEntry entry : log.read(log.baseIndex() + 1, log.lastIndex() + 1, Long.MAX_VALUE)) {
             assertArrayEquals(oracle.entries.get(entry.index()), entry.data());
         }
-        oracle.acknowledged = log.lastIndex();
+        oracle.acknowledgedIndex = log.lastIndex();
         apply(log, state, log.lastIndex(), Durability.LAZY);
         assertStateMatches(state, oracle);
     }
@@ -209,11 +218,12 @@ public abstract class CompositionContract {
         if (roll < 55) append(log, oracle, random);
         else if (roll < 80) apply(log, state, log.durableIndex(), Durability.LAZY);
         else if (roll < 90) {
-            CompletableFuture<Void> synced = apply(log, state, log.durableIndex(), Durability.SYNC);
-            if (random.nextBoolean()) awaitUnwrapped(synced);
+            CompletableFuture<Void> syncFuture =
+                    apply(log, state, log.durableIndex(), Durability.SYNC);
+            if (random.nextBoolean()) awaitUnwrapped(syncFuture);
         } else if (roll < 97) {
             log.compact(Math.min(state.durableApplied().index(), durableIndex(log)));
-        } else install(log, state, oracle, random);
+        } else installSnapshot(log, state, oracle, random);
     }
 
     private static long durableIndex(RaftLog log) {
@@ -234,7 +244,7 @@ public abstract class CompositionContract {
         CompletableFuture<Void> future = log.append(entries, hardState);
         if (random.nextBoolean()) {
             awaitUnwrapped(future);
-            oracle.acknowledged = index;
+            oracle.acknowledgedIndex = index;
         }
     }
 
@@ -264,18 +274,19 @@ public abstract class CompositionContract {
     /**
      * Installs a snapshot that is ahead of the log, so the entries in between are never appended.
      */
-    private static void install(RaftLog log, StateStore state, Oracle oracle, Random random) {
+    private static void installSnapshot(
+            RaftLog log, StateStore state, Oracle oracle, Random random) {
         long snapshotIndex = log.lastIndex() + 1 + random.nextInt(5);
         for (long i = log.lastIndex() + 1; i <= snapshotIndex; i++) {
             oracle.entries.put(i, Oracle.randomPayload(random));
         }
         oracle.snapshotIndex = snapshotIndex;
-        try (SnapshotInstaller install = state.beginInstall(new LogPosition(snapshotIndex, 1))) {
-            oracle.stateAt(snapshotIndex).forEach((key, value) -> install.put(KEYS, key, value));
-            install.commit();
+        try (SnapshotInstaller installer = state.beginInstall(new LogPosition(snapshotIndex, 1))) {
+            oracle.stateAt(snapshotIndex).forEach((key, value) -> installer.put(KEYS, key, value));
+            installer.commit();
         }
         log.reset(snapshotIndex, 1);
-        oracle.acknowledged = snapshotIndex;
+        oracle.acknowledgedIndex = snapshotIndex;
     }
 
     private static void assertStateMatches(StateStore state, Oracle oracle) {

@@ -56,7 +56,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
             states.add(start);
         }
 
-        int acknowledged() {
+        int lastAcknowledgedStep() {
             int last = 0;
             for (int i = 0; i < futures.size(); i++) if (succeeded(futures.get(i))) last = i + 1;
             return last;
@@ -76,10 +76,10 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     LogHistory history = null;
                     LogModel expected = null;
                     for (int incarnation = 0; incarnation < 4; incarnation++) {
-                        LogHistory latest = runLogUntilPowerLoss(disk, random, expected);
+                        LogHistory latestHistory = runLogUntilPowerLoss(disk, random, expected);
                         // Unsynced data that survived a kill counts as durable only after the log
                         // has been reopened.
-                        if (latest != null) history = latest;
+                        if (latestHistory != null) history = latestHistory;
                         disk = random.nextInt(4) == 0 ? disk.afterKill() : disk.crash(random);
                         if (history != null) expected = assertRecovers(disk, history, random);
                     }
@@ -108,7 +108,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
             if (expected != null) assertEquals("", expected.difference(log));
             history = new LogHistory(model);
             for (int step = 0; step < 200 && !disk.isPoweredOff(); step++) {
-                logStep(log, history, random);
+                runRandomLogStep(log, history, random);
             }
         } catch (StorageException e) {
             assertTrue(disk.isPoweredOff(), "failed without a power loss: " + e);
@@ -119,7 +119,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         return history;
     }
 
-    private static void logStep(RaftLog log, LogHistory history, Random random) {
+    private static void runRandomLogStep(RaftLog log, LogHistory history, Random random) {
         LogModel before = history.states.getLast();
         List<CompletableFuture<Void>> futures = new ArrayList<>();
         LogModel after = before.randomStep(random, log, history.states::add, futures::add);
@@ -142,16 +142,16 @@ public abstract class FaultContract extends SimulatedDiskContract {
      * one, and returns its content.
      */
     private LogModel assertRecovers(SimulatedDisk disk, LogHistory history, Random random) {
-        SimulatedDisk probe = disk.copy();
+        SimulatedDisk diskCopy = disk.copy();
         RaftLog log;
         try {
-            log = openLog(probe);
+            log = openLog(diskCopy);
         } catch (StorageException e) {
             throw new AssertionError("cannot open after a power loss", e);
         }
         try {
             String difference = "";
-            for (int i = history.states.size() - 1; i >= history.acknowledged(); i--) {
+            for (int i = history.states.size() - 1; i >= history.lastAcknowledgedStep(); i--) {
                 LogModel state = history.states.get(i);
                 // A later compaction may or may not have taken effect.
                 LogModel compacted = state.compact(history.states.getLast().compactedIndex());
@@ -162,7 +162,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
             }
             throw new AssertionError(
                     "the recovered log matches no state in ["
-                            + history.acknowledged()
+                            + history.lastAcknowledgedStep()
                             + ", "
                             + (history.states.size() - 1)
                             + "]: "
@@ -185,8 +185,8 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     StateHistory history = null;
                     StateModel start = null;
                     for (int incarnation = 0; incarnation < 4; incarnation++) {
-                        StateHistory latest = runStateUntilPowerLoss(disk, random, start);
-                        if (latest != null) history = latest;
+                        StateHistory latestHistory = runStateUntilPowerLoss(disk, random, start);
+                        if (latestHistory != null) history = latestHistory;
                         disk = random.nextInt(4) == 0 ? disk.afterKill() : disk.crash(random);
                         if (history != null) start = assertRecovers(disk, history);
                     }
@@ -195,11 +195,11 @@ public abstract class FaultContract extends SimulatedDiskContract {
 
     private static final class StateHistory {
         final List<StateModel> commits = new ArrayList<>();
-        final Map<Integer, CompletableFuture<Void>> synced = new java.util.TreeMap<>();
+        final Map<Integer, CompletableFuture<Void>> syncFutures = new java.util.TreeMap<>();
 
-        int durable() {
+        int lastDurableCommit() {
             int last = 0;
-            for (var sync : synced.entrySet()) {
+            for (var sync : syncFutures.entrySet()) {
                 if (succeeded(sync.getValue())) last = sync.getKey();
             }
             return last;
@@ -234,7 +234,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         } catch (StorageException e) {
             assertTrue(disk.isPoweredOff(), "failed without a power loss: " + e);
         } finally {
-            history.synced.values().forEach(SimulatedDiskContract::awaitCompletion);
+            history.syncFutures.values().forEach(SimulatedDiskContract::awaitCompletion);
             closeIgnoringFailure(store);
         }
         return history.commits.isEmpty() ? null : history;
@@ -242,7 +242,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
 
     private static void recordSync(
             StateHistory history, CompletableFuture<Void> future, Random random) {
-        history.synced.put(history.commits.size() - 1, future);
+        history.syncFutures.put(history.commits.size() - 1, future);
         if (random.nextBoolean()) awaitCompletion(future);
     }
 
@@ -255,7 +255,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         }
         try {
             String difference = "";
-            for (int i = history.commits.size() - 1; i >= history.durable(); i--) {
+            for (int i = history.commits.size() - 1; i >= history.lastDurableCommit(); i--) {
                 difference = history.commits.get(i).difference(store);
                 if (difference.isEmpty()) {
                     store.verify();
@@ -264,7 +264,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
             }
             throw new AssertionError(
                     "the recovered state matches no commit from "
-                            + history.durable()
+                            + history.lastDurableCommit()
                             + " onward: "
                             + difference);
         } finally {
@@ -294,9 +294,11 @@ public abstract class FaultContract extends SimulatedDiskContract {
             disk.injectFaults((operation, path) -> {});
             LogModel withTornBatch = before;
             closeIgnoringFailure(log);
-            int total = disk.unsyncedBytes();
-            for (int torn = 0; torn <= total; torn += 1 + total / 150) {
-                RaftLog reopened = openLog(disk.crashWithTornWrite(torn));
+            int unsyncedBytes = disk.unsyncedBytes();
+            for (int tornOffset = 0;
+                    tornOffset <= unsyncedBytes;
+                    tornOffset += 1 + unsyncedBytes / 150) {
+                RaftLog reopened = openLog(disk.crashWithTornWrite(tornOffset));
                 try {
                     String difference = durableState.difference(reopened);
                     if (!difference.isEmpty()) assertEquals("", withTornBatch.difference(reopened));
@@ -326,10 +328,10 @@ public abstract class FaultContract extends SimulatedDiskContract {
                             new LogPosition(model.applied().index() + 1, model.applied().term());
                     model = new StateModel(position, model.keyspaces());
                     commits.add(model);
-                    CompletableFuture<Void> synced =
+                    CompletableFuture<Void> syncFuture =
                             store.commit(new WriteBatch(), position, Durability.SYNC);
-                    awaitCompletion(synced);
-                    if (synced.isCompletedExceptionally()) break;
+                    awaitCompletion(syncFuture);
+                    if (syncFuture.isCompletedExceptionally()) break;
                     lastDurableCommit = commits.size() - 1;
                 }
             } catch (StorageException.FatalException e) {
@@ -337,15 +339,17 @@ public abstract class FaultContract extends SimulatedDiskContract {
             }
             disk.injectFaults((operation, path) -> {});
             closeIgnoringFailure(store);
-            int total = disk.unsyncedBytes();
-            for (int torn = 0; torn <= total; torn += 1 + total / 60) {
-                StateStore reopened = openState(disk.crashWithTornWrite(torn));
+            int unsyncedBytes = disk.unsyncedBytes();
+            for (int tornOffset = 0;
+                    tornOffset <= unsyncedBytes;
+                    tornOffset += 1 + unsyncedBytes / 60) {
+                StateStore reopened = openState(disk.crashWithTornWrite(tornOffset));
                 try {
                     boolean matchesCommit = false;
                     for (StateModel commit : commits.subList(lastDurableCommit, commits.size())) {
                         matchesCommit |= commit.difference(reopened).isEmpty();
                     }
-                    assertTrue(matchesCommit, "torn at " + torn + " of " + total);
+                    assertTrue(matchesCommit, "torn at " + tornOffset + " of " + unsyncedBytes);
                 } finally {
                     reopened.close();
                 }
@@ -365,7 +369,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         disk.injectFaults((operation, path) -> {
             if (operation.isSync()) awaitCompletion(releaseSync);
         });
-        CompletableFuture<Void> appended = log.append(RaftLogContract.entries(4, 6, 1), null);
+        CompletableFuture<Void> appendFuture = log.append(RaftLogContract.entries(4, 6, 1), null);
         try {
             assertEquals(6, log.lastIndex());
             assertEquals(3, log.durableIndex());
@@ -374,7 +378,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         } finally {
             releaseSync.complete(null);
         }
-        RaftLogContract.await(appended);
+        RaftLogContract.await(appendFuture);
         log.compact(4);
         assertEquals(4, log.baseIndex());
         log.close();
@@ -514,7 +518,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
             log = openLog(env);
             history = new LogHistory(LogModel.of(log));
             for (int step = 0; step < 150; step++) {
-                logStep(log, history, random);
+                runRandomLogStep(log, history, random);
                 if (step % 10 == 0) assertEquals("", history.states.getLast().difference(log));
             }
         } catch (StorageException.FatalException e) {
@@ -558,7 +562,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         } catch (StorageException.FatalException e) {
             if (store != null) assertPermanentlyFailed(store);
         }
-        history.synced.values().forEach(SimulatedDiskContract::awaitCompletion);
+        history.syncFutures.values().forEach(SimulatedDiskContract::awaitCompletion);
         if (store != null && !env.reportedFailures().isEmpty()) assertPermanentlyFailed(store);
         if (store != null) closeIgnoringFailure(store);
         disk.injectFaults((any, path) -> {});
@@ -583,36 +587,36 @@ public abstract class FaultContract extends SimulatedDiskContract {
         }
         LogModel model = LogModel.of(log);
         log.close();
-        AtomicInteger lastBatchLost = new AtomicInteger();
-        AtomicInteger detected = new AtomicInteger();
+        AtomicInteger lastBatchLostCount = new AtomicInteger();
+        AtomicInteger detectedCount = new AtomicInteger();
         Seeds.forEachSeed(
                 BIT_FLIP_TRIALS,
                 seed -> {
-                    SimulatedDisk corrupted = disk.copy();
-                    flipRandomBit(corrupted, new Random(seed));
+                    SimulatedDisk corruptedDisk = disk.copy();
+                    flipRandomBit(corruptedDisk, new Random(seed));
                     String difference;
                     try {
-                        RaftLog reopened = openLog(corrupted);
+                        RaftLog reopened = openLog(corruptedDisk);
                         try {
                             difference = model.difference(reopened);
                             // Corruption of the last synced batch is indistinguishable from a torn
                             // write.
                             if (reopened.lastIndex() == 119) {
                                 difference = "";
-                                lastBatchLost.incrementAndGet();
+                                lastBatchLostCount.incrementAndGet();
                             }
                         } finally {
                             reopened.close();
                         }
                     } catch (StorageException.CorruptionException e) {
-                        detected.incrementAndGet();
+                        detectedCount.incrementAndGet();
                         difference = "";
                     }
                     assertEquals("", difference);
                 });
         assertTrue(
-                lastBatchLost.get() < Seeds.scaled(BIT_FLIP_TRIALS) / 10,
-                lastBatchLost + " trials lost the last batch");
+                lastBatchLostCount.get() < Seeds.scaled(BIT_FLIP_TRIALS) / 10,
+                lastBatchLostCount + " trials lost the last batch");
     }
 
     @Test
@@ -627,14 +631,14 @@ public abstract class FaultContract extends SimulatedDiskContract {
         store.commit(new WriteBatch(), position, Durability.SYNC).join();
         StateModel last = new StateModel(position, model.keyspaces());
         store.close();
-        AtomicInteger detected = new AtomicInteger();
+        AtomicInteger detectedCount = new AtomicInteger();
         Seeds.forEachSeed(
                 BIT_FLIP_TRIALS,
                 seed -> {
-                    SimulatedDisk corrupted = disk.copy();
-                    flipRandomBit(corrupted, new Random(seed));
+                    SimulatedDisk corruptedDisk = disk.copy();
+                    flipRandomBit(corruptedDisk, new Random(seed));
                     try {
-                        StateStore reopened = openState(corrupted);
+                        StateStore reopened = openState(corruptedDisk);
                         try {
                             assertEquals("", last.difference(reopened));
                             reopened.verify();
@@ -642,10 +646,10 @@ public abstract class FaultContract extends SimulatedDiskContract {
                             reopened.close();
                         }
                     } catch (StorageException.CorruptionException e) {
-                        detected.incrementAndGet();
+                        detectedCount.incrementAndGet();
                     }
                 });
-        assertTrue(detected.get() > 0, "no bit flip was detected");
+        assertTrue(detectedCount.get() > 0, "no bit flip was detected");
     }
 
     private static void flipRandomBit(SimulatedDisk disk, Random random) {

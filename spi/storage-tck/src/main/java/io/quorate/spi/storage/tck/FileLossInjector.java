@@ -31,8 +31,8 @@ final class FileLossInjector {
     private static final int RANDOM_LOSSES = 4;
 
     private final Path scratchDirectory;
-    private final Map<String, Set<Integer>> boundaries = new HashMap<>();
-    private Map<String, byte[]> observed = Map.of();
+    private final Map<String, Set<Integer>> recordBoundaries = new HashMap<>();
+    private Map<String, byte[]> lastImage = Map.of();
 
     /** Creates the damaged copies below {@code scratchDirectory}. */
     FileLossInjector(Path scratchDirectory) {
@@ -44,25 +44,25 @@ final class FileLossInjector {
      * durable write: the write began at the first changed byte of a file, or at the preceding
      * aligned offset.
      */
-    void observe(Path storeDirectory) throws IOException {
+    void recordWriteBoundaries(Path storeDirectory) throws IOException {
         Map<String, byte[]> current;
         try {
             current = DirectoryImages.capture(storeDirectory);
         } catch (NoSuchFileException | UncheckedIOException renamedInTheBackground) {
-            observe(storeDirectory);
+            recordWriteBoundaries(storeDirectory);
             return;
         }
         current.forEach((name, bytes) -> {
-            byte[] previous = observed.get(name);
+            byte[] previous = lastImage.get(name);
             if (previous == null) return;
             int offset = Arrays.mismatch(previous, bytes);
             if (offset < 0) return;
             boolean appended = offset == previous.length;
-            boundaries
+            recordBoundaries
                     .computeIfAbsent(name, _ -> new TreeSet<>())
                     .add(appended ? offset : offset & ~7);
         });
-        observed = current;
+        lastImage = current;
     }
 
     /**
@@ -72,51 +72,54 @@ final class FileLossInjector {
      */
     void check(Path storeDirectory, Consumer<Path> verifier) throws IOException {
         TreeMap<String, byte[]> image = DirectoryImages.capture(storeDirectory);
-        Path intact = DirectoryImages.write(image, scratchDirectory);
-        verifier.accept(intact);
-        DirectoryImages.delete(intact);
+        Path intactCopy = DirectoryImages.write(image, scratchDirectory);
+        verifier.accept(intactCopy);
+        DirectoryImages.delete(intactCopy);
         for (String name : image.keySet()) {
-            TreeMap<String, byte[]> corrupted = new TreeMap<>(image);
-            byte[] bytes = Objects.requireNonNull(corrupted.remove(name));
-            runTrial(name + " deleted", corrupted, verifier);
+            TreeMap<String, byte[]> corruptedImage = new TreeMap<>(image);
+            byte[] bytes = Objects.requireNonNull(corruptedImage.remove(name));
+            runTrial(name + " deleted", corruptedImage, verifier);
             Set<Integer> lengths = new TreeSet<>(List.of(0, bytes.length / 2, bytes.length - 1));
-            lengths.addAll(boundaries.getOrDefault(name, Set.of()));
+            lengths.addAll(recordBoundaries.getOrDefault(name, Set.of()));
             for (int length : lengths) {
                 if (length < 0 || length >= bytes.length) continue;
-                corrupted.put(name, Arrays.copyOf(bytes, length));
-                runTrial(name + " truncated to " + length + " bytes", corrupted, verifier);
+                corruptedImage.put(name, Arrays.copyOf(bytes, length));
+                runTrial(name + " truncated to " + length + " bytes", corruptedImage, verifier);
             }
         }
-        boundaries.clear();
+        recordBoundaries.clear();
         assertTrue(image.containsKey(FORMAT_MARKER), "a store must write its " + FORMAT_MARKER);
         runTrial(
                 "all files except the format marker deleted",
                 Map.of(FORMAT_MARKER, image.get(FORMAT_MARKER)),
                 verifier);
-        Seeds.forEachSeed(RANDOM_LOSSES, seed -> loseSeveral(image, new Random(seed), verifier));
+        Seeds.forEachSeed(
+                RANDOM_LOSSES,
+                seed -> deleteOrTruncateRandomFiles(image, new Random(seed), verifier));
     }
 
     /**
-     * Deletes or truncates random files. The format marker is kept, because it is the server that
-     * rejects a directory without one.
+     * Deletes or truncates random files. The format marker is kept, because the server, not the
+     * backend, rejects a directory that has no marker.
      */
-    private void loseSeveral(TreeMap<String, byte[]> image, Random random, Consumer<Path> verifier)
+    private void deleteOrTruncateRandomFiles(
+            TreeMap<String, byte[]> image, Random random, Consumer<Path> verifier)
             throws IOException {
-        Map<String, byte[]> corrupted = new TreeMap<>();
+        Map<String, byte[]> corruptedImage = new TreeMap<>();
         Map<String, Integer> lengths = new TreeMap<>();
         image.forEach((name, bytes) -> {
             int roll = name.equals(FORMAT_MARKER) ? 2 : random.nextInt(5);
             if (roll == 0) return;
             int length = roll == 1 ? random.nextInt(bytes.length + 1) : bytes.length;
-            corrupted.put(name, Arrays.copyOf(bytes, length));
+            corruptedImage.put(name, Arrays.copyOf(bytes, length));
             lengths.put(name, length);
         });
-        runTrial("only " + lengths + " left", corrupted, verifier);
+        runTrial("only " + lengths + " left", corruptedImage, verifier);
     }
 
-    private void runTrial(String loss, Map<String, byte[]> corrupted, Consumer<Path> verifier)
+    private void runTrial(String loss, Map<String, byte[]> corruptedImage, Consumer<Path> verifier)
             throws IOException {
-        Path path = DirectoryImages.write(corrupted, scratchDirectory);
+        Path path = DirectoryImages.write(corruptedImage, scratchDirectory);
         try {
             verifyOrReject(path, verifier);
         } catch (AssertionError | RuntimeException e) {

@@ -273,8 +273,8 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
     }
 
     /**
-     * Runs random commits, syncs, defragmentations and installs. The result is as for {@link
-     * #runLogWithNoSpaceAt}.
+     * Runs random commits, syncs, defragmentations and installs. Returns false if no failure was
+     * injected because the run had too few such operations.
      */
     private boolean runStateWithNoSpaceAt(Operation operation, int k) {
         SimulatedDisk disk = new SimulatedDisk();
@@ -350,13 +350,13 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
     private static void commitWithLimitedSpace(
             SimulatedDisk disk, StateStore store, WriteBatch batch, LogPosition position) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        WriteBatch pending = batch;
+        WriteBatch pendingBatch = batch;
         while (true) {
             disk.setCapacity(disk.totalBytes() + 200_000);
             try {
-                if (commitAndSync(store, pending, position)) return;
+                if (commitAndSync(store, pendingBatch, position)) return;
                 // The batch is already visible, and the next sync covers it.
-                pending = new WriteBatch();
+                pendingBatch = new WriteBatch();
             } catch (StorageException.NoSpaceException e) {
                 // The commit had no effect.
             }

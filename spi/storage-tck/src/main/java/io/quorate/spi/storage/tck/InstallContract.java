@@ -99,7 +99,7 @@ public abstract class InstallContract {
     @Tag("T4")
     void killedInstallLeavesOldOrNewState() throws Exception {
         writeOldState();
-        long before = diskBytes();
+        long initialBytes = diskBytes();
         Random random = new Random();
         for (int i = 0; i < 6; i++) {
             WriterProcess child = startInstall();
@@ -107,7 +107,7 @@ public abstract class InstallContract {
             // after it.
             child.killAfterLines(i < 3 ? 1 + random.nextInt(100) : 101);
             if (verifyAndCheckInstalled()) return;
-            assertTrue(diskBytes() < before + (1 << 20), "leftovers: " + diskBytes());
+            assertTrue(diskBytes() < initialBytes + (1 << 20), "leftovers: " + diskBytes());
         }
     }
 

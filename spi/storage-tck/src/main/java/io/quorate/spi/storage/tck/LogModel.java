@@ -45,12 +45,12 @@ record LogModel(
         return index == base ? baseTerm : entries.get((int) (index - base - 1)).term();
     }
 
-    LogModel append(List<LogEntry> added, @Nullable HardState newHardState) {
+    LogModel append(List<LogEntry> newEntries, @Nullable HardState newHardState) {
         List<LogEntry> next = entries;
-        if (!added.isEmpty()) {
-            int kept = (int) (added.getFirst().index() - base - 1);
-            next = new ArrayList<>(entries.subList(0, kept));
-            next.addAll(added);
+        if (!newEntries.isEmpty()) {
+            int retainedCount = (int) (newEntries.getFirst().index() - base - 1);
+            next = new ArrayList<>(entries.subList(0, retainedCount));
+            next.addAll(newEntries);
         }
         HardState state = newHardState == null ? hardState : newHardState;
         return new LogModel(base, baseTerm, compactedIndex, next, state, identity);
@@ -98,9 +98,10 @@ record LogModel(
             return next;
         }
         if (roll < 10 && log.durableIndex() > compactedIndex) {
-            long durable = Math.min(log.durableIndex(), hardState.commit());
-            if (durable > compactedIndex) {
-                long index = compactedIndex + 1 + random.nextLong(durable - compactedIndex);
+            long compactableIndex = Math.min(log.durableIndex(), hardState.commit());
+            if (compactableIndex > compactedIndex) {
+                long index =
+                        compactedIndex + 1 + random.nextLong(compactableIndex - compactedIndex);
                 LogModel next = compact(index);
                 onAttempt.accept(next);
                 log.compact(index);
@@ -108,11 +109,11 @@ record LogModel(
             }
         }
         HardState state = random.nextInt(3) == 0 ? randomState(random) : null;
-        List<LogEntry> added = roll < 20 ? List.of() : randomEntries(random);
-        if (added.isEmpty() && state == null) return this;
-        LogModel next = append(added, state);
+        List<LogEntry> newEntries = roll < 20 ? List.of() : randomEntries(random);
+        if (newEntries.isEmpty() && state == null) return this;
+        LogModel next = append(newEntries, state);
         onAttempt.accept(next);
-        onAppend.accept(log.append(added, state));
+        onAppend.accept(log.append(newEntries, state));
         return next;
     }
 
@@ -123,18 +124,19 @@ record LogModel(
     }
 
     private List<LogEntry> randomEntries(Random random) {
-        long lowest = Math.max(compactedIndex, Math.min(hardState.commit(), lastIndex())) + 1;
+        long lowestReplaceableIndex =
+                Math.max(compactedIndex, Math.min(hardState.commit(), lastIndex())) + 1;
         long first = lastIndex() + 1;
-        if (random.nextInt(5) == 0) first -= random.nextLong(first - lowest + 1);
-        List<LogEntry> added = new ArrayList<>();
+        if (random.nextInt(5) == 0) first -= random.nextLong(first - lowestReplaceableIndex + 1);
+        List<LogEntry> newEntries = new ArrayList<>();
         int count = 1 + random.nextInt(6);
         for (int i = 0; i < count; i++) {
             byte[] data = new byte[random.nextInt(random.nextInt(8) == 0 ? 3000 : 300)];
             // Some payloads are all zeros, like the preallocated part of a segment.
             if (random.nextInt(4) > 0) random.nextBytes(data);
-            added.add(new LogEntry(first + i, hardState.term(), random.nextInt(3), data));
+            newEntries.add(new LogEntry(first + i, hardState.term(), random.nextInt(3), data));
         }
-        return added;
+        return newEntries;
     }
 
     /** Asserts that the log matches this model and has applied every compaction. */

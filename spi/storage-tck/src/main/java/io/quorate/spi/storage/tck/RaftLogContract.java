@@ -154,15 +154,16 @@ public abstract class RaftLogContract {
     @Test
     void uncommittedSuffixIsReplaced() {
         await(log.append(entries(1, 10, 1), new HardState(1, 1, 6)));
-        List<LogEntry> newer = entries(7, 8, 2);
-        CompletableFuture<Void> replaced = log.append(newer, new HardState(2, 1, 6));
+        List<LogEntry> replacementEntries = entries(7, 8, 2);
+        CompletableFuture<Void> appendFuture =
+                log.append(replacementEntries, new HardState(2, 1, 6));
         assertEquals(8, log.lastIndex());
         assertTrue(log.durableIndex() <= 8);
-        await(replaced);
+        await(appendFuture);
         assertEquals(8, log.durableIndex());
         assertEquals(2, log.term(7));
         assertEquals(1, log.term(6));
-        assertEntriesEqual(newer, log.read(7, 9, Long.MAX_VALUE));
+        assertEntriesEqual(replacementEntries, log.read(7, 9, Long.MAX_VALUE));
     }
 
     @Test
@@ -253,7 +254,7 @@ public abstract class RaftLogContract {
     void acceptsSerializedWritesFromMultipleThreads() throws InterruptedException {
         int threads = 4;
         int stepsPerThread = 50;
-        Queue<CompletableFuture<Void>> appended = new ConcurrentLinkedQueue<>();
+        Queue<CompletableFuture<Void>> appendFutures = new ConcurrentLinkedQueue<>();
         Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
         AtomicInteger step = new AtomicInteger();
         List<Thread> workers = new ArrayList<>();
@@ -266,7 +267,7 @@ public abstract class RaftLogContract {
                                     while (step.get() < threads * stepsPerThread) {
                                         int currentStep = step.get();
                                         if (currentStep % threads == number) {
-                                            writeStep(currentStep, appended);
+                                            writeStep(currentStep, appendFutures);
                                             step.set(currentStep + 1);
                                         } else {
                                             assertTrue(log.lastIndex() >= 3L * currentStep);
@@ -282,12 +283,12 @@ public abstract class RaftLogContract {
         }
         for (Thread thread : workers) thread.join();
         assertEquals(List.of(), List.copyOf(failures));
-        appended.forEach(RaftLogContract::await);
+        appendFutures.forEach(RaftLogContract::await);
         long last = 3L * threads * stepsPerThread;
         assertEquals(last, log.durableIndex());
         assertEquals(new HardState(1, 7, last - 3), log.hardState());
-        List<LogEntry> kept = entries(last - 2, last, 1);
-        assertEntriesEqual(kept, log.read(last - 2, last + 1, Long.MAX_VALUE));
+        List<LogEntry> expectedEntries = entries(last - 2, last, 1);
+        assertEntriesEqual(expectedEntries, log.read(last - 2, last + 1, Long.MAX_VALUE));
     }
 
     @Test
@@ -318,18 +319,18 @@ public abstract class RaftLogContract {
     }
 
     /** Appends three entries. Some steps also compact the log or replace its uncommitted suffix. */
-    private void writeStep(int step, Queue<CompletableFuture<Void>> appended) {
+    private void writeStep(int step, Queue<CompletableFuture<Void>> appendFutures) {
         long first = 3L * step + 1;
         assertEquals(first - 1, log.lastIndex());
         if (step > 0) assertEquals(1, log.term(first - 1));
         long compactIndex = Math.min(first - 4, log.durableIndex());
         if (step % 20 == 19 && compactIndex > log.baseIndex()) log.compact(compactIndex);
         if (step % 7 == 6) {
-            appended.add(log.append(entries(first, first + 1, 1), null));
+            appendFutures.add(log.append(entries(first, first + 1, 1), null));
             assertEquals(first + 1, log.lastIndex());
         }
         HardState hardState = new HardState(1, 7, first - 1);
-        appended.add(log.append(entries(first, first + 2, 1), hardState));
+        appendFutures.add(log.append(entries(first, first + 2, 1), hardState));
         assertEquals(hardState, log.hardState());
     }
 
@@ -375,23 +376,24 @@ public abstract class RaftLogContract {
     /** Uses the default settings. A single entry can become an entire state store batch. */
     @Test
     void acceptsEntryOfMaximumBatchSize(@TempDir Path storeDirectory) {
-        RaftLog large = provider().openLog(TestStorageEnv.forDirectory(storeDirectory));
+        RaftLog defaultLog = provider().openLog(TestStorageEnv.forDirectory(storeDirectory));
         try {
             List<LogEntry> entries =
                     List.of(entry(1, 1, (int) StateStoreContract.MIN_BATCH_LIMIT_BYTES));
-            await(large.append(entries, null));
-            assertEntriesEqual(entries, large.read(1, 2, Long.MAX_VALUE));
+            await(defaultLog.append(entries, null));
+            assertEntriesEqual(entries, defaultLog.read(1, 2, Long.MAX_VALUE));
         } finally {
-            large.close();
+            defaultLog.close();
         }
     }
 
     @Test
     void acceptsVeryLargeEntries() {
-        List<LogEntry> huge = List.of(entry(1, 1, 8 << 20), entry(2, 1, 0), entry(3, 1, 3 << 20));
-        await(log.append(huge, null));
+        List<LogEntry> largeEntries =
+                List.of(entry(1, 1, 8 << 20), entry(2, 1, 0), entry(3, 1, 3 << 20));
+        await(log.append(largeEntries, null));
         await(log.append(entries(4, 5, 1), null));
-        assertEntriesEqual(huge, log.read(1, 4, Long.MAX_VALUE));
+        assertEntriesEqual(largeEntries, log.read(1, 4, Long.MAX_VALUE));
         assertEquals(5, log.durableIndex());
     }
 

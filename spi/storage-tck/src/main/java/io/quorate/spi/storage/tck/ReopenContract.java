@@ -188,12 +188,12 @@ public abstract class ReopenContract {
                 2,
                 seed -> {
                     Random random = new Random(seed);
-                    StateModel synced = null;
+                    StateModel syncedModel = null;
                     for (int incarnation = 0; incarnation < 6; incarnation++) {
                         StateStore store = openState();
                         try {
-                            if (synced != null) {
-                                assertEquals("", synced.difference(store));
+                            if (syncedModel != null) {
+                                assertEquals("", syncedModel.difference(store));
                                 store.verify();
                             }
                             StateModel model = StateModel.of(store);
@@ -202,7 +202,7 @@ public abstract class ReopenContract {
                                     new LogPosition(
                                             model.applied().index() + 1, model.applied().term());
                             store.commit(new WriteBatch(), position, Durability.SYNC).join();
-                            synced = new StateModel(position, model.keyspaces());
+                            syncedModel = new StateModel(position, model.keyspaces());
                         } finally {
                             store.close();
                         }
@@ -216,10 +216,10 @@ public abstract class ReopenContract {
         store.commit(singlePut("a"), new LogPosition(1, 1), Durability.SYNC).join();
         long before = diskBytes();
         // Deliberately left open, as it would be after a crash.
-        var install = store.beginInstall(new LogPosition(50, 2));
+        var installer = store.beginInstall(new LogPosition(50, 2));
         byte[] value = new byte[100_000];
         for (int i = 0; i < 40; i++) {
-            install.put(
+            installer.put(
                     StateStoreContract.KEYS, StateStoreContract.bytes("%03d".formatted(i)), value);
         }
         store.close();
@@ -242,11 +242,11 @@ public abstract class ReopenContract {
     @Test
     void secondOpenOfLogIsRejected() {
         RaftLog log = openLog();
-        StorageException.LockedException locked =
+        StorageException.LockedException exception =
                 assertThrows(StorageException.LockedException.class, this::openLog);
         assertTrue(
-                String.valueOf(locked.getMessage()).contains(directory.toString()),
-                locked.getMessage());
+                String.valueOf(exception.getMessage()).contains(directory.toString()),
+                exception.getMessage());
         log.close();
         openLog().close();
     }
@@ -254,11 +254,11 @@ public abstract class ReopenContract {
     @Test
     void secondOpenOfStateIsRejected() {
         StateStore store = openState();
-        StorageException.LockedException locked =
+        StorageException.LockedException exception =
                 assertThrows(StorageException.LockedException.class, this::openState);
         assertTrue(
-                String.valueOf(locked.getMessage()).contains(directory.toString()),
-                locked.getMessage());
+                String.valueOf(exception.getMessage()).contains(directory.toString()),
+                exception.getMessage());
         store.close();
         openState().close();
     }
@@ -278,15 +278,16 @@ public abstract class ReopenContract {
     void acknowledgedEntriesSurviveKill() throws Exception {
         assumePart(Part.LOG);
         Random random = new Random();
-        long acknowledged = 0;
+        long acknowledgedIndex = 0;
         for (int i = 0; i < Seeds.scaled(KILLS); i++) {
             Path logDirectory = directory;
             WriterProcess child =
                     WriterProcess.start(provider(), "log", logDirectory, smallLogSettings());
             assertThrows(StorageException.LockedException.class, this::openLog);
-            acknowledged = Math.max(acknowledged, child.killAfter(1 + random.nextInt(400)));
+            acknowledgedIndex =
+                    Math.max(acknowledgedIndex, child.killAfter(1 + random.nextInt(400)));
             RaftLog log = openLog();
-            assertContainsAcknowledged(log, acknowledged);
+            assertContainsAcknowledged(log, acknowledgedIndex);
             log.close();
         }
     }
@@ -296,24 +297,29 @@ public abstract class ReopenContract {
     void syncedCommitsSurviveKill() throws Exception {
         assumePart(Part.STATE);
         Random random = new Random();
-        long acknowledged = 0;
+        long acknowledgedIndex = 0;
         for (int i = 0; i < Seeds.scaled(KILLS); i++) {
             WriterProcess child =
                     WriterProcess.start(provider(), "state", directory, smallStateSettings());
             assertThrows(StorageException.LockedException.class, this::openState);
-            acknowledged = Math.max(acknowledged, child.killAfter(1 + random.nextInt(60)));
+            acknowledgedIndex =
+                    Math.max(acknowledgedIndex, child.killAfter(1 + random.nextInt(60)));
             StateStore store = openState();
-            assertContainsAcknowledged(store, acknowledged);
+            assertContainsAcknowledged(store, acknowledgedIndex);
             store.close();
         }
     }
 
     /** Verifies a log that a killed {@link WriterProcess} wrote. */
-    private static void assertContainsAcknowledged(RaftLog log, long acknowledged) {
+    private static void assertContainsAcknowledged(RaftLog log, long acknowledgedIndex) {
         assertTrue(
-                log.lastIndex() >= acknowledged,
-                "recovered " + log.lastIndex() + " of " + acknowledged + " acknowledged entries");
-        assertTrue(acknowledged > 0);
+                log.lastIndex() >= acknowledgedIndex,
+                "recovered "
+                        + log.lastIndex()
+                        + " of "
+                        + acknowledgedIndex
+                        + " acknowledged entries");
+        assertTrue(acknowledgedIndex > 0);
         long from = log.baseIndex() + 1;
         for (LogEntry entry : log.read(from, log.lastIndex() + 1, Long.MAX_VALUE)) {
             assertArrayEquals(WriterProcess.data(entry.index()), entry.data());
@@ -324,11 +330,11 @@ public abstract class ReopenContract {
     }
 
     /** Verifies a state store that a killed {@link WriterProcess} wrote. */
-    private static void assertContainsAcknowledged(StateStore store, long acknowledged) {
+    private static void assertContainsAcknowledged(StateStore store, long acknowledgedIndex) {
         long appliedIndex = store.applied().index();
         assertTrue(
-                appliedIndex >= acknowledged,
-                "recovered " + appliedIndex + " of " + acknowledged + " acknowledged commits");
+                appliedIndex >= acknowledgedIndex,
+                "recovered " + appliedIndex + " of " + acknowledgedIndex + " acknowledged commits");
         store.verify();
         try (ReadView view = store.view()) {
             for (long n = 1; n <= appliedIndex; n++) {
@@ -365,11 +371,11 @@ public abstract class ReopenContract {
                 if (last == 1) log.initialize(new LogIdentity(17, 18));
                 for (long i = log.lastIndex() + 1; i <= last; i++) {
                     if (i == COMPACT_INDEX + 1) log.compact(COMPACT_INDEX);
-                    if (i >= last - 1) injector.observe(storeDirectory);
+                    if (i >= last - 1) injector.recordWriteBoundaries(storeDirectory);
                     LogEntry entry = RaftLogContract.entry(i, 1, VALUE_BYTES);
                     log.append(List.of(entry), new HardState(1, i, i)).join();
                 }
-                injector.observe(storeDirectory);
+                injector.recordWriteBoundaries(storeDirectory);
                 model = LogModel.of(log);
             }
             injector.check(
@@ -401,11 +407,11 @@ public abstract class ReopenContract {
                     byte[] value = RaftLogContract.entry(i, 1, VALUE_BYTES).data();
                     if (i > 1) batch.put(StateStoreContract.KEYS, WriterProcess.key(i), value);
                     boolean sync = i >= last - 1;
-                    if (sync) injector.observe(storeDirectory);
+                    if (sync) injector.recordWriteBoundaries(storeDirectory);
                     Durability durability = sync ? Durability.SYNC : Durability.LAZY;
                     store.commit(batch, new LogPosition(i, 1), durability).join();
                 }
-                injector.observe(storeDirectory);
+                injector.recordWriteBoundaries(storeDirectory);
                 model = StateModel.of(store);
             }
             injector.check(
@@ -422,7 +428,7 @@ public abstract class ReopenContract {
     void killedLogWithTruncatedOrMissingFilesIsRejectedOrComplete() throws Exception {
         assumePart(Part.LOG);
         Path storeDirectory = Files.createDirectory(directory.resolve("home"));
-        long acknowledged =
+        long acknowledgedIndex =
                 WriterProcess.start(provider(), "log", storeDirectory, smallLogSettings())
                         .killAfter(1);
         new FileLossInjector(directory)
@@ -430,7 +436,7 @@ public abstract class ReopenContract {
                         storeDirectory,
                         path -> {
                             try (RaftLog log = openLog(path)) {
-                                assertContainsAcknowledged(log, acknowledged);
+                                assertContainsAcknowledged(log, acknowledgedIndex);
                             }
                         });
     }
@@ -439,7 +445,7 @@ public abstract class ReopenContract {
     void killedStateWithTruncatedOrMissingFilesIsRejectedOrComplete() throws Exception {
         assumePart(Part.STATE);
         Path storeDirectory = Files.createDirectory(directory.resolve("home"));
-        long acknowledged =
+        long acknowledgedIndex =
                 WriterProcess.start(provider(), "state", storeDirectory, smallStateSettings())
                         .killAfter(3);
         new FileLossInjector(directory)
@@ -447,7 +453,7 @@ public abstract class ReopenContract {
                         storeDirectory,
                         path -> {
                             try (StateStore store = openState(path)) {
-                                assertContainsAcknowledged(store, acknowledged);
+                                assertContainsAcknowledged(store, acknowledgedIndex);
                             }
                         });
     }

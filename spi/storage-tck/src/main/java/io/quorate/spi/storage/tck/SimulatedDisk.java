@@ -34,20 +34,21 @@ import java.util.TreeMap;
  * </ul>
  *
  * <p>Faults are injected with {@link #injectFaults}, {@link #setCapacity}, {@link #powerOffAfter}
- * and {@link #shortReads}. A failed write may have written a prefix of its data. Thread-safe.
+ * and {@link #enableShortReads}. A failed write may have written a prefix of its data. Thread-safe.
  */
 public final class SimulatedDisk implements FileIo {
     private static final int SECTOR_BYTES = 512;
 
     private final Map<Path, Inode> files = new TreeMap<>();
-    private final Map<Path, Inode> durable = new TreeMap<>();
-    private final Map<Path, List<DirectoryChange>> pending = new HashMap<>(); // by directory
+    private final Map<Path, Inode> durableFiles = new TreeMap<>();
+    private final Map<Path, List<DirectoryChange>> pendingDirectoryChanges =
+            new HashMap<>(); // by directory
     private final Set<Path> locks = new HashSet<>();
-    private FaultInjector fault = (operation, path) -> {};
-    private @Nullable Random shortReads; // null if disabled
-    private final Random partialWrites = new Random(1);
+    private FaultInjector faultInjector = (operation, path) -> {};
+    private @Nullable Random shortReadRandom; // null if disabled
+    private final Random partialWriteRandom = new Random(1);
     private long capacityBytes = Long.MAX_VALUE;
-    private final List<Write> unsynced = new ArrayList<>(); // in write order
+    private final List<Write> unsyncedWrites = new ArrayList<>(); // in write order
     private long remainingOperations = Long.MAX_VALUE;
     private boolean poweredOff;
 
@@ -86,9 +87,9 @@ public final class SimulatedDisk implements FileIo {
     private static final class Inode {
         byte[] bytes = new byte[0];
         int size;
-        byte[] synced = new byte[0];
+        byte[] syncedBytes = new byte[0];
         int syncedSize;
-        final BitSet dirty = new BitSet();
+        final BitSet dirtySectors = new BitSet();
 
         void resize(int newSize) {
             if (newSize > bytes.length) {
@@ -99,15 +100,15 @@ public final class SimulatedDisk implements FileIo {
         }
 
         void sync() {
-            synced = ensureCapacity(synced, size);
-            for (int sector = dirty.nextSetBit(0);
+            syncedBytes = ensureCapacity(syncedBytes, size);
+            for (int sector = dirtySectors.nextSetBit(0);
                     sector >= 0;
-                    sector = dirty.nextSetBit(sector + 1)) {
+                    sector = dirtySectors.nextSetBit(sector + 1)) {
                 int from = sector * SECTOR_BYTES;
                 int length = Math.min(SECTOR_BYTES, size - from);
-                if (length > 0) System.arraycopy(bytes, from, synced, from, length);
+                if (length > 0) System.arraycopy(bytes, from, syncedBytes, from, length);
             }
-            dirty.clear();
+            dirtySectors.clear();
             syncedSize = size;
         }
 
@@ -122,13 +123,13 @@ public final class SimulatedDisk implements FileIo {
             Inode result = new Inode();
             // Modes 0 and 1 keep all and none of the unsynced data, the two boundary cases.
             int mode = random.nextInt(4);
-            boolean newSize = mode == 0 || mode != 1 && random.nextBoolean();
-            result.size = newSize ? size : syncedSize;
+            boolean keepsNewSize = mode == 0 || mode != 1 && random.nextBoolean();
+            result.size = keepsNewSize ? size : syncedSize;
             result.bytes = new byte[result.size];
-            System.arraycopy(synced, 0, result.bytes, 0, Math.min(syncedSize, result.size));
-            for (int sector = dirty.nextSetBit(0);
+            System.arraycopy(syncedBytes, 0, result.bytes, 0, Math.min(syncedSize, result.size));
+            for (int sector = dirtySectors.nextSetBit(0);
                     sector >= 0;
-                    sector = dirty.nextSetBit(sector + 1)) {
+                    sector = dirtySectors.nextSetBit(sector + 1)) {
                 int from = sector * SECTOR_BYTES;
                 int length = Math.min(SECTOR_BYTES, Math.min(size, result.size) - from);
                 if (length <= 0) continue;
@@ -136,7 +137,7 @@ public final class SimulatedDisk implements FileIo {
                     System.arraycopy(bytes, from, result.bytes, from, length);
                 }
             }
-            result.synced = result.bytes.clone();
+            result.syncedBytes = result.bytes.clone();
             result.syncedSize = result.size;
             return result;
         }
@@ -156,20 +157,20 @@ public final class SimulatedDisk implements FileIo {
     /**
      * Installs a fault injector, replacing the previous one. Pass a no-op to stop injecting faults.
      */
-    public synchronized void injectFaults(FaultInjector newFault) {
-        fault = newFault;
+    public synchronized void injectFaults(FaultInjector injector) {
+        faultInjector = injector;
     }
 
     /** Makes reads return fewer bytes than requested, with lengths determined by the seed. */
     public synchronized void enableShortReads(long seed) {
-        shortReads = new Random(seed);
+        shortReadRandom = new Random(seed);
     }
 
     /** Returns an empty disk with the same short-read setting. */
     private SimulatedDisk newEmptyDisk() {
-        SimulatedDisk created = new SimulatedDisk();
-        created.shortReads = shortReads;
-        return created;
+        SimulatedDisk disk = new SimulatedDisk();
+        disk.shortReadRandom = shortReadRandom;
+        return disk;
     }
 
     /**
@@ -210,8 +211,8 @@ public final class SimulatedDisk implements FileIo {
     /** Simulates a power loss and returns the resulting disk. This disk becomes unusable. */
     public synchronized SimulatedDisk crash(Random random) {
         poweredOff = true;
-        Map<Path, Inode> names = new TreeMap<>(durable);
-        for (List<DirectoryChange> changes : pending.values()) {
+        Map<Path, Inode> names = new TreeMap<>(durableFiles);
+        for (List<DirectoryChange> changes : pendingDirectoryChanges.values()) {
             int mode = random.nextInt(4);
             for (DirectoryChange change : changes) {
                 if (mode == 0 || mode != 1 && random.nextBoolean()) change.apply(names);
@@ -230,16 +231,16 @@ public final class SimulatedDisk implements FileIo {
         poweredOff = true;
         SimulatedDisk result = newEmptyDisk();
         result.files.putAll(files);
-        result.durable.putAll(durable);
-        result.pending.putAll(pending);
-        result.unsynced.addAll(unsynced);
+        result.durableFiles.putAll(durableFiles);
+        result.pendingDirectoryChanges.putAll(pendingDirectoryChanges);
+        result.unsyncedWrites.addAll(unsyncedWrites);
         return result;
     }
 
     /** Returns the number of bytes written but not yet synced. */
     public synchronized int unsyncedBytes() {
         int sum = 0;
-        for (Write write : unsynced) sum += write.bytes.length;
+        for (Write write : unsyncedWrites) sum += write.bytes.length;
         return sum;
     }
 
@@ -254,12 +255,12 @@ public final class SimulatedDisk implements FileIo {
         files.forEach((path, inode) -> {
             Inode image = new Inode();
             image.resize(inode.syncedSize);
-            System.arraycopy(inode.synced, 0, image.bytes, 0, inode.syncedSize);
+            System.arraycopy(inode.syncedBytes, 0, image.bytes, 0, inode.syncedSize);
             images.put(inode, image);
             result.addDurableFile(path, image);
         });
         int budget = bytes;
-        for (Write write : unsynced) {
+        for (Write write : unsyncedWrites) {
             int count = Math.min(budget, write.bytes.length);
             budget -= count;
             Inode image = images.get(write.inode);
@@ -268,7 +269,7 @@ public final class SimulatedDisk implements FileIo {
             System.arraycopy(write.bytes, 0, image.bytes, write.position, count);
         }
         for (Inode image : images.values()) {
-            image.synced = Arrays.copyOf(image.bytes, image.size);
+            image.syncedBytes = Arrays.copyOf(image.bytes, image.size);
             image.syncedSize = image.size;
         }
         return result;
@@ -285,14 +286,14 @@ public final class SimulatedDisk implements FileIo {
         Inode copy = new Inode();
         copy.bytes = Arrays.copyOf(inode.bytes, inode.size);
         copy.size = inode.size;
-        copy.synced = copy.bytes.clone();
+        copy.syncedBytes = copy.bytes.clone();
         copy.syncedSize = inode.size;
         return copy;
     }
 
     private synchronized void addDurableFile(Path path, Inode inode) {
         files.put(path, inode);
-        durable.put(path, inode);
+        durableFiles.put(path, inode);
     }
 
     /** Returns the length of each file by path. */
@@ -306,7 +307,7 @@ public final class SimulatedDisk implements FileIo {
     public synchronized void flipBit(Path path, int offset, int bit) {
         Inode inode = Objects.requireNonNull(files.get(path), "no such file");
         inode.bytes[offset] ^= (byte) (1 << bit);
-        if (offset < inode.syncedSize) inode.synced[offset] ^= (byte) (1 << bit);
+        if (offset < inode.syncedSize) inode.syncedBytes[offset] ^= (byte) (1 << bit);
     }
 
     /** Returns the total size of all files in bytes. */
@@ -321,7 +322,7 @@ public final class SimulatedDisk implements FileIo {
         if (mode == Mode.CREATE_NEW) {
             before(Operation.CREATE, path);
             if (files.containsKey(path)) throw new FileAlreadyExistsException(path.toString());
-            change(path, new DirectoryChange(null, path, new Inode()));
+            applyDirectoryChange(path, new DirectoryChange(null, path, new Inode()));
         } else {
             before(Operation.OPEN, path);
         }
@@ -335,14 +336,14 @@ public final class SimulatedDisk implements FileIo {
         before(Operation.RENAME, from);
         Inode inode = files.get(from);
         if (inode == null) throw new FileNotFoundException(from.toString());
-        change(from, new DirectoryChange(from, to, inode));
+        applyDirectoryChange(from, new DirectoryChange(from, to, inode));
     }
 
     @Override
     public synchronized void delete(Path path) throws IOException {
         before(Operation.DELETE, path);
         if (!files.containsKey(path)) throw new FileNotFoundException(path.toString());
-        change(path, new DirectoryChange(path, null, null));
+        applyDirectoryChange(path, new DirectoryChange(path, null, null));
     }
 
     /** Does nothing, because directories are implicit on this disk. */
@@ -352,8 +353,8 @@ public final class SimulatedDisk implements FileIo {
     @Override
     public synchronized void syncDirectory(Path directory) throws IOException {
         before(Operation.SYNC_DIRECTORY, directory);
-        List<DirectoryChange> changes = pending.remove(directory);
-        if (changes != null) for (DirectoryChange change : changes) change.apply(durable);
+        List<DirectoryChange> changes = pendingDirectoryChanges.remove(directory);
+        if (changes != null) for (DirectoryChange change : changes) change.apply(durableFiles);
     }
 
     @Override
@@ -389,10 +390,12 @@ public final class SimulatedDisk implements FileIo {
         };
     }
 
-    private void change(Path file, DirectoryChange change) {
+    private void applyDirectoryChange(Path file, DirectoryChange change) {
         Path directory = Objects.requireNonNull(file.getParent(), "a file needs a directory");
         change.apply(files);
-        pending.computeIfAbsent(directory, ignored -> new ArrayList<>()).add(change);
+        pendingDirectoryChanges
+                .computeIfAbsent(directory, ignored -> new ArrayList<>())
+                .add(change);
     }
 
     private void before(Operation operation, Path path) throws IOException {
@@ -400,7 +403,7 @@ public final class SimulatedDisk implements FileIo {
         boolean mutating = operation != Operation.READ && operation != Operation.OPEN;
         if (mutating && remainingOperations-- <= 0) poweredOff = true;
         requirePower();
-        fault.before(operation, path);
+        faultInjector.before(operation, path);
     }
 
     private void requirePower() throws IOException {
@@ -426,7 +429,9 @@ public final class SimulatedDisk implements FileIo {
                 before(Operation.READ, path);
                 if (position >= inode.size) return -1;
                 int count = (int) Math.min(target.remaining(), inode.size - position);
-                if (shortReads != null && count > 1) count = 1 + shortReads.nextInt(count);
+                if (shortReadRandom != null && count > 1) {
+                    count = 1 + shortReadRandom.nextInt(count);
+                }
                 target.put(inode.bytes, (int) position, count);
                 return count;
             }
@@ -443,7 +448,7 @@ public final class SimulatedDisk implements FileIo {
                     before(extendsFile ? Operation.EXTEND : Operation.OVERWRITE, path);
                     if (writable < count) throw diskFull();
                 } catch (IOException e) {
-                    put(source, (int) position, partialWrites.nextInt(writable + 1));
+                    put(source, (int) position, partialWriteRandom.nextInt(writable + 1));
                     throw e;
                 }
                 put(source, (int) position, count);
@@ -457,7 +462,7 @@ public final class SimulatedDisk implements FileIo {
             markDirty(position, end);
             source.get(inode.bytes, position, count);
             byte[] written = Arrays.copyOfRange(inode.bytes, position, end);
-            unsynced.add(new Write(inode, position, written));
+            unsyncedWrites.add(new Write(inode, position, written));
         }
 
         private DiskFullException diskFull() {
@@ -470,7 +475,7 @@ public final class SimulatedDisk implements FileIo {
                 requireWritable();
                 before(Operation.SYNC, path);
                 inode.sync();
-                unsynced.removeIf(write -> write.inode == inode);
+                unsyncedWrites.removeIf(write -> write.inode == inode);
             }
         }
 
@@ -523,7 +528,7 @@ public final class SimulatedDisk implements FileIo {
         }
 
         private void markDirty(int from, int to) {
-            if (to > from) inode.dirty.set(from / SECTOR_BYTES, (to - 1) / SECTOR_BYTES + 1);
+            if (to > from) inode.dirtySectors.set(from / SECTOR_BYTES, (to - 1) / SECTOR_BYTES + 1);
         }
 
         private void requireOpen() throws IOException {

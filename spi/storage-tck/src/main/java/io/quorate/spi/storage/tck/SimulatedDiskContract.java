@@ -68,7 +68,9 @@ abstract class SimulatedDiskContract {
 
     /** Waits until a future completes, normally or exceptionally. */
     static void awaitCompletion(CompletableFuture<Void> future) {
-        future.handle((done, failed) -> null).orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+        future.handle((result, failure) -> null)
+                .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join();
     }
 
     /** Closes a store and ignores storage failures, which are expected after a power loss. */

@@ -95,7 +95,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
             BiConsumer<CompletableFuture<Void>, StateModel> onSync) {
         int roll = random.nextInt(100);
         if (roll == 0) store.defragment();
-        if (roll == 1) return install(random, store, onAttempt, onSync);
+        if (roll == 1) return installRandomSnapshot(random, store, onAttempt, onSync);
         LogPosition position =
                 new LogPosition(applied.index() + 1 + random.nextInt(2), applied.term());
         StateModel next = copy(position);
@@ -140,7 +140,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         return key;
     }
 
-    private StateModel install(
+    private StateModel installRandomSnapshot(
             Random random,
             StateStore store,
             Consumer<StateModel> onAttempt,
@@ -150,11 +150,11 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         StateModel next = copy(position);
         next.randomBatch(random);
         onAttempt.accept(next);
-        try (SnapshotInstaller install = store.beginInstall(position)) {
+        try (SnapshotInstaller installer = store.beginInstall(position)) {
             for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
-                next.content(keyspace).forEach((k, v) -> install.put(keyspace, k, v));
+                next.content(keyspace).forEach((k, v) -> installer.put(keyspace, k, v));
             }
-            install.commit();
+            installer.commit();
         }
         onSync.accept(CompletableFuture.completedFuture(null), next);
         return next;

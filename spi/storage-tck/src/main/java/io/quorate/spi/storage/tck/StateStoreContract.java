@@ -102,7 +102,7 @@ public abstract class StateStoreContract {
                 .join();
     }
 
-    private static WriteBatch put(Keyspace keyspace, byte[] key, byte[] value) {
+    private static WriteBatch singlePut(Keyspace keyspace, byte[] key, byte[] value) {
         WriteBatch batch = new WriteBatch();
         batch.put(keyspace, key, value);
         return batch;
@@ -157,7 +157,7 @@ public abstract class StateStoreContract {
                         key(255, 255));
         List<byte[]> shuffled = new ArrayList<>(ordered);
         java.util.Collections.shuffle(shuffled, new Random(1));
-        for (byte[] key : shuffled) commit(put(KEYS, key, key));
+        for (byte[] key : shuffled) commit(singlePut(KEYS, key, key));
         for (int round = 0; round < 2; round++) {
             try (ReadView view = store.view()) {
                 assertKeys(ordered, keys(view, KEYS, null, null, false));
@@ -174,7 +174,7 @@ public abstract class StateStoreContract {
 
     @Test
     void storesEmptyValues() {
-        commit(put(KEYS, bytes("k"), new byte[0]));
+        commit(singlePut(KEYS, bytes("k"), new byte[0]));
         sync();
         try (ReadView view = store.view()) {
             assertArrayEquals(new byte[0], view.get(KEYS, bytes("k")));
@@ -186,7 +186,7 @@ public abstract class StateStoreContract {
         byte[] key = new byte[32 << 10];
         byte[] value = new byte[8 << 20];
         new Random(3).nextBytes(value);
-        commit(put(KEYS, key, value));
+        commit(singlePut(KEYS, key, value));
         sync();
         try (ReadView view = store.view()) {
             assertArrayEquals(value, view.get(KEYS, key));
@@ -200,9 +200,10 @@ public abstract class StateStoreContract {
     @Test
     void acceptsBatchOfAdvertisedSize(@TempDir Path storeDirectory) {
         StorageProvider.Capabilities capabilities = provider().capabilities();
-        long heap = Math.max(MIN_BATCH_LIMIT_BYTES, Runtime.getRuntime().maxMemory() / 16);
-        long scaled = Math.min(heap, MIN_BATCH_LIMIT_BYTES * Seeds.scaled(1));
-        long batchBytes = Math.min(capabilities.maxBatchBytes(), scaled);
+        long heapLimitBytes =
+                Math.max(MIN_BATCH_LIMIT_BYTES, Runtime.getRuntime().maxMemory() / 16);
+        long scaledBytes = Math.min(heapLimitBytes, MIN_BATCH_LIMIT_BYTES * Seeds.scaled(1));
+        long batchBytes = Math.min(capabilities.maxBatchBytes(), scaledBytes);
         assertTrue(
                 batchBytes >= MIN_BATCH_LIMIT_BYTES,
                 "the maximum batch size is only " + batchBytes + " bytes");
@@ -217,12 +218,12 @@ public abstract class StateStoreContract {
         byte[] key = randomBytes((int) Math.min(capabilities.maxKeyBytes(), batchBytes / 2));
         byte[] value =
                 randomBytes((int) Math.min(capabilities.maxValueBytes(), batchBytes - key.length));
-        StateStore large = provider().openState(TestStorageEnv.forDirectory(storeDirectory));
+        StateStore defaultStore = provider().openState(TestStorageEnv.forDirectory(storeDirectory));
         try {
-            assertReadBack(large, batch, new LogPosition(1, 1));
-            assertReadBack(large, put(KEYS, key, value), new LogPosition(2, 1));
+            assertReadBack(defaultStore, batch, new LogPosition(1, 1));
+            assertReadBack(defaultStore, singlePut(KEYS, key, value), new LogPosition(2, 1));
         } finally {
-            large.close();
+            defaultStore.close();
         }
     }
 
@@ -232,9 +233,9 @@ public abstract class StateStoreContract {
                 .join();
         try (ReadView view = store.view()) {
             for (WriteBatch.Op op : batch.ops()) {
-                WriteBatch.Put written = (WriteBatch.Put) op;
-                byte[] actual = view.get(written.keyspace(), written.key());
-                assertArrayEquals(written.value(), actual);
+                WriteBatch.Put put = (WriteBatch.Put) op;
+                byte[] actual = view.get(put.keyspace(), put.key());
+                assertArrayEquals(put.value(), actual);
             }
         }
     }
@@ -255,7 +256,7 @@ public abstract class StateStoreContract {
         for (int length : new int[] {0, 1, 15, 16, 130, 143, 511, 512, 513, 5000, 5000, 70_000}) {
             byte[] value = new byte[length];
             random.nextBytes(value);
-            commit(put(KEYS, numberedKey(random.nextInt(1_000_000)), value));
+            commit(singlePut(KEYS, numberedKey(random.nextInt(1_000_000)), value));
         }
         for (int round = 0; round < 3; round++) {
             try (ReadView view = store.view();
@@ -315,7 +316,7 @@ public abstract class StateStoreContract {
 
     @Test
     void clearRemovesPreviouslySyncedKeys() {
-        for (Keyspace keyspace : KEYSPACES) commit(put(keyspace, bytes("old"), bytes("1")));
+        for (Keyspace keyspace : KEYSPACES) commit(singlePut(keyspace, bytes("old"), bytes("1")));
         sync();
         WriteBatch batch = new WriteBatch();
         batch.clear(KEYS);
@@ -334,8 +335,8 @@ public abstract class StateStoreContract {
 
     @Test
     void commitRejectsDecreasingIndex() {
-        commit(put(KEYS, bytes("a"), bytes("1")));
-        commit(put(KEYS, bytes("a"), bytes("2")));
+        commit(singlePut(KEYS, bytes("a"), bytes("1")));
+        commit(singlePut(KEYS, bytes("a"), bytes("2")));
         assertThrows(
                 IllegalArgumentException.class,
                 () -> store.commit(new WriteBatch(), new LogPosition(1, 1), Durability.LAZY));
@@ -344,7 +345,7 @@ public abstract class StateStoreContract {
 
     @Test
     void syncAdvancesDurablePosition() {
-        commit(put(KEYS, bytes("a"), bytes("1")));
+        commit(singlePut(KEYS, bytes("a"), bytes("1")));
         sync();
         assertEquals(new LogPosition(2, 1), store.durableApplied());
         assertEquals(new LogPosition(2, 1), store.applied());
@@ -352,10 +353,10 @@ public abstract class StateStoreContract {
 
     @Test
     void viewIsIsolatedFromLaterChanges() {
-        commit(put(KEYS, bytes("a"), bytes("1")));
+        commit(singlePut(KEYS, bytes("a"), bytes("1")));
         try (ReadView before = store.view()) {
-            commit(put(KEYS, bytes("a"), bytes("2")));
-            commit(put(KEYS, bytes("b"), bytes("2")));
+            commit(singlePut(KEYS, bytes("a"), bytes("2")));
+            commit(singlePut(KEYS, bytes("b"), bytes("2")));
             sync();
             WriteBatch clear = new WriteBatch();
             clear.clear(KEYS);
@@ -380,7 +381,7 @@ public abstract class StateStoreContract {
     void supportsThousandOpenViews() {
         List<ReadView> views = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
-            commit(put(KEYS, bytes("k"), bytes("" + i)));
+            commit(singlePut(KEYS, bytes("k"), bytes("" + i)));
             views.add(store.view());
             if (i % 100 == 0) sync();
         }
@@ -392,7 +393,7 @@ public abstract class StateStoreContract {
 
     @Test
     void viewClosedByAnotherThreadRejectsReads() {
-        commit(put(KEYS, bytes("a"), bytes("1")));
+        commit(singlePut(KEYS, bytes("a"), bytes("1")));
         sync();
         ReadView view = store.view();
         Cursor cursor = view.cursor(KEYS, null, null, false);
@@ -434,9 +435,11 @@ public abstract class StateStoreContract {
         }
         // Keep committing, so that views show many different versions and are opened concurrently
         // with commits.
-        CompletableFuture<Void> all =
+        CompletableFuture<Void> allReaders =
                 CompletableFuture.allOf(readers.toArray(CompletableFuture[]::new));
-        for (int i = 0; !all.isDone(); i++) commit(put(META, numberedKey(i % 100), valueOf(i)));
+        for (int i = 0; !allReaders.isDone(); i++) {
+            commit(singlePut(META, numberedKey(i % 100), valueOf(i)));
+        }
         for (CompletableFuture<Void> reader : readers) {
             reader.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         }
@@ -469,28 +472,29 @@ public abstract class StateStoreContract {
         for (int i = 0; i < 200; i++) {
             byte[] value = new byte[1000];
             random.nextBytes(value);
-            commit(put(KEYS, bytes("%05d".formatted(i)), value));
+            commit(singlePut(KEYS, bytes("%05d".formatted(i)), value));
         }
         sync();
-        long full = store.sizeInUse();
-        assertTrue(full >= 200 * 1000, "in use " + full);
+        long fullSize = store.sizeInUse();
+        assertTrue(fullSize >= 200 * 1000, "in use " + fullSize);
         for (int i = 0; i < 180; i++) {
             WriteBatch batch = new WriteBatch();
             batch.delete(KEYS, bytes("%05d".formatted(i)));
             commit(batch);
         }
-        long remaining = store.sizeInUse();
-        assertTrue(remaining < full / 5, remaining + " in use of " + full);
+        long remainingSize = store.sizeInUse();
+        assertTrue(remainingSize < fullSize / 5, remainingSize + " in use of " + fullSize);
         store.defragment();
-        assertEquals(remaining, store.sizeInUse());
-        assertTrue(store.sizeOnDisk() < full / 2, store.sizeOnDisk() + " on disk of " + full);
+        assertEquals(remainingSize, store.sizeInUse());
+        assertTrue(
+                store.sizeOnDisk() < fullSize / 2, store.sizeOnDisk() + " on disk of " + fullSize);
         store.verify();
     }
 
     @Test
     void overwritingDoesNotGrowSizeInUse() {
         for (int i = 0; i < 50; i++) {
-            commit(put(META, bytes("same"), new byte[500]));
+            commit(singlePut(META, bytes("same"), new byte[500]));
             if (i % 10 == 0) sync();
         }
         assertTrue(store.sizeInUse() < 1000, "in use " + store.sizeInUse());
@@ -498,7 +502,7 @@ public abstract class StateStoreContract {
 
     @Test
     void installReplacesStateAtomically() {
-        for (Keyspace keyspace : KEYSPACES) commit(put(keyspace, bytes("old"), bytes("1")));
+        for (Keyspace keyspace : KEYSPACES) commit(singlePut(keyspace, bytes("old"), bytes("1")));
         sync();
         try (SnapshotInstaller installer = store.beginInstall(new LogPosition(900, 7))) {
             for (int i = 0; i < 5000; i++) {
@@ -518,7 +522,10 @@ public abstract class StateStoreContract {
             assertArrayEquals(bytes("v4999"), view.get(KEYS, bytes("04999")));
             assertEquals(5000, keys(view, KEYS, null, null, false).size());
         }
-        store.commit(put(KEYS, bytes("zz"), bytes("1")), new LogPosition(901, 7), Durability.SYNC)
+        store.commit(
+                        singlePut(KEYS, bytes("zz"), bytes("1")),
+                        new LogPosition(901, 7),
+                        Durability.SYNC)
                 .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join();
         store.verify();
@@ -536,12 +543,12 @@ public abstract class StateStoreContract {
 
     @Test
     void installDiscardsConcurrentCommits() {
-        commit(put(KEYS, bytes("old"), bytes("1")));
+        commit(singlePut(KEYS, bytes("old"), bytes("1")));
         try (SnapshotInstaller installer = store.beginInstall(new LogPosition(900, 7))) {
             installer.put(KEYS, bytes("new"), bytes("2"));
-            commit(put(KEYS, bytes("lazy"), bytes("3")));
+            commit(singlePut(KEYS, bytes("lazy"), bytes("3")));
             sync();
-            commit(put(META, bytes("late"), bytes("4")));
+            commit(singlePut(META, bytes("late"), bytes("4")));
             try (ReadView view = store.view()) {
                 assertArrayEquals(bytes("3"), view.get(KEYS, bytes("lazy")));
             }
@@ -557,7 +564,7 @@ public abstract class StateStoreContract {
 
     @Test
     void preparedInstallIsInvisibleUntilCommitted() {
-        commit(put(KEYS, bytes("old"), bytes("1")));
+        commit(singlePut(KEYS, bytes("old"), bytes("1")));
         SnapshotInstaller abandoned = store.beginInstall(new LogPosition(900, 7));
         abandoned.put(KEYS, bytes("new"), bytes("2"));
         abandoned.prepare();
@@ -579,7 +586,7 @@ public abstract class StateStoreContract {
 
     @Test
     void uncommittedInstallHasNoEffect() {
-        commit(put(KEYS, bytes("old"), bytes("1")));
+        commit(singlePut(KEYS, bytes("old"), bytes("1")));
         try (SnapshotInstaller installer = store.beginInstall(new LogPosition(900, 7))) {
             installer.put(KEYS, bytes("new"), bytes("2"));
             assertThrows(
@@ -602,7 +609,7 @@ public abstract class StateStoreContract {
         try {
             CompletableFuture<Void> future =
                     store.commit(
-                            put(KEYS, bytes("a"), bytes("1")),
+                            singlePut(KEYS, bytes("a"), bytes("1")),
                             new LogPosition(++index, 1),
                             Durability.SYNC);
             assertTrue(Thread.interrupted());

@@ -26,7 +26,7 @@ public final class TestStorageEnv implements StorageEnv {
     private final FileIo io;
     private final Map<String, String> settings;
     private final List<StorageException> reportedFailures = new CopyOnWriteArrayList<>();
-    private final Map<Timing, LongAdder> observed = new ConcurrentHashMap<>();
+    private final Map<Timing, LongAdder> observationCounts = new ConcurrentHashMap<>();
 
     private TestStorageEnv(Path directory, FileIo io, Map<String, String> settings) {
         this.directory = directory;
@@ -68,7 +68,7 @@ public final class TestStorageEnv implements StorageEnv {
 
     /** Returns the number of durations that were recorded for an operation. */
     public long observationCount(Timing timing) {
-        LongAdder count = observed.get(timing);
+        LongAdder count = observationCounts.get(timing);
         return count == null ? 0 : count.sum();
     }
 
@@ -99,6 +99,6 @@ public final class TestStorageEnv implements StorageEnv {
 
     @Override
     public void observe(Timing timing, long nanos) {
-        observed.computeIfAbsent(timing, ignored -> new LongAdder()).increment();
+        observationCounts.computeIfAbsent(timing, ignored -> new LongAdder()).increment();
     }
 }

@@ -62,8 +62,9 @@ final class WriterProcess {
             throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        String heap = "-Xmx" + heapMib + "m";
-        command.addAll(List.of(heap, "-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED"));
+        String heapOption = "-Xmx" + heapMib + "m";
+        command.addAll(
+                List.of(heapOption, "-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED"));
         command.addAll(List.of("-cp", classPath(), WriterProcess.class.getName()));
         command.addAll(List.of(provider.getClass().getName(), part, directory.toString()));
         settings.forEach((key, value) -> command.add(key + "=" + value));
@@ -95,11 +96,13 @@ final class WriterProcess {
      */
     long killAfter(int acknowledgements) throws IOException, InterruptedException {
         long last = 0;
-        for (int i = 0; i < acknowledgements; i++) last = parse(output.readLine(), last);
+        for (int i = 0; i < acknowledgements; i++) {
+            last = maxAcknowledgedIndex(output.readLine(), last);
+        }
         // Process.destroyForcibly would also close the pipe and lose the last acknowledgements.
         process.toHandle().destroyForcibly();
         for (String line = output.readLine(); line != null; line = output.readLine()) {
-            last = parse(line, last);
+            last = maxAcknowledgedIndex(line, last);
         }
         process.waitFor();
         return last;
@@ -120,10 +123,10 @@ final class WriterProcess {
     }
 
     /**
-     * The kill may truncate the last line. A truncated number is smaller, so taking the maximum is
-     * safe.
+     * Returns the larger of {@code last} and the index on the line. The kill may truncate the last
+     * line, but a truncated number is smaller, so taking the maximum is safe.
      */
-    private static long parse(String line, long last) {
+    private static long maxAcknowledgedIndex(String line, long last) {
         if (line == null) {
             throw new AssertionError("the child process exited unexpectedly; see its stderr");
         }
@@ -145,8 +148,8 @@ final class WriterProcess {
                 (StorageProvider) Class.forName(args[0]).getConstructor().newInstance();
         TestStorageEnv env = TestStorageEnv.forDirectory(Path.of(args[2]));
         for (String setting : Arrays.asList(args).subList(3, args.length)) {
-            int equals = setting.indexOf('=');
-            env = env.with(setting.substring(0, equals), setting.substring(equals + 1));
+            int separator = setting.indexOf('=');
+            env = env.with(setting.substring(0, separator), setting.substring(separator + 1));
         }
         if (args[1].equals("log")) appendForever(provider.openLog(env));
         else if (args[1].equals("state")) commitForever(provider.openState(env));
@@ -160,10 +163,10 @@ final class WriterProcess {
     private static void install(StateStore store, long recordCount) {
         PrintStream out = System.out;
         out.println("open");
-        try (SnapshotInstaller install =
+        try (SnapshotInstaller installer =
                 store.beginInstall(new LogPosition(InstallContract.NEW_INDEX, 2))) {
             for (long i = 1; i <= recordCount; i++) {
-                install.put(StateStoreContract.KEYS, key(i), InstallContract.value(i));
+                installer.put(StateStoreContract.KEYS, key(i), InstallContract.value(i));
                 if (i % (recordCount / 100) != 0) continue;
                 WriteBatch concurrentBatch = new WriteBatch();
                 concurrentBatch.put(StateStoreContract.META, key(i), data(i));
@@ -171,7 +174,7 @@ final class WriterProcess {
                 out.println(i);
             }
             out.println("committing");
-            install.commit();
+            installer.commit();
         }
         out.println("installed");
         store.close();
@@ -202,9 +205,9 @@ final class WriterProcess {
             batch.put(StateStoreContract.KEYS, key(i), data(i));
             boolean sync = i % SYNC_INTERVAL == 0;
             Durability durability = sync ? Durability.SYNC : Durability.LAZY;
-            var done = store.commit(batch, new LogPosition(i, 1), durability);
+            var commitFuture = store.commit(batch, new LogPosition(i, 1), durability);
             if (!sync) continue;
-            done.join();
+            commitFuture.join();
             out.println(i);
         }
     }

@@ -18,19 +18,19 @@ import java.util.concurrent.locks.ReentrantLock;
  * dropped connections and corrupted bytes. Thread-safe.
  */
 public final class FaultyLink implements AutoCloseable {
-    private final ServerSocket server;
+    private final ServerSocket serverSocket;
     private final InetSocketAddress target;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition changed = lock.newCondition();
+    private final Condition stallChanged = lock.newCondition();
     // Guarded by lock.
     private boolean stalled;
     private volatile boolean down;
     private volatile boolean corrupting;
     private volatile boolean closed;
 
-    private FaultyLink(ServerSocket server, InetSocketAddress target) {
-        this.server = server;
+    private FaultyLink(ServerSocket serverSocket, InetSocketAddress target) {
+        this.serverSocket = serverSocket;
         this.target = target;
     }
 
@@ -42,11 +42,11 @@ public final class FaultyLink implements AutoCloseable {
     /** Creates a healthy link from {@code address}, which must be unbound, to {@code target}. */
     public static FaultyLink between(InetSocketAddress address, InetSocketAddress target) {
         try {
-            ServerSocket server = new ServerSocket();
-            server.setReuseAddress(true);
-            server.bind(address, 64);
-            FaultyLink link = new FaultyLink(server, target);
-            Thread.ofVirtual().start(link::accept);
+            ServerSocket serverSocket = new ServerSocket();
+            serverSocket.setReuseAddress(true);
+            serverSocket.bind(address, 64);
+            FaultyLink link = new FaultyLink(serverSocket, target);
+            Thread.ofVirtual().start(link::acceptLoop);
             return link;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -55,7 +55,7 @@ public final class FaultyLink implements AutoCloseable {
 
     /** Returns the address that clients connect to. */
     public InetSocketAddress address() {
-        return (InetSocketAddress) server.getLocalSocketAddress();
+        return (InetSocketAddress) serverSocket.getLocalSocketAddress();
     }
 
     /**
@@ -75,7 +75,7 @@ public final class FaultyLink implements AutoCloseable {
         lock.lock();
         try {
             stalled = stall;
-            changed.signalAll();
+            stallChanged.signalAll();
         } finally {
             lock.unlock();
         }
@@ -104,10 +104,10 @@ public final class FaultyLink implements AutoCloseable {
         corrupting = enabled;
     }
 
-    private void accept() {
+    private void acceptLoop() {
         while (!closed) {
             try {
-                Socket from = server.accept();
+                Socket from = serverSocket.accept();
                 sockets.add(from);
                 if (down || closed) {
                     close(from);
@@ -147,7 +147,7 @@ public final class FaultyLink implements AutoCloseable {
     private void awaitResume() {
         lock.lock();
         try {
-            while (stalled && !closed) changed.awaitUninterruptibly();
+            while (stalled && !closed) stallChanged.awaitUninterruptibly();
         } finally {
             lock.unlock();
         }
@@ -165,7 +165,7 @@ public final class FaultyLink implements AutoCloseable {
     public void close() {
         closed = true;
         try {
-            server.close();
+            serverSocket.close();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

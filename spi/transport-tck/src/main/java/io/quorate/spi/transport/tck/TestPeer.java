@@ -30,10 +30,10 @@ final class TestPeer implements AutoCloseable {
     final Transport transport;
     final BlockingQueue<Received> messages = new LinkedBlockingQueue<>();
     final BlockingQueue<Received> snapshots = new LinkedBlockingQueue<>();
-    final BlockingQueue<Long> unreachable = new LinkedBlockingQueue<>();
+    final BlockingQueue<Long> unreachableIds = new LinkedBlockingQueue<>();
     final BlockingQueue<Rejection> rejections = new LinkedBlockingQueue<>();
     final BlockingQueue<IOException> failedSnapshots = new LinkedBlockingQueue<>();
-    final Set<Long> removed = ConcurrentHashMap.newKeySet();
+    final Set<Long> removedIds = ConcurrentHashMap.newKeySet();
     final AtomicLong roundTrips = new AtomicLong();
     final AtomicLong sentBytes = new AtomicLong();
     final AtomicLong receivedBytes = new AtomicLong();
@@ -96,12 +96,12 @@ final class TestPeer implements AutoCloseable {
             return new Options(id, 0xc1, "3.7.1", Optional.empty(), Optional.empty());
         }
 
-        Options withClusterId(long other) {
-            return new Options(id, other, version, tls, http);
+        Options withClusterId(long newClusterId) {
+            return new Options(id, newClusterId, version, tls, http);
         }
 
-        Options withVersion(String other) {
-            return new Options(id, clusterId, other, tls, http);
+        Options withVersion(String newVersion) {
+            return new Options(id, clusterId, newVersion, tls, http);
         }
 
         Options with(TransportTls tlsConfig) {
@@ -188,7 +188,7 @@ final class TestPeer implements AutoCloseable {
 
         @Override
         public Optional<RejectionReason> admit(Peer from) {
-            return removed.contains(from.memberId())
+            return removedIds.contains(from.memberId())
                     ? Optional.of(RejectionReason.REMOVED)
                     : Optional.empty();
         }
@@ -210,7 +210,7 @@ final class TestPeer implements AutoCloseable {
 
         @Override
         public void onUnreachable(long to) {
-            unreachable.add(to);
+            unreachableIds.add(to);
         }
 
         @Override

@@ -110,8 +110,8 @@ public abstract class TransportContract {
 
     @Test
     void messagesOfAllSizesArriveIntact() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         for (int size : new int[] {0, 1, 100, 65_535, 65_536, 1 << 20, 8 << 20}) {
             byte[] message = randomBytes(size);
@@ -125,8 +125,8 @@ public abstract class TransportContract {
 
     @Test
     void messagesFlowInBothDirections() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         b.transport.putPeer(a.asPeer());
         sendUntilDelivered(a, b, new byte[] {1});
@@ -137,8 +137,8 @@ public abstract class TransportContract {
 
     @Test
     void onlySentMessagesAreDelivered() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         sendUntilDelivered(a, b, encode(-1));
         Set<Long> seen = new HashSet<>();
@@ -162,47 +162,47 @@ public abstract class TransportContract {
 
     @Test
     void sendToUnknownPeerIsIgnored() {
-        TestPeer a = peer(1);
+        TestPeer a = openPeer(1);
         a.transport.send(99, new byte[10]);
         assertTrue(a.transport.connectedSince(99).isEmpty());
     }
 
     @Test
     void deliveryStartsOncePeerIsListening() throws Exception {
-        TestPeer a = peer(1);
-        InetSocketAddress free = freeAddress();
-        a.transport.putPeer(new Peer(2, List.of(url(free))));
+        TestPeer a = openPeer(1);
+        InetSocketAddress unboundAddress = freeAddress();
+        a.transport.putPeer(new Peer(2, List.of(url(unboundAddress))));
         a.transport.send(2, new byte[] {1});
-        assertEquals(2, next(a.unreachable));
-        TestPeer b = peer(2);
-        FaultyLink link = relay(free, b);
+        assertEquals(2, awaitNext(a.unreachableIds));
+        TestPeer b = openPeer(2);
+        FaultyLink link = openLinkAt(unboundAddress, b);
         assertNotNull(link);
         sendUntilDelivered(a, b, new byte[] {2});
     }
 
     @Test
     void reconnectsAfterConnectionIsDropped() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
-        FaultyLink link = link(b);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        FaultyLink link = openLink(b);
         a.transport.putPeer(b.asPeerAt(link.address()));
         for (int i = 0; i < 5; i++) {
             sendUntilDelivered(a, b, encode(i));
             link.dropConnections();
-            assertEquals(2, next(a.unreachable));
+            assertEquals(2, awaitNext(a.unreachableIds));
         }
         sendUntilDelivered(a, b, encode(5));
     }
 
     @Test
     void reconnectsAfterLongOutage() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
-        FaultyLink link = link(b);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        FaultyLink link = openLink(b);
         a.transport.putPeer(b.asPeerAt(link.address()));
         sendUntilDelivered(a, b, encode(1));
         link.down();
-        for (int i = 0; i < 3; i++) assertEquals(2, next(a.unreachable));
+        for (int i = 0; i < 3; i++) assertEquals(2, awaitNext(a.unreachableIds));
         assertTrue(a.transport.connectedSince(2).isEmpty());
         link.up();
         sendUntilDelivered(a, b, encode(2));
@@ -211,10 +211,10 @@ public abstract class TransportContract {
 
     @Test
     void stalledPeerIsIsolatedAndItsQueueIsBounded() throws Exception {
-        TestPeer a = peer(Options.of(1), smallQueueSettings());
-        TestPeer stalled = peer(2);
-        TestPeer healthy = peer(3);
-        FaultyLink link = link(stalled);
+        TestPeer a = openPeer(Options.of(1), smallQueueSettings());
+        TestPeer stalled = openPeer(2);
+        TestPeer healthy = openPeer(3);
+        FaultyLink link = openLink(stalled);
         a.transport.putPeer(stalled.asPeerAt(link.address()));
         a.transport.putPeer(healthy.asPeer());
         sendUntilDelivered(a, stalled, encode(1));
@@ -223,7 +223,7 @@ public abstract class TransportContract {
         // 16 GiB in total, all sharing one array. An unbounded queue would hold a million messages.
         byte[] message = new byte[16 << 10];
         for (int i = 0; i < 1_000_000; i++) a.transport.send(2, message);
-        assertEquals(2, next(a.unreachable));
+        assertEquals(2, awaitNext(a.unreachableIds));
         assertTrue(
                 a.sendFailures.get() > 900_000,
                 "the send queue is not bounded; dropped messages: " + a.sendFailures.get());
@@ -248,9 +248,9 @@ public abstract class TransportContract {
     }
 
     private void sendBatchesToStalledPeer(Options sender, Options receiver) throws Exception {
-        TestPeer a = peer(sender, smallQueueSettings());
-        TestPeer b = peer(receiver, smallQueueSettings());
-        FaultyLink link = link(b);
+        TestPeer a = openPeer(sender, smallQueueSettings());
+        TestPeer b = openPeer(receiver, smallQueueSettings());
+        FaultyLink link = openLink(b);
         a.transport.putPeer(b.asPeerAt(link.address()));
         byte[] message = randomBytes(5_001);
         sendUntilDelivered(a, b, message);
@@ -269,14 +269,14 @@ public abstract class TransportContract {
 
     @Test
     void stalledConnectionTimesOutAndReconnects() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
-        FaultyLink link = link(b);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        FaultyLink link = openLink(b);
         a.transport.putPeer(b.asPeerAt(link.address()));
         sendUntilDelivered(a, b, encode(1));
         link.stall();
         a.transport.send(2, encode(2));
-        assertEquals(2, next(a.unreachable));
+        assertEquals(2, awaitNext(a.unreachableIds));
         // Drops the stalled connections; new ones are healthy.
         link.dropConnections();
         link.resume();
@@ -286,16 +286,16 @@ public abstract class TransportContract {
     @Test
     void corruptedMessagesAreNeverDelivered() throws Exception {
         assumeTrue(usesTcp() && hasChecksums());
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
-        FaultyLink link = link(b);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        FaultyLink link = openLink(b);
         a.transport.putPeer(b.asPeerAt(link.address()));
         byte[] message = randomBytes(100_000);
         sendUntilDelivered(a, b, message);
         link.setCorrupting(true);
         do {
             a.transport.send(2, message);
-        } while (a.unreachable.poll(20, TimeUnit.MILLISECONDS) == null);
+        } while (a.unreachableIds.poll(20, TimeUnit.MILLISECONDS) == null);
         link.setCorrupting(false);
         sendUntilDelivered(a, b, message);
         for (Received received : b.messages) assertArrayEquals(message, received.body());
@@ -305,11 +305,11 @@ public abstract class TransportContract {
     @Tag("PE-12")
     @Tag("EX-08")
     void clusterIdMismatchIsRejectedOnBothSides() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer otherCluster = peer(Options.of(2).withClusterId(0xc2), shortTimeoutSettings());
+        TestPeer a = openPeer(1);
+        TestPeer otherCluster = openPeer(Options.of(2).withClusterId(0xc2), shortTimeoutSettings());
         a.transport.putPeer(otherCluster.asPeer());
-        Rejection localRejection = next(a.rejections);
-        Rejection remoteRejection = next(otherCluster.rejections);
+        Rejection localRejection = awaitNext(a.rejections);
+        Rejection remoteRejection = awaitNext(otherCluster.rejections);
         assertEquals(RejectionReason.CLUSTER_ID_MISMATCH, localRejection.reason());
         assertEquals(RejectionReason.CLUSTER_ID_MISMATCH, remoteRejection.reason());
         assertEquals(2, localRejection.memberId());
@@ -324,42 +324,42 @@ public abstract class TransportContract {
     @Test
     @Tag("PE-12")
     void memberIdMismatchIsRejected() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         a.transport.putPeer(new Peer(7, b.asPeer().urls()));
-        assertEquals(RejectionReason.MEMBER_ID_MISMATCH, next(a.rejections).reason());
-        assertEquals(RejectionReason.MEMBER_ID_MISMATCH, next(b.rejections).reason());
+        assertEquals(RejectionReason.MEMBER_ID_MISMATCH, awaitNext(a.rejections).reason());
+        assertEquals(RejectionReason.MEMBER_ID_MISMATCH, awaitNext(b.rejections).reason());
     }
 
     @Test
     @Tag("PE-12")
     void differentMajorVersionIsRejected() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer newer = peer(Options.of(2).withVersion("4.0.0"), shortTimeoutSettings());
-        a.transport.putPeer(newer.asPeer());
-        Rejection rejection = next(a.rejections);
+        TestPeer a = openPeer(1);
+        TestPeer newerPeer = openPeer(Options.of(2).withVersion("4.0.0"), shortTimeoutSettings());
+        a.transport.putPeer(newerPeer.asPeer());
+        Rejection rejection = awaitNext(a.rejections);
         assertEquals(RejectionReason.INCOMPATIBLE_VERSION, rejection.reason());
         assertTrue(rejection.explanation().contains("4.0.0"), rejection.explanation());
     }
 
     @Test
     void differentMinorVersionIsAccepted() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer newer = peer(Options.of(2).withVersion("3.8.0"), shortTimeoutSettings());
-        a.transport.putPeer(newer.asPeer());
-        sendUntilDelivered(a, newer, encode(1));
+        TestPeer a = openPeer(1);
+        TestPeer newerPeer = openPeer(Options.of(2).withVersion("3.8.0"), shortTimeoutSettings());
+        a.transport.putPeer(newerPeer.asPeer());
+        sendUntilDelivered(a, newerPeer, encode(1));
     }
 
     @Test
     @Tag("PE-13")
     void removedMemberIsNotified() throws Exception {
-        TestPeer removed = peer(1);
-        TestPeer b = peer(2);
+        TestPeer removed = openPeer(1);
+        TestPeer b = openPeer(2);
         removed.transport.putPeer(b.asPeer());
         sendUntilDelivered(removed, b, encode(1));
-        b.removed.add(1L);
+        b.removedIds.add(1L);
         b.transport.removePeer(1);
-        Rejection rejection = next(removed.rejections);
+        Rejection rejection = awaitNext(removed.rejections);
         assertEquals(RejectionReason.REMOVED, rejection.reason());
         assertEquals(2, rejection.memberId());
     }
@@ -367,14 +367,14 @@ public abstract class TransportContract {
     @Test
     void differentTransportIsRejectedWithExplanation() throws Exception {
         assumeTrue(usesTcp());
-        TestPeer a = peer(1);
+        TestPeer a = openPeer(1);
         try (ServerSocket httpServer = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             Thread.ofVirtual().start(() -> respondWithBadRequest(httpServer));
             a.transport.putPeer(
                     new Peer(
                             2,
                             List.of(url((InetSocketAddress) httpServer.getLocalSocketAddress()))));
-            Rejection rejection = next(a.rejections);
+            Rejection rejection = awaitNext(a.rejections);
             assertEquals(RejectionReason.OTHER_TRANSPORT, rejection.reason());
             assertTrue(rejection.explanation().contains("--transport"), rejection.explanation());
         }
@@ -383,8 +383,8 @@ public abstract class TransportContract {
     @Test
     void garbageAndIdleConnectionsDoNotAffectPeers() throws Exception {
         assumeTrue(usesTcp());
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         Random random = new Random(7);
         List<Socket> idleSockets = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
@@ -407,19 +407,19 @@ public abstract class TransportContract {
 
     @Test
     void updatedUrlsAreUsed() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer old = peer(2);
-        a.transport.putPeer(old.asPeer());
-        sendUntilDelivered(a, old, encode(1));
-        TestPeer moved = peer(2);
-        a.transport.putPeer(moved.asPeer());
-        sendUntilDelivered(a, moved, encode(2));
+        TestPeer a = openPeer(1);
+        TestPeer oldPeer = openPeer(2);
+        a.transport.putPeer(oldPeer.asPeer());
+        sendUntilDelivered(a, oldPeer, encode(1));
+        TestPeer movedPeer = openPeer(2);
+        a.transport.putPeer(movedPeer.asPeer());
+        sendUntilDelivered(a, movedPeer, encode(2));
     }
 
     @Test
     void failsOverToNextUrl() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         List<String> urls = new ArrayList<>();
         urls.add(url(freeAddress()));
         urls.addAll(b.asPeer().urls());
@@ -429,8 +429,8 @@ public abstract class TransportContract {
 
     @Test
     void invalidUrlsAreSkipped() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         List<String> urls = new ArrayList<>(INVALID_URLS);
         urls.addAll(b.asPeer().urls());
         a.transport.putPeer(new Peer(2, urls));
@@ -439,11 +439,11 @@ public abstract class TransportContract {
 
     @Test
     void peerWithoutValidUrlIsUnreachableUntilItIsUpdated() throws Exception {
-        TestPeer a = peer(1);
+        TestPeer a = openPeer(1);
         a.transport.putPeer(new Peer(2, INVALID_URLS));
         a.transport.putPeer(new Peer(3, List.of()));
-        Set<Long> waiting = new HashSet<>(Set.of(2L, 3L));
-        for (long id : waiting) {
+        Set<Long> pendingIds = new HashSet<>(Set.of(2L, 3L));
+        for (long id : pendingIds) {
             a.transport.send(id, encode(0));
             assertSnapshotFails(
                     a.transport.sendSnapshot(
@@ -451,16 +451,16 @@ public abstract class TransportContract {
                     "");
             assertTrue(a.transport.connectedSince(id).isEmpty());
         }
-        while (!waiting.isEmpty()) waiting.remove(next(a.unreachable));
-        TestPeer b = peer(2);
+        while (!pendingIds.isEmpty()) pendingIds.remove(awaitNext(a.unreachableIds));
+        TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         sendUntilDelivered(a, b, encode(1));
     }
 
     @Test
     void removedPeerReceivesNoMessages() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         sendUntilDelivered(a, b, encode(1));
         a.transport.removePeer(2);
@@ -477,16 +477,16 @@ public abstract class TransportContract {
     @Test
     @Tag("ME-23")
     void roundTripsAreMeasured() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         while (a.roundTrips.get() < 2) sendUntilDelivered(a, b, encode(1));
     }
 
     @Test
     void snapshotTransferDoesNotBlockMessages() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         sendUntilDelivered(a, b, encode(1));
         CountDownLatch firstPartWritten = new CountDownLatch(1);
@@ -499,12 +499,12 @@ public abstract class TransportContract {
                     await(messageSeen);
                     for (byte value : Arrays.copyOf(part, 1000)) out.write(value);
                 });
-        CompletableFuture<Void> sent = a.transport.sendSnapshot(2, encode(42), body);
+        CompletableFuture<Void> sendFuture = a.transport.sendSnapshot(2, encode(42), body);
         await(firstPartWritten);
         sendUntilDelivered(a, b, encode(2));
         messageSeen.countDown();
-        sent.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        Received snapshot = next(b.snapshots);
+        sendFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        Received snapshot = awaitNext(b.snapshots);
         assertEquals(1, snapshot.from());
         assertArrayEquals(encode(42), snapshot.header());
         assertEquals(part.length + 1000, snapshot.body().length);
@@ -514,19 +514,19 @@ public abstract class TransportContract {
 
     @Test
     void emptySnapshotArrives() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         a.transport
                 .sendSnapshot(2, new byte[0], new TestSnapshotBody(out -> {}))
                 .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        assertEquals(0, next(b.snapshots).body().length);
+        assertEquals(0, awaitNext(b.snapshots).body().length);
     }
 
     @Test
     void snapshotIsDiscardedWhenSenderFails() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         TestSnapshotBody body =
                 new TestSnapshotBody(out -> {
@@ -534,15 +534,15 @@ public abstract class TransportContract {
                     throw new IOException("the disk is broken");
                 });
         assertSnapshotFails(a.transport.sendSnapshot(2, new byte[0], body), "the disk is broken");
-        next(b.failedSnapshots);
+        awaitNext(b.failedSnapshots);
         assertTrue(b.snapshots.isEmpty());
         assertTrue(body.closed.get());
     }
 
     @Test
     void snapshotFailsWhenReceiverRejectsIt() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         b.setSnapshotReader(in -> {
             throw new IOException("no space left");
         });
@@ -554,9 +554,9 @@ public abstract class TransportContract {
 
     @Test
     void snapshotFailsWhenPeerDisconnects() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
-        FaultyLink link = link(b);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        FaultyLink link = openLink(b);
         a.transport.putPeer(b.asPeerAt(link.address()));
         TestSnapshotBody body =
                 new TestSnapshotBody(out -> {
@@ -571,9 +571,9 @@ public abstract class TransportContract {
 
     @Test
     void snapshotFailsWhenPeerStalls() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
-        FaultyLink link = link(b);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        FaultyLink link = openLink(b);
         a.transport.putPeer(b.asPeerAt(link.address()));
         TestSnapshotBody body =
                 new TestSnapshotBody(out -> {
@@ -587,8 +587,8 @@ public abstract class TransportContract {
 
     @Test
     void senderWaitsForSlowSnapshotInstallation() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         CountDownLatch installed = new CountDownLatch(1);
         b.setSnapshotReader(in -> {
             byte[] all = in.readAllBytes();
@@ -596,18 +596,19 @@ public abstract class TransportContract {
             return all;
         });
         a.transport.putPeer(b.asPeer());
-        CompletableFuture<Void> sent =
+        CompletableFuture<Void> sendFuture =
                 a.transport.sendSnapshot(2, new byte[0], new TestSnapshotBody(out -> out.write(1)));
         // Longer than the idle timeout of the short-timeout settings.
         assertThrows(
-                java.util.concurrent.TimeoutException.class, () -> sent.get(4, TimeUnit.SECONDS));
+                java.util.concurrent.TimeoutException.class,
+                () -> sendFuture.get(4, TimeUnit.SECONDS));
         installed.countDown();
-        sent.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        sendFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
     void snapshotToUnknownPeerFails() throws Exception {
-        TestPeer a = peer(1);
+        TestPeer a = openPeer(1);
         TestSnapshotBody body = new TestSnapshotBody(out -> out.write(1));
         assertSnapshotFails(a.transport.sendSnapshot(0x99, new byte[0], body), "99");
         assertTrue(body.closed.get());
@@ -618,17 +619,19 @@ public abstract class TransportContract {
     void messagesAndSnapshotsAreDeliveredOverTls(@TempDir Path directory) throws Exception {
         assumeTrue(supportsTls());
         TestKeyPair keys = TestKeyPair.generate(directory, "all");
-        TestPeer a = peer(Options.of(1).with(keys.trusting(true, keys)), shortTimeoutSettings());
-        TestPeer b = peer(Options.of(2).with(keys.trusting(true, keys)), shortTimeoutSettings());
+        TestPeer a =
+                openPeer(Options.of(1).with(keys.trusting(true, keys)), shortTimeoutSettings());
+        TestPeer b =
+                openPeer(Options.of(2).with(keys.trusting(true, keys)), shortTimeoutSettings());
         a.transport.putPeer(b.asPeer());
         b.transport.putPeer(a.asPeer());
-        byte[] large = randomBytes(4 << 20);
-        assertArrayEquals(large, sendUntilDelivered(a, b, large).body());
+        byte[] largePayload = randomBytes(4 << 20);
+        assertArrayEquals(largePayload, sendUntilDelivered(a, b, largePayload).body());
         sendUntilDelivered(b, a, encode(2));
         a.transport
-                .sendSnapshot(2, encode(3), new TestSnapshotBody(out -> out.write(large)))
+                .sendSnapshot(2, encode(3), new TestSnapshotBody(out -> out.write(largePayload)))
                 .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        assertArrayEquals(large, next(b.snapshots).body());
+        assertArrayEquals(largePayload, awaitNext(b.snapshots).body());
     }
 
     @Test
@@ -638,11 +641,13 @@ public abstract class TransportContract {
         TestKeyPair trusted = TestKeyPair.generate(directory, "good");
         TestKeyPair other = TestKeyPair.generate(directory, "other");
         TestPeer a =
-                peer(Options.of(1).with(other.trusting(true, trusted)), shortTimeoutSettings());
+                openPeer(Options.of(1).with(other.trusting(true, trusted)), shortTimeoutSettings());
         TestPeer b =
-                peer(Options.of(2).with(trusted.trusting(true, trusted)), shortTimeoutSettings());
+                openPeer(
+                        Options.of(2).with(trusted.trusting(true, trusted)),
+                        shortTimeoutSettings());
         a.transport.putPeer(b.asPeer());
-        for (int i = 0; i < 2; i++) assertEquals(2, next(a.unreachable));
+        for (int i = 0; i < 2; i++) assertEquals(2, awaitNext(a.unreachableIds));
         a.transport.send(2, encode(1));
         assertTrue(b.messages.isEmpty());
         assertTrue(a.transport.connectedSince(2).isEmpty());
@@ -652,10 +657,11 @@ public abstract class TransportContract {
     void plaintextMemberCannotConnectToTlsMember(@TempDir Path directory) throws Exception {
         assumeTrue(supportsTls());
         TestKeyPair keys = TestKeyPair.generate(directory, "all");
-        TestPeer a = peer(1);
-        TestPeer b = peer(Options.of(2).with(keys.trusting(false, keys)), shortTimeoutSettings());
+        TestPeer a = openPeer(1);
+        TestPeer b =
+                openPeer(Options.of(2).with(keys.trusting(false, keys)), shortTimeoutSettings());
         a.transport.putPeer(new Peer(2, List.of(url(b.address()))));
-        for (int i = 0; i < 2; i++) assertEquals(2, next(a.unreachable));
+        for (int i = 0; i < 2; i++) assertEquals(2, awaitNext(a.unreachableIds));
         assertTrue(b.messages.isEmpty());
     }
 
@@ -664,9 +670,11 @@ public abstract class TransportContract {
             throws Exception {
         assumeFalse(supportsTls());
         TestKeyPair keys = TestKeyPair.generate(directory, "all");
-        Options secure = Options.of(1).with(keys.trusting(true, keys));
+        Options tlsOptions = Options.of(1).with(keys.trusting(true, keys));
         TransportException rejection =
-                assertThrows(TransportException.class, () -> peer(secure, shortTimeoutSettings()));
+                assertThrows(
+                        TransportException.class,
+                        () -> openPeer(tlsOptions, shortTimeoutSettings()));
         assertMessageContains(rejection, "TLS");
     }
 
@@ -674,7 +682,7 @@ public abstract class TransportContract {
     void httpRequestOnPeerAddressReachesFallback() throws Exception {
         assumeTrue(usesTcp());
         TestPeer a =
-                peer(
+                openPeer(
                         Options.of(1)
                                 .with((in, out) -> {
                                     byte[] start = in.readNBytes(14);
@@ -696,7 +704,7 @@ public abstract class TransportContract {
 
     @Test
     void bindErrorIncludesAddress() {
-        TestPeer a = peer(1);
+        TestPeer a = openPeer(1);
         TransportException rejection =
                 assertThrows(
                         TransportException.class,
@@ -710,22 +718,28 @@ public abstract class TransportContract {
 
     @Test
     void reusePortAllowsTwoTransportsOnOnePort() {
-        InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        InetSocketAddress ephemeralAddress =
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         try (Transport first =
-                provider().open(new FixedAddressEnv(any, true), new UnusedTransportHandler())) {
-            InetSocketAddress bound = first.addresses().getFirst();
+                provider()
+                        .open(
+                                new FixedAddressEnv(ephemeralAddress, true),
+                                new UnusedTransportHandler())) {
+            InetSocketAddress boundAddress = first.addresses().getFirst();
             try (Transport second =
                     provider()
-                            .open(new FixedAddressEnv(bound, true), new UnusedTransportHandler())) {
-                assertEquals(bound, second.addresses().getFirst());
+                            .open(
+                                    new FixedAddressEnv(boundAddress, true),
+                                    new UnusedTransportHandler())) {
+                assertEquals(boundAddress, second.addresses().getFirst());
             }
         }
     }
 
     @Test
     void closeUnbindsAddressAndStopsCallbacks() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         b.transport.putPeer(a.asPeer());
         sendUntilDelivered(a, b, encode(1));
@@ -733,15 +747,15 @@ public abstract class TransportContract {
         b.close();
         b.close();
         b.messages.clear();
-        b.unreachable.clear();
+        b.unreachableIds.clear();
         b.transport.send(1, encode(2));
         try (ServerSocket socket = new ServerSocket()) {
             socket.setReuseAddress(true);
             socket.bind(address);
         }
-        assertEquals(2, next(a.unreachable));
+        assertEquals(2, awaitNext(a.unreachableIds));
         assertNull(b.messages.poll());
-        assertNull(b.unreachable.poll());
+        assertNull(b.unreachableIds.poll());
         assertInstanceOf(
                 TransportException.class,
                 assertThrows(
@@ -756,17 +770,17 @@ public abstract class TransportContract {
                         .getCause());
     }
 
-    private TestPeer peer(long id) {
-        return peer(Options.of(id), shortTimeoutSettings());
+    private TestPeer openPeer(long id) {
+        return openPeer(Options.of(id), shortTimeoutSettings());
     }
 
-    private TestPeer peer(Options options, Map<String, String> settings) {
+    private TestPeer openPeer(Options options, Map<String, String> settings) {
         TestPeer peer = TestPeer.open(options, provider(), settings);
         resources.add(peer);
         return peer;
     }
 
-    private FaultyLink link(TestPeer to) {
+    private FaultyLink openLink(TestPeer to) {
         assumeTrue(usesTcp());
         FaultyLink link = FaultyLink.to(to.address());
         resources.add(link);
@@ -774,7 +788,7 @@ public abstract class TransportContract {
     }
 
     /** Makes a peer reachable at a previously unbound address. */
-    private FaultyLink relay(InetSocketAddress address, TestPeer to) throws IOException {
+    private FaultyLink openLinkAt(InetSocketAddress address, TestPeer to) throws IOException {
         assumeTrue(usesTcp());
         FaultyLink link = FaultyLink.between(address, to.address());
         resources.add(link);
@@ -805,17 +819,17 @@ public abstract class TransportContract {
         }
     }
 
-    private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
+    private static <T> T awaitNext(BlockingQueue<T> queue) throws InterruptedException {
         T next = queue.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertNotNull(next, "timed out waiting for a callback");
         return next;
     }
 
-    private static void assertSnapshotFails(CompletableFuture<Void> sent, String text) {
+    private static void assertSnapshotFails(CompletableFuture<Void> sendFuture, String text) {
         ExecutionException thrown =
                 assertThrows(
                         ExecutionException.class,
-                        () -> sent.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+                        () -> sendFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
         assertMessageContains(assertInstanceOf(TransportException.class, thrown.getCause()), text);
     }
 

@@ -37,7 +37,7 @@ final class FrameCodec {
      */
     static final byte[] PREFACE = "QUORATE-PEER/1\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
-    /** The maximum payload before the peer has been admitted. */
+    /** The maximum payload size until the handshake has succeeded. */
     static final int MAX_HANDSHAKE_BYTES = 64 << 10;
 
     /** The maximum payload of any frame. */
@@ -48,16 +48,16 @@ final class FrameCodec {
     private static final Kind[] KINDS = Kind.values();
     private static final byte[] EMPTY = {};
 
-    private final ReadBuffer buffered;
+    private final ReadBuffer readBuffer;
     private final DataInputStream in;
     private final DataOutputStream out;
-    private final byte[] skipped = new byte[1 << 10];
+    private final byte[] skipBuffer = new byte[1 << 10];
     private final CRC32C readCrc = new CRC32C();
     private final CRC32C writeCrc = new CRC32C();
 
     FrameCodec(InputStream in, OutputStream out) {
-        this.buffered = new ReadBuffer(in);
-        this.in = new DataInputStream(buffered);
+        this.readBuffer = new ReadBuffer(in);
+        this.in = new DataInputStream(readBuffer);
         this.out = new DataOutputStream(new BufferedOutputStream(out, BUFFER_BYTES));
     }
 
@@ -93,28 +93,30 @@ final class FrameCodec {
     /**
      * Reads the peer's preface.
      *
-     * @throws Carrier.OtherProtocolException if the first bytes are not those of a preface
+     * @throws PipeFactory.OtherProtocolException if the first bytes are not those of a preface
      */
     void readPreface() throws IOException {
-        byte[] prefix = in.readNBytes(Carrier.PREFIX_BYTES);
-        if (prefix.length < Carrier.PREFIX_BYTES) {
+        byte[] prefix = in.readNBytes(PipeFactory.PREFIX_BYTES);
+        if (prefix.length < PipeFactory.PREFIX_BYTES) {
             throw new EOFException("the connection was closed before any data was received");
         }
-        if (!isPrefacePrefix(prefix)) throw new Carrier.OtherProtocolException(prefix);
-        byte[] rest = in.readNBytes(PREFACE.length - Carrier.PREFIX_BYTES);
-        if (!Arrays.equals(rest, 0, rest.length, PREFACE, Carrier.PREFIX_BYTES, PREFACE.length)) {
+        if (!isPrefacePrefix(prefix)) throw new PipeFactory.OtherProtocolException(prefix);
+        byte[] rest = in.readNBytes(PREFACE.length - PipeFactory.PREFIX_BYTES);
+        if (!Arrays.equals(
+                rest, 0, rest.length, PREFACE, PipeFactory.PREFIX_BYTES, PREFACE.length)) {
             throw new IOException("the peer speaks another version of this protocol");
         }
     }
 
     /** Returns whether a connection that starts with these bytes carries frames directly. */
     static boolean isPrefacePrefix(byte[] prefix) {
-        return Arrays.equals(prefix, 0, Carrier.PREFIX_BYTES, PREFACE, 0, Carrier.PREFIX_BYTES);
+        return Arrays.equals(
+                prefix, 0, PipeFactory.PREFIX_BYTES, PREFACE, 0, PipeFactory.PREFIX_BYTES);
     }
 
     /** Discards available input. Returns false at the end of the stream. */
     boolean skip() throws IOException {
-        return in.read(skipped) >= 0;
+        return in.read(skipBuffer) >= 0;
     }
 
     void writePreface() throws IOException {
@@ -123,7 +125,7 @@ final class FrameCodec {
 
     /** Returns whether a complete frame is buffered, so that {@link #read} would not block. */
     boolean hasFrame() {
-        return buffered.hasFrame();
+        return readBuffer.hasFrame();
     }
 
     Frame read(int maxBytes) throws IOException {
@@ -192,8 +194,9 @@ final class FrameCodec {
         }
 
         boolean hasFrame() {
-            int payload = count - pos - HEADER_BYTES;
-            return payload >= 0 && payload >= ByteBuffer.wrap(buf).getInt(pos);
+            int bufferedPayloadBytes = count - pos - HEADER_BYTES;
+            return bufferedPayloadBytes >= 0
+                    && bufferedPayloadBytes >= ByteBuffer.wrap(buf).getInt(pos);
         }
     }
 

@@ -14,7 +14,7 @@ final class FramedConnection implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     // Null if writes block. Set before the connection is shared with another thread.
-    private @Nullable SpillingSocket spilling;
+    private @Nullable SpillingSocket spillingSocket;
 
     FramedConnection(Pipe pipe) {
         this.pipe = pipe;
@@ -37,24 +37,27 @@ final class FramedConnection implements AutoCloseable {
         }
     }
 
-    /** Makes writes non-blocking. They are guaranteed to be sent only after {@link #drain}. */
+    /**
+     * Makes writes non-blocking. Written data may then be buffered on the heap until {@link #drain}
+     * is called.
+     */
     void spillTo(SpillingSocket socket) {
         socket.enableSpilling();
-        spilling = socket;
+        spillingSocket = socket;
     }
 
     /** Returns whether writes are non-blocking and all earlier data has reached the kernel. */
     boolean isWritable() {
-        return spilling != null && !spilling.hasSpill() && !isClosed();
+        return spillingSocket != null && !spillingSocket.hasSpill() && !isClosed();
     }
 
     /** Waits until all spilled data has been written to the socket. */
     void drain() throws IOException {
-        if (spilling != null) spilling.drain();
+        if (spillingSocket != null) spillingSocket.drain();
     }
 
     /** Sets the read timeout in milliseconds; 0 disables it. */
-    void readTimeout(int millis) throws IOException {
+    void setReadTimeout(int millis) throws IOException {
         pipe.setReadTimeout(millis);
     }
 

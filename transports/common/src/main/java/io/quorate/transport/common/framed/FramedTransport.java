@@ -22,8 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A transport that runs the framed protocol over a {@link Carrier}. Each member dials each peer for
- * its own outgoing traffic: one persistent connection for messages, and one per snapshot. Only
+ * A transport that runs the framed protocol over a {@link PipeFactory}. Each member dials each peer
+ * for its own outgoing traffic: one persistent connection for messages, and one per snapshot. Only
  * responses flow back, so members that dial each other simultaneously need no tie-breaking.
  * Thread-safe.
  */
@@ -31,30 +31,30 @@ public final class FramedTransport implements Transport {
 
     private final TransportEnv env;
     private final TransportSettings settings;
-    private final Carrier carrier;
+    private final PipeFactory pipeFactory;
     private final TransportHandler handler;
     private final SocketDeadlines deadlines = new SocketDeadlines();
     private final PeerDialer dialer;
     private final PeerListeners listeners;
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
     private final Set<OutboundSnapshot> snapshots = ConcurrentHashMap.newKeySet();
-    private final Set<InboundConnection> incoming = ConcurrentHashMap.newKeySet();
-    private final GuardedHandler guard;
+    private final Set<InboundConnection> inboundConnections = ConcurrentHashMap.newKeySet();
+    private final GuardedHandler guardedHandler;
     private volatile boolean closed;
 
     private FramedTransport(
             TransportEnv env,
             TransportSettings settings,
             TransportHandler handler,
-            Carrier carrier,
+            PipeFactory pipeFactory,
             PeerListeners listeners) {
         this.env = env;
-        this.carrier = carrier;
+        this.pipeFactory = pipeFactory;
         this.settings = settings;
-        this.guard = new GuardedHandler(handler);
-        this.handler = guard;
+        this.guardedHandler = new GuardedHandler(handler);
+        this.handler = guardedHandler;
         this.listeners = listeners;
-        this.dialer = new PeerDialer(env, settings, deadlines, carrier);
+        this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory);
     }
 
     /**
@@ -62,8 +62,8 @@ public final class FramedTransport implements Transport {
      * io.quorate.spi.transport.TransportProvider#open}.
      */
     public static FramedTransport open(
-            TransportEnv env, TransportHandler handler, Carrier carrier) {
-        return open(env, env.settings(), handler, carrier);
+            TransportEnv env, TransportHandler handler, PipeFactory pipeFactory) {
+        return open(env, env.settings(), handler, pipeFactory);
     }
 
     /**
@@ -73,27 +73,34 @@ public final class FramedTransport implements Transport {
      *     that remain unknown are rejected
      */
     public static FramedTransport open(
-            TransportEnv env, Settings pluginSettings, TransportHandler handler, Carrier carrier) {
+            TransportEnv env,
+            Settings pluginSettings,
+            TransportHandler handler,
+            PipeFactory pipeFactory) {
         TransportSettings settings = TransportSettings.of(pluginSettings);
         PeerListeners listeners = new PeerListeners(env, settings);
-        FramedTransport transport = new FramedTransport(env, settings, handler, carrier, listeners);
+        FramedTransport transport =
+                new FramedTransport(env, settings, handler, pipeFactory, listeners);
         listeners.accept(transport::serve);
         return transport;
     }
 
-    /** Accepts a connection that did not come from a listen address; see {@link Carrier#socket}. */
+    /**
+     * Accepts a connection that did not come from a listen address; see {@link PipeFactory#socket}.
+     */
     public void accept(Socket socket) {
         serve(socket, false);
     }
 
     private void serve(Socket socket, boolean secure) {
         InboundConnection connection =
-                new InboundConnection(socket, secure, env, settings, handler, deadlines, carrier);
-        if (incoming.size() >= settings.maxIncoming()) {
+                new InboundConnection(
+                        socket, secure, env, settings, handler, deadlines, pipeFactory);
+        if (inboundConnections.size() >= settings.maxIncoming()) {
             connection.close();
             return;
         }
-        incoming.add(connection);
+        inboundConnections.add(connection);
         // Checked after the add, so that a concurrent close() cannot miss the connection.
         if (closed) connection.close();
         // A platform thread, for the reasons given in PeerLink.
@@ -104,7 +111,7 @@ public final class FramedTransport implements Transport {
                     try {
                         connection.run();
                     } finally {
-                        incoming.remove(connection);
+                        inboundConnections.remove(connection);
                     }
                 });
     }
@@ -113,9 +120,9 @@ public final class FramedTransport implements Transport {
     public void putPeer(Peer peer) {
         links.compute(
                 peer.memberId(),
-                (id, old) -> {
-                    if (old != null && old.peer().equals(peer)) return old;
-                    if (old != null) old.close();
+                (id, oldLink) -> {
+                    if (oldLink != null && oldLink.peer().equals(peer)) return oldLink;
+                    if (oldLink != null) oldLink.close();
                     return closed ? null : new PeerLink(peer, env, settings, handler, dialer);
                 });
         if (closed) removePeer(peer.memberId());
@@ -125,12 +132,12 @@ public final class FramedTransport implements Transport {
     public void removePeer(long memberId) {
         PeerLink link = links.remove(memberId);
         if (link != null) link.close();
-        for (OutboundSnapshot send : snapshots) {
-            if (send.to() == memberId) send.cancel();
+        for (OutboundSnapshot snapshot : snapshots) {
+            if (snapshot.to() == memberId) snapshot.cancel();
         }
         // The peer will reconnect, and the handshake then tells it why it is rejected.
-        for (InboundConnection connection : incoming) {
-            if (connection.from() == memberId) connection.close();
+        for (InboundConnection connection : inboundConnections) {
+            if (connection.peerId() == memberId) connection.close();
         }
     }
 
@@ -157,12 +164,12 @@ public final class FramedTransport implements Transport {
                             null));
             return result;
         }
-        OutboundSnapshot send =
+        OutboundSnapshot snapshot =
                 new OutboundSnapshot(link.peer(), header, body, env, dialer, result);
-        snapshots.add(send);
-        if (closed) send.cancel();
-        result.whenComplete((done, thrown) -> snapshots.remove(send));
-        Thread.ofVirtual().name("snapshot-to-" + Long.toHexString(to)).start(send);
+        snapshots.add(snapshot);
+        if (closed) snapshot.cancel();
+        result.whenComplete((done, thrown) -> snapshots.remove(snapshot));
+        Thread.ofVirtual().name("snapshot-to-" + Long.toHexString(to)).start(snapshot);
         return result.copy();
     }
 
@@ -183,9 +190,9 @@ public final class FramedTransport implements Transport {
         listeners.close();
         links.keySet().forEach(this::removePeer);
         snapshots.forEach(OutboundSnapshot::cancel);
-        incoming.forEach(InboundConnection::close);
+        inboundConnections.forEach(InboundConnection::close);
         deadlines.close();
-        guard.close();
-        carrier.close();
+        guardedHandler.close();
+        pipeFactory.close();
     }
 }

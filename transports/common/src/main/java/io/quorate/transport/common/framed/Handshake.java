@@ -31,7 +31,7 @@ record Handshake(long clusterId, Peer from, long to, String version, ConnectionT
             out.writeLong(to);
             out.writeUTF(version);
             out.writeByte(type.ordinal());
-            List<String> urls = PeerUrls.advertised(from);
+            List<String> urls = PeerUrls.advertisedUrls(from);
             out.writeByte(urls.size());
             for (String url : urls) out.writeUTF(url);
         });
@@ -39,7 +39,7 @@ record Handshake(long clusterId, Peer from, long to, String version, ConnectionT
 
     static Handshake decode(byte[] payload) throws IOException {
         try (DataInputStream in = FrameCodec.payloadInput(payload)) {
-            long cluster = in.readLong();
+            long clusterId = in.readLong();
             long from = in.readLong();
             long to = in.readLong();
             String version = in.readUTF();
@@ -48,7 +48,7 @@ record Handshake(long clusterId, Peer from, long to, String version, ConnectionT
             for (int count = in.readUnsignedByte(); count > 0; count--) {
                 urls.add(in.readUTF());
             }
-            return new Handshake(cluster, new Peer(from, urls), to, version, type);
+            return new Handshake(clusterId, new Peer(from, urls), to, version, type);
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
             throw new IOException("malformed handshake", e);
         }

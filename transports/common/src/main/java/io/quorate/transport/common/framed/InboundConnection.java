@@ -35,25 +35,25 @@ final class InboundConnection implements Runnable, AutoCloseable {
     private static final byte[] HTTP2_PREFIX = "PRI ".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] EMPTY = {};
 
-    private final Socket raw;
+    private final Socket rawSocket;
     private final boolean secure;
     private final TransportEnv env;
     private final TransportSettings settings;
     private final TransportHandler handler;
     private final SocketDeadlines deadlines;
-    private final Carrier carrier;
-    private volatile long from;
+    private final PipeFactory pipeFactory;
+    private volatile long peerId;
 
     InboundConnection(
-            Socket raw,
+            Socket rawSocket,
             boolean secure,
             TransportEnv env,
             TransportSettings settings,
             TransportHandler handler,
             SocketDeadlines deadlines,
-            Carrier carrier) {
-        this.carrier = carrier;
-        this.raw = raw;
+            PipeFactory pipeFactory) {
+        this.pipeFactory = pipeFactory;
+        this.rawSocket = rawSocket;
         this.secure = secure;
         this.env = env;
         this.settings = settings;
@@ -61,15 +61,15 @@ final class InboundConnection implements Runnable, AutoCloseable {
         this.deadlines = deadlines;
     }
 
-    /** Returns the peer's member ID, or 0 until it has been admitted. */
-    long from() {
-        return from;
+    /** Returns the peer's member ID, or 0 until the handshake has succeeded. */
+    long peerId() {
+        return peerId;
     }
 
     @Override
     public void close() {
         try {
-            raw.close();
+            rawSocket.close();
         } catch (IOException e) {
             // The socket is unusable either way.
         }
@@ -77,27 +77,28 @@ final class InboundConnection implements Runnable, AutoCloseable {
 
     @Override
     public void run() {
-        try (raw) {
+        try (rawSocket) {
             Duration timeout = settings.connectTimeout().multipliedBy(2);
             Optional<Handshake> handshake = Optional.empty();
             FramedConnection connection = null;
             Socket socket;
             byte[] prefix;
-            try (var _ = deadlines.closeAfter(raw, timeout)) {
-                raw.setTcpNoDelay(true);
-                raw.setSoTimeout((int) timeout.toMillis());
-                socket = secure ? PeerTls.accept(env, raw, serverProtocols()) : raw;
-                prefix = socket.getInputStream().readNBytes(Carrier.PREFIX_BYTES);
-                if (prefix.length == Carrier.PREFIX_BYTES && carrier.matchesPrefix(prefix)) {
+            try (var _ = deadlines.closeAfter(rawSocket, timeout)) {
+                rawSocket.setTcpNoDelay(true);
+                rawSocket.setSoTimeout((int) timeout.toMillis());
+                socket = secure ? PeerTls.accept(env, rawSocket, serverProtocols()) : rawSocket;
+                prefix = socket.getInputStream().readNBytes(PipeFactory.PREFIX_BYTES);
+                if (prefix.length == PipeFactory.PREFIX_BYTES
+                        && pipeFactory.matchesPrefix(prefix)) {
                     connection =
                             new FramedConnection(
-                                    carrier.accept(
-                                            raw,
+                                    pipeFactory.accept(
+                                            rawSocket,
                                             withPrefix(prefix, socket),
                                             socket.getOutputStream()));
                     handshake = acceptHandshake(connection);
                 } else if (isAnotherTransport(prefix)) {
-                    socket.getOutputStream().write(carrier.mismatchResponse());
+                    socket.getOutputStream().write(pipeFactory.mismatchResponse());
                 }
             }
             if (handshake.isPresent()) {
@@ -115,26 +116,27 @@ final class InboundConnection implements Runnable, AutoCloseable {
     }
 
     private void onFailure(IOException e) {
-        if (from != 0) env.metrics().receiveFailed(from);
+        if (peerId != 0) env.metrics().receiveFailed(peerId);
         if (LOG.isLoggable(DEBUG)) {
-            String source = from == 0 ? "an unidentified peer" : "peer " + Long.toHexString(from);
+            String source =
+                    peerId == 0 ? "an unidentified peer" : "peer " + Long.toHexString(peerId);
             LOG.log(
                     DEBUG,
                     "connection of %s from %s ended: %s"
-                            .formatted(source, raw.getRemoteSocketAddress(), e.getMessage()));
+                            .formatted(source, rawSocket.getRemoteSocketAddress(), e.getMessage()));
         }
     }
 
     /** Prefers HTTP/1.1, because a client that offers it is a tool that wants an HTTP endpoint. */
     private String[] serverProtocols() {
-        List<String> protocols = carrier.applicationProtocols();
+        List<String> protocols = pipeFactory.applicationProtocols();
         if (protocols.isEmpty()) return new String[0];
         return Stream.concat(Stream.of("http/1.1"), protocols.stream()).toArray(String[]::new);
     }
 
     private void serveOtherProtocol(byte[] prefix, Socket socket) throws IOException {
-        if (prefix.length < Carrier.PREFIX_BYTES) return;
-        Optional<HttpFallback> http = env.httpFallback();
+        if (prefix.length < PipeFactory.PREFIX_BYTES) return;
+        Optional<HttpFallback> httpFallback = env.httpFallback();
         if (isAnotherTransport(prefix)) {
             reportMismatch(
                     "speaks %s, but this member uses the transport \"%s\"; start all members of a cluster with the same --transport"
@@ -142,14 +144,14 @@ final class InboundConnection implements Runnable, AutoCloseable {
                                     FrameCodec.isPrefacePrefix(prefix)
                                             ? "the protocol of \"tcp\""
                                             : "HTTP/2",
-                                    carrier.name()));
+                                    pipeFactory.name()));
         } else if (prefix[0] == TLS_HANDSHAKE) {
             reportMismatch(
                     "uses TLS, but this member listens without it; use the same scheme (http or"
                             + " https) in all peer URLs");
-        } else if (isHttp1(prefix) && http.isPresent()) {
-            raw.setSoTimeout(0);
-            http.get().serve(withPrefix(prefix, socket), socket.getOutputStream());
+        } else if (isHttp1(prefix) && httpFallback.isPresent()) {
+            rawSocket.setSoTimeout(0);
+            httpFallback.get().serve(withPrefix(prefix, socket), socket.getOutputStream());
         }
     }
 
@@ -157,12 +159,12 @@ final class InboundConnection implements Runnable, AutoCloseable {
         handler.onRejected(
                 0,
                 RejectionReason.OTHER_TRANSPORT,
-                "the client at " + raw.getRemoteSocketAddress() + " " + detail);
+                "the client at " + rawSocket.getRemoteSocketAddress() + " " + detail);
     }
 
     private boolean isAnotherTransport(byte[] prefix) {
-        return prefix.length == Carrier.PREFIX_BYTES
-                && !carrier.matchesPrefix(prefix)
+        return prefix.length == PipeFactory.PREFIX_BYTES
+                && !pipeFactory.matchesPrefix(prefix)
                 && (FrameCodec.isPrefacePrefix(prefix) || Arrays.equals(prefix, HTTP2_PREFIX));
     }
 
@@ -176,11 +178,11 @@ final class InboundConnection implements Runnable, AutoCloseable {
     private Optional<Handshake> acceptHandshake(FramedConnection connection) throws IOException {
         FrameCodec codec = connection.codec();
         codec.readPreface();
-        FrameCodec.Frame first = codec.read(FrameCodec.MAX_HANDSHAKE_BYTES);
-        if (first.kind() != FrameCodec.Kind.HELLO) {
+        FrameCodec.Frame firstFrame = codec.read(FrameCodec.MAX_HANDSHAKE_BYTES);
+        if (firstFrame.kind() != FrameCodec.Kind.HELLO) {
             throw new IOException("expected a handshake frame");
         }
-        Handshake handshake = Handshake.decode(first.payload());
+        Handshake handshake = Handshake.decode(firstFrame.payload());
         codec.writePreface();
         Optional<PeerRejectedException> rejection = validate(handshake);
         if (rejection.isPresent()) {
@@ -193,7 +195,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
             connection.awaitPeerClose();
             return Optional.empty();
         }
-        from = handshake.from().memberId();
+        peerId = handshake.from().memberId();
         codec.write(FrameCodec.Kind.WELCOME, env.version());
         codec.flush();
         return Optional.of(handshake);
@@ -219,7 +221,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
                                     handshake.to(),
                                     env.self().memberId()));
         }
-        if (!major(handshake.version()).equals(major(env.version()))) {
+        if (!majorVersion(handshake.version()).equals(majorVersion(env.version()))) {
             return reject(
                     RejectionReason.INCOMPATIBLE_VERSION,
                     "member %x runs release %s, which is incompatible with release %s of member %x; run the same major version on all members"
@@ -245,13 +247,13 @@ final class InboundConnection implements Runnable, AutoCloseable {
         return Optional.of(new PeerRejectedException(reason, explanation));
     }
 
-    private static String major(String version) {
+    private static String majorVersion(String version) {
         int dot = version.indexOf('.');
         return dot < 0 ? version : version.substring(0, dot);
     }
 
     private void serve(FramedConnection connection, Handshake handshake) throws IOException {
-        connection.readTimeout((int) settings.idleTimeout().toMillis());
+        connection.setReadTimeout((int) settings.idleTimeout().toMillis());
         switch (handshake.type()) {
             case MESSAGES -> serveMessages(connection);
             case SNAPSHOT -> serveSnapshot(connection);
@@ -264,7 +266,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
             FrameCodec.Frame frame = connection.codec().read(FrameCodec.MAX_FRAME_BYTES);
             switch (frame.kind()) {
                 case MESSAGE -> {
-                    env.metrics().received(from, frame.payload().length);
+                    env.metrics().received(peerId, frame.payload().length);
                     batch.add(frame.payload());
                 }
                 case PING -> connection.send(FrameCodec.Kind.PONG, frame.payload());
@@ -273,23 +275,23 @@ final class InboundConnection implements Runnable, AutoCloseable {
                                 "unexpected frame " + frame.kind() + " on a message connection");
             }
             if (!batch.isEmpty() && !connection.codec().hasFrame()) {
-                handler.onMessages(from, batch);
+                handler.onMessages(peerId, batch);
                 batch.clear();
             }
         }
     }
 
     private void serveSnapshot(FramedConnection connection) throws IOException {
-        FrameCodec.Frame first = connection.codec().read(FrameCodec.MAX_FRAME_BYTES);
-        if (first.kind() != FrameCodec.Kind.SNAPSHOT_HEADER) {
+        FrameCodec.Frame firstFrame = connection.codec().read(FrameCodec.MAX_FRAME_BYTES);
+        if (firstFrame.kind() != FrameCodec.Kind.SNAPSHOT_HEADER) {
             throw new IOException("no snapshot header");
         }
         SnapshotInputStream body =
-                new SnapshotInputStream(connection, bytes -> env.metrics().received(from, bytes));
+                new SnapshotInputStream(connection, bytes -> env.metrics().received(peerId, bytes));
         // Send keep-alives, so that the sender does not mistake a slow install for a dead peer.
         Duration interval = settings.pingInterval();
         try (var _ = deadlines.repeat(interval, () -> sendKeepAlive(connection))) {
-            handler.onSnapshot(from, first.payload(), body);
+            handler.onSnapshot(peerId, firstFrame.payload(), body);
             if (!body.atEnd()) throw new IOException("the snapshot was not read to its end");
         } catch (IOException | RuntimeException e) {
             String reason = String.valueOf(e.getMessage());

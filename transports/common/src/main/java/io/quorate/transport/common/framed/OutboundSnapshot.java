@@ -79,15 +79,15 @@ final class OutboundSnapshot implements Runnable {
     }
 
     private FramedConnection dial() throws IOException {
-        IOException last = PeerUrls.noneDialable();
-        for (MemberUrl url : PeerUrls.valid(peer)) {
+        IOException lastFailure = PeerUrls.noDialableUrlException();
+        for (MemberUrl url : PeerUrls.validUrls(peer)) {
             try {
                 return dialer.dial(peer, url, Handshake.ConnectionType.SNAPSHOT);
             } catch (IOException e) {
-                last = e;
+                lastFailure = e;
             }
         }
-        throw last;
+        throw lastFailure;
     }
 
     private void send(FramedConnection current) throws IOException {
@@ -148,7 +148,7 @@ final class OutboundSnapshot implements Runnable {
 
     /** Counts transferred bytes. */
     interface ByteCounter {
-        void add(long add);
+        void add(long bytes);
     }
 
     /** Splits the output into frames of bounded size. */
@@ -158,7 +158,7 @@ final class OutboundSnapshot implements Runnable {
         private final FramedConnection connection;
         private final ByteCounter counter;
         private final byte[] chunk = new byte[CHUNK_BYTES];
-        private int used;
+        private int bufferedBytes;
 
         ChunkOutputStream(FramedConnection connection, ByteCounter counter) {
             this.connection = connection;
@@ -167,30 +167,30 @@ final class OutboundSnapshot implements Runnable {
 
         @Override
         public void write(int b) throws IOException {
-            if (used == CHUNK_BYTES) send();
-            chunk[used++] = (byte) b;
+            if (bufferedBytes == CHUNK_BYTES) sendChunk();
+            chunk[bufferedBytes++] = (byte) b;
         }
 
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
             int position = offset;
             while (position < offset + length) {
-                if (used == CHUNK_BYTES) send();
-                int count = Math.min(CHUNK_BYTES - used, offset + length - position);
-                System.arraycopy(bytes, position, chunk, used, count);
-                used += count;
+                if (bufferedBytes == CHUNK_BYTES) sendChunk();
+                int count = Math.min(CHUNK_BYTES - bufferedBytes, offset + length - position);
+                System.arraycopy(bytes, position, chunk, bufferedBytes, count);
+                bufferedBytes += count;
                 position += count;
             }
         }
 
-        private void send() throws IOException {
-            connection.codec().write(FrameCodec.Kind.SNAPSHOT_CHUNK, chunk, used);
-            counter.add(used);
-            used = 0;
+        private void sendChunk() throws IOException {
+            connection.codec().write(FrameCodec.Kind.SNAPSHOT_CHUNK, chunk, bufferedBytes);
+            counter.add(bufferedBytes);
+            bufferedBytes = 0;
         }
 
         void complete() throws IOException {
-            if (used > 0) send();
+            if (bufferedBytes > 0) sendChunk();
             connection.codec().write(FrameCodec.Kind.SNAPSHOT_END);
             connection.codec().flush();
         }

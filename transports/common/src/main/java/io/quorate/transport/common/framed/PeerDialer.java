@@ -26,14 +26,14 @@ final class PeerDialer {
     private final TransportEnv env;
     private final TransportSettings settings;
     private final SocketDeadlines deadlines;
-    private final Carrier carrier;
+    private final PipeFactory pipeFactory;
 
     PeerDialer(
             TransportEnv env,
             TransportSettings settings,
             SocketDeadlines deadlines,
-            Carrier carrier) {
-        this.carrier = carrier;
+            PipeFactory pipeFactory) {
+        this.pipeFactory = pipeFactory;
         this.env = env;
         this.settings = settings;
         this.deadlines = deadlines;
@@ -44,21 +44,24 @@ final class PeerDialer {
      *
      * @throws PeerRejectedException if either side rejects the other
      */
-    FramedConnection dial(Peer peer, MemberUrl url, Handshake.ConnectionType streamType)
+    FramedConnection dial(Peer peer, MemberUrl url, Handshake.ConnectionType connectionType)
             throws IOException {
         int timeout = (int) settings.connectTimeout().toMillis();
         boolean spilling =
-                streamType == Handshake.ConnectionType.MESSAGES && carrier.supportsDirectWrites();
-        Socket raw = connect(url, spilling, timeout);
-        boolean done = false;
-        try (var _ = deadlines.closeAfter(raw, settings.connectTimeout().multipliedBy(2))) {
-            raw.setSoTimeout(timeout);
-            Socket appSocket = PeerTls.connect(env, raw, url, carrier.applicationProtocols());
-            FramedConnection connection = establish(raw, appSocket, peer, url, streamType);
-            connection.readTimeout((int) settings.idleTimeout().toMillis());
-            done = true;
+                connectionType == Handshake.ConnectionType.MESSAGES
+                        && pipeFactory.supportsDirectWrites();
+        Socket rawSocket = connect(url, spilling, timeout);
+        boolean succeeded = false;
+        try (var _ = deadlines.closeAfter(rawSocket, settings.connectTimeout().multipliedBy(2))) {
+            rawSocket.setSoTimeout(timeout);
+            Socket appSocket =
+                    PeerTls.connect(env, rawSocket, url, pipeFactory.applicationProtocols());
+            FramedConnection connection =
+                    establish(rawSocket, appSocket, peer, url, connectionType);
+            connection.setReadTimeout((int) settings.idleTimeout().toMillis());
+            succeeded = true;
             return connection;
-        } catch (Carrier.OtherProtocolException e) {
+        } catch (PipeFactory.OtherProtocolException e) {
             if (e.requiresTls()) {
                 throw new IOException(
                         url
@@ -69,9 +72,9 @@ final class PeerDialer {
             throw new PeerRejectedException(
                     RejectionReason.OTHER_TRANSPORT,
                     "the server at %s does not speak the protocol of the transport \"%s\"; start all members of a cluster with the same --transport (rafthttp if there are etcd members), and check the peer URL"
-                            .formatted(url, carrier.name()));
+                            .formatted(url, pipeFactory.name()));
         } finally {
-            if (!done) raw.close();
+            if (!succeeded) rawSocket.close();
         }
     }
 
@@ -86,19 +89,19 @@ final class PeerDialer {
     /** Tries each address of the host, because the peer may listen on only one. */
     private Socket connectToHost(MemberUrl url, boolean withChannel, int timeout)
             throws IOException {
-        IOException first = null;
+        IOException firstFailure = null;
         for (InetSocketAddress address : addresses(url)) {
-            Socket socket = withChannel ? SocketChannel.open().socket() : carrier.socket(url);
+            Socket socket = withChannel ? SocketChannel.open().socket() : pipeFactory.socket(url);
             try (var _ = deadlines.closeAfter(socket, settings.connectTimeout().multipliedBy(2))) {
                 socket.connect(address, timeout);
                 socket.setTcpNoDelay(true);
                 return socket;
             } catch (IOException e) {
                 socket.close();
-                if (first == null) first = e;
+                if (firstFailure == null) firstFailure = e;
             }
         }
-        throw first;
+        throw firstFailure;
     }
 
     private static List<InetSocketAddress> addresses(MemberUrl url) {
@@ -107,35 +110,36 @@ final class PeerDialer {
                     .map(address -> new InetSocketAddress(address, url.port()))
                     .toList();
         } catch (UnknownHostException e) {
-            // Some carriers need only the name; the others will report the unknown host.
+            // Some transports need only the host name; the others report the unknown host when they
+            // connect.
             return List.of(InetSocketAddress.createUnresolved(url.host(), url.port()));
         }
     }
 
     private FramedConnection establish(
-            Socket raw,
+            Socket rawSocket,
             Socket appSocket,
             Peer peer,
             MemberUrl url,
-            Handshake.ConnectionType streamType)
+            Handshake.ConnectionType connectionType)
             throws IOException {
         try {
             FramedConnection connection =
                     new FramedConnection(
-                            carrier.connect(
-                                    raw,
+                            pipeFactory.connect(
+                                    rawSocket,
                                     appSocket.getInputStream(),
                                     appSocket.getOutputStream(),
                                     url));
-            handshake(connection.codec(), peer, streamType);
-            if (raw instanceof SpillingSocket socket) connection.spillTo(socket);
+            handshake(connection.codec(), peer, connectionType);
+            if (rawSocket instanceof SpillingSocket socket) connection.spillTo(socket);
             return connection;
         } catch (SocketException | SSLException e) {
             throw PeerTls.explainFailure(appSocket, e);
         }
     }
 
-    private void handshake(FrameCodec codec, Peer peer, Handshake.ConnectionType streamType)
+    private void handshake(FrameCodec codec, Peer peer, Handshake.ConnectionType connectionType)
             throws IOException {
         codec.writePreface();
         codec.write(
@@ -145,7 +149,7 @@ final class PeerDialer {
                                 env.self(),
                                 peer.memberId(),
                                 env.version(),
-                                streamType)
+                                connectionType)
                         .encode());
         codec.flush();
         codec.readPreface();

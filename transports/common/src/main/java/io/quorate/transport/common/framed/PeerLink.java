@@ -51,8 +51,8 @@ final class PeerLink {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
 
     /**
-     * Checksumming and encrypting more than this takes the sender longer than waking the writer
-     * thread.
+     * The size limit for direct writes. Checksumming and encrypting more than this takes the sender
+     * longer than waking the writer thread.
      */
     private static final int MAX_DIRECT_WRITE_BYTES = 32 << 10;
 
@@ -65,8 +65,8 @@ final class PeerLink {
     private final MessageQueue queue;
 
     /**
-     * Held from dequeuing to flushing, to preserve the order of messages. Senders only try to
-     * acquire it.
+     * Held from dequeuing to flushing, to preserve the order of messages. Senders use {@code
+     * tryLock}, so they never block on it.
      */
     private final ReentrantLock writeLock = new ReentrantLock();
 
@@ -86,7 +86,7 @@ final class PeerLink {
             TransportHandler handler,
             PeerDialer dialer) {
         this.peer = peer;
-        this.urls = PeerUrls.dialable(peer, true);
+        this.urls = PeerUrls.dialableUrls(peer, true);
         this.env = env;
         this.settings = settings;
         this.handler = handler;
@@ -110,7 +110,7 @@ final class PeerLink {
      */
     private boolean writeDirectly(List<byte[]> messages) {
         FramedConnection current = connection;
-        long bytes = bytes(messages);
+        long bytes = totalBytes(messages);
         if (current == null || bytes > MAX_DIRECT_WRITE_BYTES || !writeLock.tryLock()) return false;
         try {
             if (!current.isWritable() || !queue.isEmpty()) return false;
@@ -128,7 +128,7 @@ final class PeerLink {
         return true;
     }
 
-    private static long bytes(List<byte[]> messages) {
+    private static long totalBytes(List<byte[]> messages) {
         long bytes = 0;
         for (byte[] message : messages) bytes += message.length;
         return bytes;
@@ -261,10 +261,10 @@ final class PeerLink {
             current.codec().write(FrameCodec.Kind.MESSAGE, message);
             current.drain();
         }
-        if (ping) current.codec().write(FrameCodec.Kind.PING, nanos(System.nanoTime()));
+        if (ping) current.codec().write(FrameCodec.Kind.PING, encodeTimestamp(System.nanoTime()));
         current.codec().flush();
         current.drain();
-        if (!batch.isEmpty()) env.metrics().sent(peer.memberId(), bytes(batch));
+        if (!batch.isEmpty()) env.metrics().sent(peer.memberId(), totalBytes(batch));
     }
 
     private void readPongs(FramedConnection current) {
@@ -272,8 +272,8 @@ final class PeerLink {
             while (true) {
                 FrameCodec.Frame frame = current.codec().read(FrameCodec.MAX_HANDSHAKE_BYTES);
                 if (frame.kind() == FrameCodec.Kind.PONG && frame.payload().length == Long.BYTES) {
-                    long sent = ByteBuffer.wrap(frame.payload()).getLong();
-                    env.metrics().roundTrip(peer.memberId(), System.nanoTime() - sent);
+                    long sentNanos = ByteBuffer.wrap(frame.payload()).getLong();
+                    env.metrics().roundTrip(peer.memberId(), System.nanoTime() - sentNanos);
                 }
             }
         } catch (IOException e) {
@@ -281,7 +281,7 @@ final class PeerLink {
         }
     }
 
-    private static byte[] nanos(long nanos) {
+    private static byte[] encodeTimestamp(long nanos) {
         return ByteBuffer.allocate(Long.BYTES).putLong(nanos).array();
     }
 

@@ -1,6 +1,8 @@
 package io.quorate.transport.common.framed;
 
-/** The connection preface of the framed protocol, for use by carriers. */
+/**
+ * The connection preface of the framed protocol, for use by {@link PipeFactory} implementations.
+ */
 public final class Preface {
     private Preface() {}
 

@@ -11,14 +11,14 @@ final class SnapshotInputStream extends InputStream {
     private static final byte[] EMPTY = {};
 
     private final FramedConnection connection;
-    private final OutboundSnapshot.ByteCounter received;
+    private final OutboundSnapshot.ByteCounter receivedBytes;
     private byte[] chunk = EMPTY;
     private int position;
     private boolean finished;
 
-    SnapshotInputStream(FramedConnection connection, OutboundSnapshot.ByteCounter received) {
+    SnapshotInputStream(FramedConnection connection, OutboundSnapshot.ByteCounter receivedBytes) {
         this.connection = connection;
-        this.received = received;
+        this.receivedBytes = receivedBytes;
     }
 
     /** Returns whether all data has been read. Consumes the end frame if it is next. */
@@ -48,7 +48,7 @@ final class SnapshotInputStream extends InputStream {
                 case SNAPSHOT_CHUNK -> {
                     chunk = frame.payload();
                     position = 0;
-                    received.add(chunk.length);
+                    receivedBytes.add(chunk.length);
                 }
                 case SNAPSHOT_END -> finished = true;
                 case SNAPSHOT_ABORT ->

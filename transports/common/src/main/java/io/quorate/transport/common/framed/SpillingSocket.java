@@ -23,13 +23,13 @@ import java.util.concurrent.TimeUnit;
  */
 final class SpillingSocket extends ChannelSocket {
     /**
-     * The JDK copies the whole buffer off the heap on each write, however little the kernel
-     * accepts.
+     * The maximum size of one write. The JDK copies the whole buffer off the heap on each write,
+     * however little the kernel accepts.
      */
     private static final int MAX_WRITE_BYTES = 128 << 10;
 
-    private final Selector readable;
-    private final Selector writable;
+    private final Selector readSelector;
+    private final Selector writeSelector;
 
     // Guarded by itself.
     private final Deque<ByteBuffer> spill = new ArrayDeque<>();
@@ -43,23 +43,23 @@ final class SpillingSocket extends ChannelSocket {
      */
     SpillingSocket(SocketChannel channel) throws IOException {
         super(channel);
-        Selector reads = null;
-        Selector writes = null;
+        Selector newReadSelector = null;
+        Selector newWriteSelector = null;
         try {
-            reads = Selector.open();
-            writes = Selector.open();
+            newReadSelector = Selector.open();
+            newWriteSelector = Selector.open();
             channel.configureBlocking(false);
-            channel.register(reads, SelectionKey.OP_READ);
-            channel.register(writes, SelectionKey.OP_WRITE);
+            channel.register(newReadSelector, SelectionKey.OP_READ);
+            channel.register(newWriteSelector, SelectionKey.OP_WRITE);
         } catch (IOException e) {
             try (channel;
-                    var _ = reads;
-                    var _ = writes) {
+                    var _ = newReadSelector;
+                    var _ = newWriteSelector) {
                 throw e;
             }
         }
-        readable = reads;
-        writable = writes;
+        readSelector = newReadSelector;
+        writeSelector = newWriteSelector;
     }
 
     /** Makes writes non-blocking. Until then they block as usual, which handshakes rely on. */
@@ -75,7 +75,7 @@ final class SpillingSocket extends ChannelSocket {
 
     /** Waits until all spilled bytes are written or the socket is closed. */
     void drain() throws IOException {
-        while (!tryWriteSpill()) await(writable, 0);
+        while (!tryWriteSpill()) await(writeSelector, 0);
     }
 
     @Override
@@ -109,16 +109,16 @@ final class SpillingSocket extends ChannelSocket {
     @Override
     protected int read(ByteBuffer target) throws IOException {
         int timeout = getSoTimeout();
-        long begin = System.nanoTime();
+        long startNanos = System.nanoTime();
         while (true) {
             int count = getChannel().read(target);
             if (count != 0) return count;
             long remainingMillis =
-                    timeout - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
+                    timeout - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
             if (timeout > 0 && remainingMillis <= 0) {
                 throw new SocketTimeoutException("read timed out after " + timeout + " ms");
             }
-            await(readable, timeout > 0 ? remainingMillis : 0);
+            await(readSelector, timeout > 0 ? remainingMillis : 0);
         }
     }
 
@@ -131,8 +131,8 @@ final class SpillingSocket extends ChannelSocket {
     }
 
     /**
-     * Closes the selectors asynchronously, because that waits for selecting threads and the Raft
-     * thread may call this method.
+     * Closes the socket. The selectors are closed asynchronously, because closing a selector waits
+     * for the threads that use it, and the Raft thread may call this method.
      */
     @Override
     public void close() throws IOException {
@@ -142,8 +142,8 @@ final class SpillingSocket extends ChannelSocket {
 
     /** Wakes the waiting threads and lets the channel finish closing. */
     private void closeSelectors() {
-        try (readable) {
-            writable.close();
+        try (readSelector) {
+            writeSelector.close();
         } catch (IOException e) {
             // The selectors are unusable either way.
         }

@@ -89,10 +89,10 @@ class SpillingSocketTest {
         socket.setSoTimeout(0);
         Future<?> read = runAsync(() -> socket.getInputStream().read());
         socket.close();
-        for (Future<?> wait : List.of(drain, read)) {
+        for (Future<?> blockedCall : List.of(drain, read)) {
             assertInstanceOf(
                     IOException.class,
-                    assertThrows(ExecutionException.class, wait::get).getCause());
+                    assertThrows(ExecutionException.class, blockedCall::get).getCause());
         }
     }
 }

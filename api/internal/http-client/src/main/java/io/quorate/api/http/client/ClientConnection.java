@@ -64,7 +64,7 @@ import javax.net.ssl.SSLSocket;
  * responses that trickle in. The socket is backed by a channel, so an interrupt closes it too.
  */
 final class ClientConnection implements ModalCloseable {
-    private static final Http1Config LIMITS =
+    private static final Http1Config HTTP1_CONFIG =
             Http1Config.custom().setMaxLineLength(16 << 10).setMaxHeaderCount(100).build();
     private static final HttpRequestExecutor EXECUTOR = new HttpRequestExecutor();
 
@@ -73,13 +73,18 @@ final class ClientConnection implements ModalCloseable {
     private final TlsLayer tls;
     private final Duration connectTimeout;
 
-    /** The socket below TLS, whose close never blocks; null before the first attempt to connect. */
-    @SuppressWarnings("NullAway.Init") // Only close() reads it before connect(), and accepts null.
+    /**
+     * The underlying socket, which unlike the TLS socket never blocks on close; null before the
+     * first connection attempt.
+     */
+    @SuppressWarnings(
+            "NullAway.Init") // Only close() may read the field before connect() sets it, and
+    // close() tolerates null.
     private volatile Socket socket;
 
     private volatile boolean closed;
     private volatile boolean timedOut;
-    private @Nullable DefaultBHttpClientConnection http;
+    private @Nullable DefaultBHttpClientConnection httpConnection;
 
     ClientConnection(
             MemberUrl origin, Optional<MemberUrl> proxy, TlsLayer tls, Duration connectTimeout) {
@@ -99,18 +104,20 @@ final class ClientConnection implements ModalCloseable {
         boolean keepAlive = false;
         CompletableFuture<Void> timer = closeAt(headerDeadline);
         try {
-            if (http == null) connect(headerDeadline);
+            if (httpConnection == null) connect(headerDeadline);
             socket.setSoTimeout(Math.clamp(request.readTimeout().toMillis(), 0, Integer.MAX_VALUE));
-            if (http == null) http = bind(origin.isSecure() ? handshake() : socket);
+            if (httpConnection == null) {
+                httpConnection = bind(origin.isSecure() ? handshake() : socket);
+            }
             HttpCoreContext context = HttpCoreContext.create();
             ClassicHttpRequest message = toHttpCoreRequest(request);
-            ClassicHttpResponse head = EXECUTOR.execute(message, http, context);
+            ClassicHttpResponse head = EXECUTOR.execute(message, httpConnection, context);
             if (deadline != headerDeadline && timer.complete(null)) timer = closeAt(deadline);
-            Response response = read(head, request.maxResponseBytes());
-            keepAlive = EXECUTOR.keepAlive(message, head, http, context);
+            Response response = readResponse(head, request.maxResponseBytes());
+            keepAlive = EXECUTOR.keepAlive(message, head, httpConnection, context);
             return response;
         } catch (IOException | HttpException e) {
-            throw translate(e);
+            throw translateException(e);
         } finally {
             if (!timer.complete(null) || !keepAlive) close();
         }
@@ -142,7 +149,7 @@ final class ClientConnection implements ModalCloseable {
     }
 
     private Socket handshake() throws IOException, HttpException {
-        if (proxy.isPresent()) tunnel();
+        if (proxy.isPresent()) openTunnel();
         try {
             SSLSocket tlsSocket = tls.wrap(socket, origin.serverName(), origin.port());
             SSLParameters parameters = tlsSocket.getSSLParameters();
@@ -157,7 +164,8 @@ final class ClientConnection implements ModalCloseable {
 
     private void connectUnix(MemberUrl server, long deadline) throws IOException {
         try {
-            setSocket(ChannelSocket.connect(server.socketPath(), connectMillis(deadline, 1)));
+            setSocket(
+                    ChannelSocket.connect(server.socketPath(), connectTimeoutMillis(deadline, 1)));
         } catch (SocketException e) {
             throw connectFailure(e);
         }
@@ -174,7 +182,7 @@ final class ClientConnection implements ModalCloseable {
                 socket.setKeepAlive(true);
                 socket.connect(
                         new InetSocketAddress(addresses.get(i), server.port()),
-                        connectMillis(deadline, addresses.size() - i));
+                        connectTimeoutMillis(deadline, addresses.size() - i));
                 return;
             } catch (SocketException | SocketTimeoutException e) {
                 socket.close();
@@ -186,10 +194,14 @@ final class ClientConnection implements ModalCloseable {
         throw firstFailure;
     }
 
-    /** Shares the remaining time among the addresses that are still to be tried. */
-    private int connectMillis(long deadline, int remainingAddresses) {
-        long share = Math.ceilDiv(deadline - System.nanoTime(), 1_000_000L * remainingAddresses);
-        return Math.clamp(Math.min(share, connectTimeout.toMillis()), 1, Integer.MAX_VALUE);
+    /**
+     * Returns the connect timeout for one address, dividing the remaining time among the addresses
+     * not yet tried.
+     */
+    private int connectTimeoutMillis(long deadline, int remainingAddresses) {
+        long shareMillis =
+                Math.ceilDiv(deadline - System.nanoTime(), 1_000_000L * remainingAddresses);
+        return Math.clamp(Math.min(shareMillis, connectTimeout.toMillis()), 1, Integer.MAX_VALUE);
     }
 
     private static IOException connectFailure(IOException cause) {
@@ -198,15 +210,15 @@ final class ClientConnection implements ModalCloseable {
         return failure;
     }
 
-    private void setSocket(Socket opened) throws IOException {
-        socket = opened;
+    private void setSocket(Socket newSocket) throws IOException {
+        socket = newSocket;
         // Checked after the assignment, so that either this thread or close() observes the other's
         // write.
         if (closed) throw new ClosedChannelException();
     }
 
     /** Opens a tunnel through the proxy (RFC 9110, section 9.3.6). */
-    private void tunnel() throws IOException, HttpException {
+    private void openTunnel() throws IOException, HttpException {
         var connect = new BasicClassicHttpRequest("CONNECT", null, null, origin.authority());
         connect.addHeader(HttpHeaders.HOST, origin.authority());
         int status = EXECUTOR.execute(connect, bind(socket), HttpCoreContext.create()).getCode();
@@ -216,21 +228,24 @@ final class ClientConnection implements ModalCloseable {
         }
     }
 
-    private static DefaultBHttpClientConnection bind(Socket connected) throws IOException {
-        var parsers = new DefaultHttpResponseParserFactory(LIMITS, new StatusLineParser(), null);
-        var bound = new DefaultBHttpClientConnection(LIMITS, null, null, null, null, null, parsers);
-        bound.bind(connected);
-        return bound;
+    private static DefaultBHttpClientConnection bind(Socket connectedSocket) throws IOException {
+        var parsers =
+                new DefaultHttpResponseParserFactory(HTTP1_CONFIG, new StatusLineParser(), null);
+        var connection =
+                new DefaultBHttpClientConnection(
+                        HTTP1_CONFIG, null, null, null, null, null, parsers);
+        connection.bind(connectedSocket);
+        return connection;
     }
 
     private ClassicHttpRequest toHttpCoreRequest(Request request) {
-        boolean absolute = proxy.isPresent() && !origin.isSecure();
+        boolean absoluteForm = proxy.isPresent() && !origin.isSecure();
         String host = origin.authority();
         // Virtual hosts and proxies may not recognize a name with its default port.
         if (origin.port() == (origin.isSecure() ? 443 : 80)) {
             host = host.substring(0, host.lastIndexOf(':'));
         }
-        String target = (absolute ? "http://" + host : "") + request.target();
+        String target = (absoluteForm ? "http://" + host : "") + request.target();
         var message = new BasicClassicHttpRequest(request.method(), null, null, target);
         message.addHeader(HttpHeaders.HOST, host);
         request.headers().forEach(message::addHeader);
@@ -241,13 +256,14 @@ final class ClientConnection implements ModalCloseable {
         return message;
     }
 
-    private Response read(ClassicHttpResponse head, int maxBytes) throws IOException {
+    private Response readResponse(ClassicHttpResponse head, int maxBytes) throws IOException {
         Map<String, String> headers = new HashMap<>();
         for (Header header : head.getHeaders()) {
             headers.putIfAbsent(header.getName().toLowerCase(Locale.ROOT), header.getValue());
         }
         if (head.getEntity() == null) return new Response(head.getCode(), headers, new byte[0]);
-        // The stream is not closed: that would read a body of any length to its end.
+        // The stream is deliberately not closed, because closing it would read the rest of the
+        // body, however long.
         var content = head.getEntity().getContent();
         byte[] body = content.readNBytes(maxBytes);
         if (content.read() >= 0) {
@@ -258,7 +274,7 @@ final class ClientConnection implements ModalCloseable {
     }
 
     /** Maps a failure to the exceptions that {@link HttpClient#send} documents. */
-    private IOException translate(Exception cause) {
+    private IOException translateException(Exception cause) {
         IOException failure;
         if (timedOut) {
             failure = new SocketTimeoutException("the request to " + origin + " timed out");

@@ -39,11 +39,14 @@ public final class HttpClient implements AutoCloseable {
     private final StrictConnPool<MemberUrl, ClientConnection> pool;
 
     /**
-     * Creates a client that connects directly. It has no thread, and no socket until it is used.
+     * Creates a client that connects directly. It starts no thread, and opens no socket until it is
+     * used.
      *
-     * @param tls for {@code https} and {@code unixs}
-     * @param connectTimeout limit for connecting to one address of a host, without TLS
-     * @param maxConnections per origin; further requests wait for a free connection
+     * @param tls the TLS layer for {@code https} and {@code unixs} URLs
+     * @param connectTimeout the timeout for connecting to one address of a host, excluding the TLS
+     *     handshake
+     * @param maxConnections the maximum number of connections per origin; further requests wait for
+     *     a free connection
      */
     public HttpClient(TlsLayer tls, Duration connectTimeout, int maxConnections) {
         this(tls, connectTimeout, maxConnections, Optional.empty());
@@ -52,7 +55,8 @@ public final class HttpClient implements AutoCloseable {
     /**
      * Creates a client that may connect through an HTTP proxy.
      *
-     * @param proxy reached without TLS; {@code https} is tunneled with {@code CONNECT}
+     * @param proxy the proxy, which is contacted without TLS; {@code https} requests are tunneled
+     *     with {@code CONNECT}
      */
     public HttpClient(
             TlsLayer tls, Duration connectTimeout, int maxConnections, Optional<MemberUrl> proxy) {
@@ -87,10 +91,10 @@ public final class HttpClient implements AutoCloseable {
                 start + Math.min(request.headerTimeout().toNanos(), request.timeout().toNanos());
         PoolEntry<MemberUrl, ClientConnection> entry = lease(origin, headerDeadline);
         try {
-            ClientConnection pooled = entry.getConnection();
-            if (pooled != null && request.idempotent()) {
+            ClientConnection pooledConnection = entry.getConnection();
+            if (pooledConnection != null && request.idempotent()) {
                 try {
-                    return pooled.exchange(request, headerDeadline, deadline);
+                    return pooledConnection.exchange(request, headerDeadline, deadline);
                 } catch (InterruptedIOException | ProtocolException e) {
                     throw e;
                 } catch (IOException stale) {
@@ -101,8 +105,10 @@ public final class HttpClient implements AutoCloseable {
         } catch (SocketTimeoutException e) {
             // The cause of this timeout has probably also broken the idle connections to the same
             // origin.
-            pool.enumAvailable(idle -> {
-                if (idle.getRoute().equals(origin)) idle.discardConnection(CloseMode.IMMEDIATE);
+            pool.enumAvailable(idleEntry -> {
+                if (idleEntry.getRoute().equals(origin)) {
+                    idleEntry.discardConnection(CloseMode.IMMEDIATE);
+                }
             });
             throw e;
         } finally {
@@ -135,11 +141,11 @@ public final class HttpClient implements AutoCloseable {
         try {
             return lease.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            abandon(lease);
+            cancelLease(lease);
             throw new SocketTimeoutException(
                     "timed out waiting for a free connection to " + origin);
         } catch (InterruptedException | CancellationException e) {
-            abandon(lease);
+            cancelLease(lease);
             if (e instanceof InterruptedException) Thread.currentThread().interrupt();
             throw new InterruptedIOException("the request to " + origin + " was interrupted");
         } catch (ExecutionException e) {
@@ -147,8 +153,11 @@ public final class HttpClient implements AutoCloseable {
         }
     }
 
-    /** Cancels a lease request, or returns its entry if the pool has granted it in the meantime. */
-    private void abandon(Future<PoolEntry<MemberUrl, ClientConnection>> lease) {
+    /**
+     * Cancels a pool lease request, or releases its entry if the pool has granted it in the
+     * meantime.
+     */
+    private void cancelLease(Future<PoolEntry<MemberUrl, ClientConnection>> lease) {
         lease.cancel(false);
         if (lease.state() == Future.State.SUCCESS) release(lease.resultNow());
     }

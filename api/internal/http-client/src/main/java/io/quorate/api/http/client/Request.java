@@ -7,18 +7,20 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * An HTTP request with its limits. Immutable, provided that the body is not modified.
+ * An HTTP request with its timeouts and response size limit. Immutable, provided that the body is
+ * not modified.
  *
- * @param method such as {@code GET}; every method may have a body
- * @param target path and query, percent-encoded, with a leading slash (RFC 9112, section 3.2.1)
- * @param headers without {@code Host} and {@code Content-Length}, which the client adds
- * @param body empty for none
- * @param idempotent whether the server may receive the request twice (RFC 9110, section 9.2.2)
- * @param readTimeout limit for each wait for bytes from the server; zero for none
- * @param headerTimeout limit until the response headers have arrived
- * @param timeout limit until the whole response has arrived; this and the header timeout include
- *     the wait for a connection
- * @param maxResponseBytes limit for the response body
+ * @param method the method, such as {@code GET}; every method may have a body
+ * @param target the percent-encoded path and query, with a leading slash (RFC 9112, section 3.2.1)
+ * @param headers the headers other than {@code Host} and {@code Content-Length}, which the client
+ *     adds
+ * @param body the body; empty for none
+ * @param idempotent whether the request is safe to send twice (RFC 9110, section 9.2.2)
+ * @param readTimeout the timeout of each socket read; zero for none
+ * @param headerTimeout the timeout for receiving the response headers, including the wait for a
+ *     connection
+ * @param timeout the timeout for receiving the whole response, including the wait for a connection
+ * @param maxResponseBytes the maximum size of the response body
  */
 public record Request(
         String method,
@@ -64,51 +66,51 @@ public record Request(
 
     /** Returns a copy with one more header. */
     public Request withHeader(String name, String value) {
-        return with(copy -> copy.headers.put(name, value));
+        return with(builder -> builder.headers.put(name, value));
     }
 
     /** Returns a copy with a body of the given media type. */
     public Request withBody(String type, byte[] bytes) {
-        return withHeader("Content-Type", type).with(copy -> copy.body = bytes);
+        return withHeader("Content-Type", type).with(builder -> builder.body = bytes);
     }
 
     /** Returns a copy that may use a pooled connection and may be sent twice. */
     public Request asIdempotent() {
-        return with(copy -> copy.idempotent = true);
+        return with(builder -> builder.idempotent = true);
     }
 
     /** Returns a copy that fails if the server sends nothing for the given time. */
-    public Request withReadTimeout(Duration limit) {
-        return with(copy -> copy.readTimeout = limit);
+    public Request withReadTimeout(Duration newTimeout) {
+        return with(builder -> builder.readTimeout = newTimeout);
     }
 
-    /** Returns a copy with a shorter limit for the response headers. */
-    public Request withHeaderTimeout(Duration limit) {
-        return with(copy -> copy.headerTimeout = limit);
+    /** Returns a copy with the given timeout for the response headers. */
+    public Request withHeaderTimeout(Duration newTimeout) {
+        return with(builder -> builder.headerTimeout = newTimeout);
     }
 
-    /** Returns a copy with another limit for the response body, in bytes. */
+    /** Returns a copy with the given maximum size of the response body, in bytes. */
     public Request withMaxResponseBytes(int limit) {
-        return with(copy -> copy.maxResponseBytes = limit);
+        return with(builder -> builder.maxResponseBytes = limit);
     }
 
-    private Request with(Consumer<Copy> change) {
-        Copy copy = new Copy();
-        change.accept(copy);
+    private Request with(Consumer<Builder> change) {
+        Builder builder = new Builder();
+        change.accept(builder);
         return new Request(
                 method,
                 target,
-                copy.headers,
-                copy.body,
-                copy.idempotent,
-                copy.readTimeout,
-                copy.headerTimeout,
+                builder.headers,
+                builder.body,
+                builder.idempotent,
+                builder.readTimeout,
+                builder.headerTimeout,
                 timeout,
-                copy.maxResponseBytes);
+                builder.maxResponseBytes);
     }
 
     /** A mutable copy of the components that can be changed. */
-    private final class Copy {
+    private final class Builder {
         final Map<String, String> headers = new LinkedHashMap<>(headers());
         byte[] body = body();
         boolean idempotent = idempotent();

@@ -47,9 +47,9 @@ public interface TlsLayer {
      *
      * @param serverName the name that the certificate must have, if not the URL's host
      */
-    static TlsLayer of(ContextFactory contexts, Optional<String> serverName) {
+    static TlsLayer of(ContextFactory contextFactory, Optional<String> serverName) {
         return (socket, host, port) ->
-                of(contexts.create().getSocketFactory())
+                of(contextFactory.create().getSocketFactory())
                         .wrap(socket, serverName.orElse(host), port);
     }
 

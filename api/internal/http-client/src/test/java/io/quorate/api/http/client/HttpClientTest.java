@@ -61,21 +61,22 @@ class HttpClientTest {
     private ScriptedServer server;
 
     @BeforeAll
-    static void createCertificateForLocalhost(@TempDir Path keys) throws Exception {
-        Path file = keys.resolve("keys.p12");
-        List<String> keytool = new ArrayList<>();
-        keytool.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-        keytool.addAll(List.of("-genkeypair", "-alias", "a", "-keyalg", "EC", "-dname", "CN=a"));
-        keytool.addAll(List.of("-ext", "san=dns:localhost", "-storepass", "password"));
-        keytool.addAll(List.of("-keystore", file.toString()));
-        assertEquals(0, new ProcessBuilder(keytool).start().waitFor());
+    static void createCertificateForLocalhost(@TempDir Path keyDirectory) throws Exception {
+        Path file = keyDirectory.resolve("keys.p12");
+        List<String> keytoolCommand = new ArrayList<>();
+        keytoolCommand.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
+        keytoolCommand.addAll(
+                List.of("-genkeypair", "-alias", "a", "-keyalg", "EC", "-dname", "CN=a"));
+        keytoolCommand.addAll(List.of("-ext", "san=dns:localhost", "-storepass", "password"));
+        keytoolCommand.addAll(List.of("-keystore", file.toString()));
+        assertEquals(0, new ProcessBuilder(keytoolCommand).start().waitFor());
         KeyStore store = KeyStore.getInstance(file.toFile(), "password".toCharArray());
         KeyManagerFactory managers = KeyManagerFactory.getInstance("PKIX");
         managers.init(store, "password".toCharArray());
         serverContext = SSLContext.getInstance("TLS");
         serverContext.init(managers.getKeyManagers(), null, null);
         String der = Base64.getMimeEncoder().encodeToString(store.getCertificate("a").getEncoded());
-        Path ca = keys.resolve("ca.pem");
+        Path ca = keyDirectory.resolve("ca.pem");
         Files.writeString(
                 ca, "-----BEGIN CERTIFICATE-----\n" + der + "\n-----END CERTIFICATE-----\n");
         trustingTls =
@@ -92,17 +93,18 @@ class HttpClientTest {
         if (server != null) server.close();
     }
 
-    private MemberUrl serve(String scheme, ScriptedServer.Script script) throws IOException {
+    private MemberUrl startServer(String scheme, ScriptedServer.Script script) throws IOException {
         boolean secure = scheme.endsWith("s");
         server =
                 new ScriptedServer(
                         scheme,
                         directory,
-                        (self, socket) -> script.serve(self, secure ? secure(socket) : socket));
+                        (scriptedServer, socket) ->
+                                script.serve(scriptedServer, secure ? wrapInTls(socket) : socket));
         return server.url;
     }
 
-    private static Socket secure(Socket socket) throws IOException {
+    private static Socket wrapInTls(Socket socket) throws IOException {
         var tls = (SSLSocket) serverContext.getSocketFactory().createSocket(socket, "a", 0, true);
         tls.setUseClientMode(false);
         return tls;
@@ -111,14 +113,20 @@ class HttpClientTest {
     @ParameterizedTest
     @ValueSource(strings = {"http", "https", "unix", "unixs"})
     void sequentialRequestsShareOneConnection(String scheme) throws IOException {
-        MemberUrl url = serve(scheme, (self, socket) -> self.respondToAll(socket, OK));
+        MemberUrl url =
+                startServer(
+                        scheme,
+                        (scriptedServer, socket) -> scriptedServer.respondToAll(socket, OK));
         for (int i = 0; i < 20; i++) assertEquals("ok", client.send(url, GET).text());
         assertEquals(1, server.connections.size());
     }
 
     @Test
     void concurrentRequestsStayWithinThePoolLimit() throws Exception {
-        MemberUrl url = serve("http", (self, socket) -> self.respondToAll(socket, OK));
+        MemberUrl url =
+                startServer(
+                        "http",
+                        (scriptedServer, socket) -> scriptedServer.respondToAll(socket, OK));
         List<Future<Response>> responses = new ArrayList<>();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (int i = 0; i < 200; i++) {
@@ -131,10 +139,14 @@ class HttpClientTest {
 
     @Test
     void getKeepsItsBodyAndChunkedResponseIsDecoded() throws Exception {
-        String chunked =
+        String chunkedResponse =
                 "HTTP/1.1 404 No\r\nX-A: b\r\nTransfer-Encoding: chunked\r\n\r\n"
                         + "1\r\nn\r\n1\r\no\r\n0\r\n\r\n";
-        MemberUrl url = serve("http", (self, socket) -> self.respondToAll(socket, chunked));
+        MemberUrl url =
+                startServer(
+                        "http",
+                        (scriptedServer, socket) ->
+                                scriptedServer.respondToAll(socket, chunkedResponse));
         Request request = GET.withBody("application/json", "{}".getBytes(StandardCharsets.UTF_8));
 
         Response response = client.send(url, request);
@@ -150,7 +162,10 @@ class HttpClientTest {
 
     @Test
     void lineBreaksCannotInjectHeaders() throws Exception {
-        MemberUrl url = serve("http", (self, socket) -> self.respondToAll(socket, OK));
+        MemberUrl url =
+                startServer(
+                        "http",
+                        (scriptedServer, socket) -> scriptedServer.respondToAll(socket, OK));
         client.send(url, GET.withHeader("A", "b\r\nC: d"));
         assertEquals(4, server.requests.take().lines().count());
         assertThrows(
@@ -160,7 +175,8 @@ class HttpClientTest {
     @ParameterizedTest
     @ValueSource(strings = {"http", "https", "unix", "unixs"})
     void connectionClosedByTheServerIsReplaced(String scheme) throws IOException {
-        MemberUrl url = serve(scheme, (self, socket) -> self.respond(socket, OK));
+        MemberUrl url =
+                startServer(scheme, (scriptedServer, socket) -> scriptedServer.respond(socket, OK));
         for (int i = 0; i < 3; i++) assertEquals("ok", client.send(url, GET).text());
         assertEquals("ok", client.send(url, Request.of("POST", "/", LONG_TIMEOUT)).text());
         assertEquals(4, server.requests.size());
@@ -169,11 +185,13 @@ class HttpClientTest {
     @Test
     void nonIdempotentRequestIsNotRetriedWhenItsResponseIsLost() throws IOException {
         MemberUrl url =
-                serve(
+                startServer(
                         "http",
-                        (self, socket) -> {
-                            if (self.requests.isEmpty()) self.respond(socket, OK);
-                            self.respond(socket, "");
+                        (scriptedServer, socket) -> {
+                            if (scriptedServer.requests.isEmpty()) {
+                                scriptedServer.respond(socket, OK);
+                            }
+                            scriptedServer.respond(socket, "");
                         });
         client.send(url, GET);
         assertThrows(
@@ -188,7 +206,7 @@ class HttpClientTest {
                 new ScriptedServer(
                         scheme,
                         directory,
-                        (self, socket) -> socket.getInputStream().readAllBytes());
+                        (scriptedServer, socket) -> socket.getInputStream().readAllBytes());
         for (Request request :
                 List.of(
                         Request.of("GET", "/", SHORT_TIMEOUT),
@@ -201,12 +219,12 @@ class HttpClientTest {
     @Test
     void timeoutAppliesToEndlessResponse() throws IOException {
         MemberUrl url =
-                serve(
+                startServer(
                         "http",
-                        (self, socket) -> {
-                            byte[] interim =
+                        (scriptedServer, socket) -> {
+                            byte[] interimResponse =
                                     "HTTP/1.1 102 Wait\r\n\r\n".getBytes(StandardCharsets.UTF_8);
-                            while (true) socket.getOutputStream().write(interim);
+                            while (true) socket.getOutputStream().write(interimResponse);
                         });
         assertThrows(
                 SocketTimeoutException.class,
@@ -216,7 +234,10 @@ class HttpClientTest {
     @ParameterizedTest
     @ValueSource(strings = {"http", "https", "unix"})
     void interruptAbortsRequestAndReleasesPoolSlot(String scheme) throws Exception {
-        MemberUrl url = serve(scheme, (self, socket) -> self.respondToAll(socket, ""));
+        MemberUrl url =
+                startServer(
+                        scheme,
+                        (scriptedServer, socket) -> scriptedServer.respondToAll(socket, ""));
         for (int round = 0; round < 2; round++) {
             List<Thread> threads = new ArrayList<>();
             List<CompletableFuture<Object>> outcomes = new ArrayList<>();
@@ -264,14 +285,21 @@ class HttpClientTest {
     @ParameterizedTest(name = "{index}")
     @MethodSource("invalidResponses")
     void malformedOrOversizedResponseIsRejected(String response) throws IOException {
-        MemberUrl url = serve("http", (self, socket) -> self.respondToAll(socket, response));
+        MemberUrl url =
+                startServer(
+                        "http",
+                        (scriptedServer, socket) -> scriptedServer.respondToAll(socket, response));
         assertThrows(ProtocolException.class, () -> client.send(url, GET.withMaxResponseBytes(4)));
     }
 
     @Test
     void truncatedBodyIsAnError() throws IOException {
-        String truncated = OK.substring(0, OK.length() - 1);
-        MemberUrl url = serve("http", (self, socket) -> self.respond(socket, truncated));
+        String truncatedResponse = OK.substring(0, OK.length() - 1);
+        MemberUrl url =
+                startServer(
+                        "http",
+                        (scriptedServer, socket) ->
+                                scriptedServer.respond(socket, truncatedResponse));
         assertThrows(EOFException.class, () -> client.send(url, GET));
     }
 
@@ -285,11 +313,14 @@ class HttpClientTest {
 
     @Test
     void untrustedCertificateAndWrongHostAreRejected() throws IOException {
-        MemberUrl url = serve("https", (self, socket) -> self.respondToAll(socket, OK));
-        MemberUrl byAddress = MemberUrl.of("https", "127.0.0.1", url.port());
-        assertThrows(SSLException.class, () -> client.send(byAddress, GET));
-        try (var other = new HttpClient(TlsLayer.DEFAULT, LONG_TIMEOUT, 1)) {
-            assertThrows(SSLException.class, () -> other.send(url, GET));
+        MemberUrl url =
+                startServer(
+                        "https",
+                        (scriptedServer, socket) -> scriptedServer.respondToAll(socket, OK));
+        MemberUrl urlWithIpAddress = MemberUrl.of("https", "127.0.0.1", url.port());
+        assertThrows(SSLException.class, () -> client.send(urlWithIpAddress, GET));
+        try (var defaultTlsClient = new HttpClient(TlsLayer.DEFAULT, LONG_TIMEOUT, 1)) {
+            assertThrows(SSLException.class, () -> defaultTlsClient.send(url, GET));
         }
         assertEquals(0, server.requests.size());
     }
@@ -297,16 +328,19 @@ class HttpClientTest {
     @Test
     void proxyGetsAbsoluteTargetsAndTunnelsTls() throws Exception {
         MemberUrl proxy =
-                serve(
+                startServer(
                         "http",
-                        (self, socket) -> {
-                            if (self.connections.size() == 1) self.respondToAll(socket, OK);
-                            self.respond(socket, "HTTP/1.1 200 OK\r\n\r\n");
-                            self.respondToAll(secure(socket), OK);
+                        (scriptedServer, socket) -> {
+                            if (scriptedServer.connections.size() == 1) {
+                                scriptedServer.respondToAll(socket, OK);
+                            }
+                            scriptedServer.respond(socket, "HTTP/1.1 200 OK\r\n\r\n");
+                            scriptedServer.respondToAll(wrapInTls(socket), OK);
                         });
-        try (var proxied = new HttpClient(trustingTls, LONG_TIMEOUT, 1, Optional.of(proxy))) {
-            assertEquals("ok", proxied.send(MemberUrl.parse("http://a_b:80"), GET).text());
-            assertEquals("ok", proxied.send(MemberUrl.parse("https://localhost:1"), GET).text());
+        try (var proxiedClient = new HttpClient(trustingTls, LONG_TIMEOUT, 1, Optional.of(proxy))) {
+            assertEquals("ok", proxiedClient.send(MemberUrl.parse("http://a_b:80"), GET).text());
+            assertEquals(
+                    "ok", proxiedClient.send(MemberUrl.parse("https://localhost:1"), GET).text());
         }
         assertEquals(
                 List.of(
@@ -318,7 +352,10 @@ class HttpClientTest {
 
     @Test
     void closeFailsRequestsInFlightAndLaterOnes() throws Exception {
-        MemberUrl url = serve("http", (self, socket) -> self.respondToAll(socket, ""));
+        MemberUrl url =
+                startServer(
+                        "http",
+                        (scriptedServer, socket) -> scriptedServer.respondToAll(socket, ""));
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<Response> inFlight = threads.submit(() -> client.send(url, GET));
             server.requests.take();

@@ -17,8 +17,8 @@ class HttpUrlFuzzTest {
     void url(byte[] input) {
         HttpUrl url = HttpUrl.parse(new String(input, UTF_8));
         Request.of("GET", url.resolve("/a"), Duration.ZERO);
-        HttpUrl again = assertDoesNotThrow(() -> HttpUrl.parse(url.origin() + url.target()));
-        assertEquals(url, again);
+        HttpUrl reparsedUrl = assertDoesNotThrow(() -> HttpUrl.parse(url.origin() + url.target()));
+        assertEquals(url, reparsedUrl);
     }
 
     static List<String> urlSeeds() {

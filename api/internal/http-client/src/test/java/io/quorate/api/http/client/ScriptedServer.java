@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 final class ScriptedServer implements AutoCloseable {
     static final String OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
-    private static final Pattern LENGTH = Pattern.compile("Content-Length: (\\d+)");
+    private static final Pattern CONTENT_LENGTH = Pattern.compile("Content-Length: (\\d+)");
 
     final List<Socket> connections = new CopyOnWriteArrayList<>();
     final BlockingQueue<String> requests = new LinkedBlockingQueue<>();
@@ -48,10 +48,10 @@ final class ScriptedServer implements AutoCloseable {
             listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             url = MemberUrl.of(scheme, "localhost", listener.socket().getLocalPort());
         }
-        Thread.ofVirtual().start(() -> accept(script));
+        Thread.ofVirtual().start(() -> acceptLoop(script));
     }
 
-    private void accept(Script script) {
+    private void acceptLoop(Script script) {
         try {
             while (true) {
                 Socket socket = new ChannelSocket(listener.accept());
@@ -79,7 +79,7 @@ final class ScriptedServer implements AutoCloseable {
             if (next < 0) throw new IOException("no further request");
             head.append((char) next);
         }
-        Matcher length = LENGTH.matcher(head);
+        Matcher length = CONTENT_LENGTH.matcher(head);
         byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
         requests.add(head + new String(body, StandardCharsets.UTF_8));
         socket.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));

@@ -224,7 +224,7 @@ public final class GrpcHeaders {
      * "Responses").
      */
     public static Status parseStatus(ReceivedHeaders headers) {
-        String code = headers.first(STATUS);
+        String code = headers.firstValue(STATUS);
         if (code.isEmpty()) {
             return Status.UNKNOWN.withDescription("the server sent no grpc-status");
         }
@@ -234,7 +234,7 @@ public final class GrpcHeaders {
         } catch (NumberFormatException e) {
             return Status.UNKNOWN.withDescription("malformed grpc-status: " + code);
         }
-        String message = headers.first(MESSAGE);
+        String message = headers.firstValue(MESSAGE);
         return message.isEmpty() ? status : status.withDescription(percentDecode(message));
     }
 

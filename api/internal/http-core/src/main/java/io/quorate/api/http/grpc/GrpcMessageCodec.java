@@ -43,7 +43,7 @@ public final class GrpcMessageCodec {
                 message.compressed()
                         ? decompress(message.bytes(), decompressor, maxBytes)
                         : message.bytes();
-        return marshaller.parse(new ArrayStream(bytes));
+        return marshaller.parse(new KnownLengthInputStream(bytes));
     }
 
     private static byte[] decompress(byte[] bytes, Decompressor decompressor, int maxBytes)
@@ -109,7 +109,7 @@ public final class GrpcMessageCodec {
     private static void read(InputStream in, byte[] target, int offset, int length)
             throws IOException {
         if (in instanceof Drainable drainable) {
-            ArraySink sink = new ArraySink(target, offset);
+            ArrayOutputStream sink = new ArrayOutputStream(target, offset);
             drainable.drainTo(sink);
             if (sink.position != offset + length) {
                 throw new IOException(
@@ -126,17 +126,18 @@ public final class GrpcMessageCodec {
     }
 
     /** Exposes its length, which lets the protobuf marshaller parse from a single array. */
-    private static final class ArrayStream extends ByteArrayInputStream implements KnownLength {
-        ArrayStream(byte[] bytes) {
+    private static final class KnownLengthInputStream extends ByteArrayInputStream
+            implements KnownLength {
+        KnownLengthInputStream(byte[] bytes) {
             super(bytes);
         }
     }
 
-    private static final class ArraySink extends OutputStream {
+    private static final class ArrayOutputStream extends OutputStream {
         private final byte[] target;
         private int position;
 
-        ArraySink(byte[] target, int position) {
+        ArrayOutputStream(byte[] target, int position) {
             this.target = target;
             this.position = position;
         }

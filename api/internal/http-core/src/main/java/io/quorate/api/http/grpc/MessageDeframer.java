@@ -56,40 +56,40 @@ public final class MessageDeframer {
     private long receiveWindow;
     private int pendingCredit;
     private int bufferedBytes;
-    private int requested;
+    private int demand;
 
     /** The bytes of the incomplete message for which credit has already been returned. */
-    private int creditedEarly;
+    private int earlyCreditBytes;
 
     /**
-     * The same for complete, unconsumed messages. Only the first of them can have received early
-     * credit.
+     * The early credit of complete messages that have not been consumed. Only the first of them can
+     * have received any.
      */
-    private int completeCreditedEarly;
+    private int completedEarlyCreditBytes;
 
-    private boolean large;
-    private boolean granted;
-    private int reservation;
+    private boolean largeMessage;
+    private boolean reservationGranted;
+    private int reservationBytes;
     private boolean ended;
     private boolean discarded;
 
     /**
      * Creates a deframer.
      *
-     * @param requested the initial demand. It is 1 for a server call with a single request, whose
+     * @param demand the initial demand. It is 1 for a server call with a single request, whose
      *     handler starts only after that message has arrived
      */
     public MessageDeframer(
             int windowBytes,
             int maxMessageBytes,
-            int requested,
+            int demand,
             AtomicLong connectionBufferedBytes,
             ReassemblyBudget budget,
             IntConsumer windowUpdateSender) {
         this.windowBytes = windowBytes;
         this.receiveWindow = windowBytes;
         this.maxMessageBytes = maxMessageBytes;
-        this.requested = requested;
+        this.demand = demand;
         this.connectionBufferedBytes = connectionBufferedBytes;
         this.budget = budget;
         this.windowUpdateSender = windowUpdateSender;
@@ -115,7 +115,7 @@ public final class MessageDeframer {
     }
 
     private synchronized int remainingLargeMessageBytes() {
-        return large ? bodyLength - bodyBytes : 0;
+        return largeMessage ? bodyLength - bodyBytes : 0;
     }
 
     private Optional<Status> accept(byte[] bytes, int offset, int length, int flowControlledBytes)
@@ -135,7 +135,7 @@ public final class MessageDeframer {
             addBufferedBytes(length);
             failure = deframe(bytes, offset, offset + length);
             budgetAction = endReservation();
-            creditEarly();
+            returnEarlyCredit();
             increment = takeCredit(flowControlledBytes - length);
         }
         budgetAction.run();
@@ -193,10 +193,10 @@ public final class MessageDeframer {
         // The declared length is untrusted, so the buffer grows only with the bytes actually
         // received.
         body = new byte[Math.min(length, 2 * available)];
-        large = length > windowBytes / 2 - PREFIX_BYTES;
-        if (large) {
-            reservation = length;
-            granted = budget.reserve(this, length);
+        largeMessage = length > windowBytes / 2 - PREFIX_BYTES;
+        if (largeMessage) {
+            reservationBytes = length;
+            reservationGranted = budget.reserve(this, length);
         }
         return Optional.empty();
     }
@@ -211,9 +211,9 @@ public final class MessageDeframer {
     @SuppressWarnings("NullAway") // startBody() has allocated the body.
     private void completeMessage() {
         completeMessages.add(new Message(body, prefix[0] == 1));
-        if (creditedEarly > 0) {
-            completeCreditedEarly = creditedEarly;
-            creditedEarly = 0;
+        if (earlyCreditBytes > 0) {
+            completedEarlyCreditBytes = earlyCreditBytes;
+            earlyCreditBytes = 0;
         }
         body = null;
         prefixBytes = 0;
@@ -223,27 +223,27 @@ public final class MessageDeframer {
      * Ends the reservation of a complete or discarded message. Complete messages count against the
      * connection's buffer limit instead.
      *
-     * @return the action to run on the budget after releasing the monitor, because it may
-     *     immediately call another deframer
+     * @return the action that updates the budget. Run it after releasing the monitor, because the
+     *     budget may immediately call another deframer
      */
     private Runnable endReservation() {
-        if (!large || body != null && !discarded) {
+        if (!largeMessage || body != null && !discarded) {
             return NO_OP;
         }
-        large = false;
-        if (!granted) {
+        largeMessage = false;
+        if (!reservationGranted) {
             return () -> budget.cancel(this);
         }
-        granted = false;
-        int bytes = reservation;
+        reservationGranted = false;
+        int bytes = reservationBytes;
         return () -> budget.release(bytes);
     }
 
-    private void creditEarly() {
-        if (large && granted && requested > 0 && completeMessages.isEmpty()) {
+    private void returnEarlyCredit() {
+        if (largeMessage && reservationGranted && demand > 0 && completeMessages.isEmpty()) {
             int received = PREFIX_BYTES + bodyBytes;
-            pendingCredit += received - creditedEarly;
-            creditedEarly = received;
+            pendingCredit += received - earlyCreditBytes;
+            earlyCreditBytes = received;
         }
     }
 
@@ -252,10 +252,10 @@ public final class MessageDeframer {
         int increment;
         boolean stale;
         synchronized (this) {
-            stale = discarded || !large || granted || bytes != reservation;
+            stale = discarded || !largeMessage || reservationGranted || bytes != reservationBytes;
             if (!stale) {
-                granted = true;
-                creditEarly();
+                reservationGranted = true;
+                returnEarlyCredit();
             }
             increment = takeCredit(0);
         }
@@ -274,8 +274,8 @@ public final class MessageDeframer {
     public void request(int count) {
         int increment;
         synchronized (this) {
-            requested = (int) Math.min(Integer.MAX_VALUE, (long) requested + count);
-            creditEarly();
+            demand = (int) Math.min(Integer.MAX_VALUE, (long) demand + count);
+            returnEarlyCredit();
             increment = takeCredit(0);
         }
         sendWindowUpdate(increment);
@@ -283,7 +283,7 @@ public final class MessageDeframer {
 
     /** Clears the initial demand, so that only the handler's requests count from now on. */
     public synchronized void resetDemand() {
-        requested = 0;
+        demand = 0;
     }
 
     /**
@@ -294,16 +294,16 @@ public final class MessageDeframer {
         Message message;
         int increment;
         synchronized (this) {
-            if (requested == 0 || completeMessages.isEmpty()) {
+            if (demand == 0 || completeMessages.isEmpty()) {
                 return Optional.empty();
             }
-            requested--;
+            demand--;
             message = completeMessages.poll();
             int bytes = PREFIX_BYTES + message.bytes().length;
             addBufferedBytes(-bytes);
-            pendingCredit += bytes - completeCreditedEarly;
-            completeCreditedEarly = 0;
-            creditEarly();
+            pendingCredit += bytes - completedEarlyCreditBytes;
+            completedEarlyCreditBytes = 0;
+            returnEarlyCredit();
             increment = takeCredit(0);
         }
         sendWindowUpdate(increment);
@@ -321,7 +321,7 @@ public final class MessageDeframer {
     }
 
     public synchronized boolean hasMessage() {
-        return requested > 0 && !completeMessages.isEmpty();
+        return demand > 0 && !completeMessages.isEmpty();
     }
 
     /** Releases all buffered data and drops any that arrives later. */

@@ -16,23 +16,24 @@ import java.util.ArrayDeque;
 public final class ReassemblyBudget {
     private record Waiter(MessageDeframer deframer, int bytes) {}
 
-    private final long capacity;
-    private long reserved;
+    private final long capacityBytes;
+    private long reservedBytes;
     private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
 
-    public ReassemblyBudget(long capacity) {
-        this.capacity = capacity;
+    public ReassemblyBudget(long capacityBytes) {
+        this.capacityBytes = capacityBytes;
     }
 
     /**
      * Requests a reservation.
      *
-     * @return true if it was granted immediately. Otherwise {@link MessageDeframer#granted} is
-     *     called later, unless {@link #cancel} is called first
+     * @return true if it was granted immediately. Otherwise {@link
+     *     MessageDeframer#onReservationGranted} is called later, unless {@link #cancel} is called
+     *     first
      */
     synchronized boolean reserve(MessageDeframer deframer, int bytes) {
         if (waiters.isEmpty() && fits(bytes)) {
-            reserved += bytes;
+            reservedBytes += bytes;
             return true;
         }
         waiters.add(new Waiter(deframer, bytes));
@@ -40,13 +41,13 @@ public final class ReassemblyBudget {
     }
 
     private boolean fits(int bytes) {
-        return reserved == 0 || reserved + bytes <= capacity;
+        return reservedBytes == 0 || reservedBytes + bytes <= capacityBytes;
     }
 
     /** Releases a granted reservation and grants waiting ones that now fit. */
     void release(int bytes) {
         synchronized (this) {
-            reserved -= bytes;
+            reservedBytes -= bytes;
         }
         grantWaiters();
     }
@@ -68,7 +69,7 @@ public final class ReassemblyBudget {
                     return;
                 }
                 waiters.poll();
-                reserved += next.bytes();
+                reservedBytes += next.bytes();
             }
             next.deframer().onReservationGranted(next.bytes());
         }

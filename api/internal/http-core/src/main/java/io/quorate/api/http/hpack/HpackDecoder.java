@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
  *
  * <p>A 16 KiB block can refer to a 4 KiB table entry sixteen thousand times (an "HPACK bomb").
  * Fields beyond the limit are still decoded, to keep the table in sync with the peer's, but are
- * discarded, and the result is marked {@link ReceivedHeaders#tooLarge()}.
+ * discarded, and {@link ReceivedHeaders#isTooLarge()} then returns true.
  *
  * <p>Confined to the reader thread.
  */

@@ -143,11 +143,13 @@ final class HpackHeaderTable {
     private int maxBytes;
     private int sizeBytes;
 
-    /** A ring buffer of name-value pairs. {@link #newest} is the slot of the most recent entry. */
+    /**
+     * A ring buffer of name-value pairs. {@link #newestSlot} is the slot of the most recent entry.
+     */
     private String[] ring = new String[32];
 
-    private int newest;
-    private int entries;
+    private int newestSlot;
+    private int entryCount;
 
     /**
      * Creates an empty table.
@@ -169,7 +171,7 @@ final class HpackHeaderTable {
     }
 
     private String lookUp(long index, int part) throws Http2ConnectionException {
-        if (index < 1 || index > STATIC_ENTRIES + entries) {
+        if (index < 1 || index > STATIC_ENTRIES + entryCount) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.COMPRESSION_ERROR, "no header table entry " + index);
         }
@@ -177,7 +179,7 @@ final class HpackHeaderTable {
             return STATIC_TABLE[2 * ((int) index - 1) + part];
         }
         int slots = ring.length / 2;
-        int slot = Math.floorMod(newest - ((int) index - STATIC_ENTRIES - 1), slots);
+        int slot = Math.floorMod(newestSlot - ((int) index - STATIC_ENTRIES - 1), slots);
         return ring[2 * slot + part];
     }
 
@@ -189,15 +191,15 @@ final class HpackHeaderTable {
             return;
         }
         int slots = ring.length / 2;
-        if (entries == slots) {
+        if (entryCount == slots) {
             ring = grow();
-            newest = entries - 1;
+            newestSlot = entryCount - 1;
             slots *= 2;
         }
-        newest = (newest + 1) % slots;
-        ring[2 * newest] = name;
-        ring[2 * newest + 1] = value;
-        entries++;
+        newestSlot = (newestSlot + 1) % slots;
+        ring[2 * newestSlot] = name;
+        ring[2 * newestSlot + 1] = value;
+        entryCount++;
         sizeBytes += size;
     }
 
@@ -218,23 +220,26 @@ final class HpackHeaderTable {
 
     private void evictTo(int target) {
         int slots = ring.length / 2;
-        while (entries > 0 && sizeBytes > target) {
-            int oldest = Math.floorMod(newest - (entries - 1), slots);
-            sizeBytes -= ring[2 * oldest].length() + ring[2 * oldest + 1].length() + ENTRY_OVERHEAD;
-            ring[2 * oldest] = null;
-            ring[2 * oldest + 1] = null;
-            entries--;
+        while (entryCount > 0 && sizeBytes > target) {
+            int oldestSlot = Math.floorMod(newestSlot - (entryCount - 1), slots);
+            sizeBytes -=
+                    ring[2 * oldestSlot].length()
+                            + ring[2 * oldestSlot + 1].length()
+                            + ENTRY_OVERHEAD;
+            ring[2 * oldestSlot] = null;
+            ring[2 * oldestSlot + 1] = null;
+            entryCount--;
         }
     }
 
     private String[] grow() {
-        String[] larger = new String[ring.length * 2];
+        String[] newRing = new String[ring.length * 2];
         int slots = ring.length / 2;
-        for (int i = 0; i < entries; i++) {
-            int slot = Math.floorMod(newest - (entries - 1) + i, slots);
-            larger[2 * i] = ring[2 * slot];
-            larger[2 * i + 1] = ring[2 * slot + 1];
+        for (int i = 0; i < entryCount; i++) {
+            int slot = Math.floorMod(newestSlot - (entryCount - 1) + i, slots);
+            newRing[2 * i] = ring[2 * slot];
+            newRing[2 * i + 1] = ring[2 * slot + 1];
         }
-        return larger;
+        return newRing;
     }
 }

@@ -17,10 +17,10 @@ public final class ReceivedHeaders {
     private String authority = "";
     private String status = "";
     private final List<String> fields = new ArrayList<>(16);
-    private boolean regularSeen;
+    private boolean regularFieldSeen;
     private boolean malformed;
     private boolean tooLarge;
-    private boolean pseudoSeen;
+    private boolean pseudoHeaderSeen;
     private int listBytes;
 
     /**
@@ -36,9 +36,9 @@ public final class ReceivedHeaders {
         if (name.isEmpty()) {
             malformed = true;
         } else if (name.charAt(0) == ':') {
-            addPseudo(name, value);
+            addPseudoHeader(name, value);
         } else {
-            regularSeen = true;
+            regularFieldSeen = true;
             malformed |=
                     !isValidName(name) || isConnectionSpecific(name, value) || !isValidValue(value);
             if (name.equals("content-length")) parseContentLength(value);
@@ -81,9 +81,9 @@ public final class ReceivedHeaders {
         listBytes = bytes;
     }
 
-    private void addPseudo(String name, String value) {
-        pseudoSeen = true;
-        malformed |= regularSeen || value.isEmpty() && !name.equals(":authority");
+    private void addPseudoHeader(String name, String value) {
+        pseudoHeaderSeen = true;
+        malformed |= regularFieldSeen || value.isEmpty() && !name.equals(":authority");
         malformed |= !isValidPseudoValue(value);
         switch (name) {
             case ":method" -> method = requireUnique(method, value);
@@ -110,7 +110,10 @@ public final class ReceivedHeaders {
         return true;
     }
 
-    /** These values may end up in an HTTP/1.1 request line, where white space is a delimiter. */
+    /**
+     * Rejects whitespace and control characters, because pseudo-header values may be copied into an
+     * HTTP/1.1 request line, where whitespace is a delimiter.
+     */
     private static boolean isValidPseudoValue(String value) {
         for (int i = 0; i < value.length(); i++) {
             char c = value.charAt(i);
@@ -161,7 +164,7 @@ public final class ReceivedHeaders {
 
     /** Returns whether these fields are invalid as request trailers (RFC 9113 §8.1). */
     public boolean isMalformedTrailers() {
-        return malformed || pseudoSeen;
+        return malformed || pseudoHeaderSeen;
     }
 
     /**
@@ -201,7 +204,7 @@ public final class ReceivedHeaders {
     }
 
     /** Returns the first value of a header, or an empty string if it is absent. */
-    public String first(String name) {
+    public String firstValue(String name) {
         for (int i = 0; i < fields.size(); i += 2) {
             if (fields.get(i).equals(name)) {
                 return fields.get(i + 1);
@@ -216,7 +219,7 @@ public final class ReceivedHeaders {
      */
     public List<String> fieldsWithHost() {
         List<String> withHost = fields;
-        if (!authority.isEmpty() && first("host").isEmpty()) {
+        if (!authority.isEmpty() && firstValue("host").isEmpty()) {
             withHost = new ArrayList<>(fields);
             withHost.add("host");
             withHost.add(authority);
@@ -225,7 +228,7 @@ public final class ReceivedHeaders {
     }
 
     public boolean hasGrpcContentType() {
-        String type = first("content-type");
+        String type = firstValue("content-type");
         if (!type.startsWith("application/grpc")) {
             return false;
         }

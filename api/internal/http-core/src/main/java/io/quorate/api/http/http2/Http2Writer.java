@@ -63,7 +63,7 @@ public final class Http2Writer {
     private final ReentrantLock lock = new ReentrantLock();
     private final ByteSink sink;
     private final Executor executor;
-    private final LongConsumer sentBytes;
+    private final LongConsumer sentBytesListener;
     private final int maxStreamQueueBytes;
     private final Runnable onFailure;
     private final Runnable onOverloadCleared;
@@ -72,7 +72,7 @@ public final class Http2Writer {
     private final AtomicInteger activeTasks = new AtomicInteger();
 
     private byte[] buffer = new byte[INITIAL_BUFFER_BYTES];
-    private byte[] spare = new byte[INITIAL_BUFFER_BYTES];
+    private byte[] spareBuffer = new byte[INITIAL_BUFFER_BYTES];
     private int length;
     private int controlBytes;
     private boolean writing;
@@ -82,7 +82,7 @@ public final class Http2Writer {
     private long connectionWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
     private int initialWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
     private int maxFrameBytes = Http2Frames.DEFAULT_MAX_FRAME_BYTES;
-    private final ArrayDeque<OutboundStream> ready = new ArrayDeque<>();
+    private final ArrayDeque<OutboundStream> readyStreams = new ArrayDeque<>();
 
     /**
      * Streams that wait only for the connection window. They are served first, in order, when it
@@ -108,21 +108,21 @@ public final class Http2Writer {
      *
      * @param maxStreamQueueBytes the number of bytes queued in one stream above which senders block
      * @param overloadThresholdBytes the number of bytes queued in all streams above which {@link
-     *     #overloaded()} returns true
+     *     #isOverloaded()} returns true
      * @param onFailure called once, without the lock, if the sink throws
      * @param onOverloadCleared called under the lock when the overload ends; must return quickly
      */
     public Http2Writer(
             ByteSink sink,
             Executor executor,
-            LongConsumer sentBytes,
+            LongConsumer sentBytesListener,
             int maxStreamQueueBytes,
             long overloadThresholdBytes,
             Runnable onFailure,
             Runnable onOverloadCleared) {
         this.sink = sink;
         this.executor = executor;
-        this.sentBytes = sentBytes;
+        this.sentBytesListener = sentBytesListener;
         this.maxStreamQueueBytes = maxStreamQueueBytes;
         this.overloadThresholdBytes = overloadThresholdBytes;
         this.onFailure = onFailure;
@@ -441,7 +441,7 @@ public final class Http2Writer {
         if (stream.queued) {
             // Otherwise a peer could fill the queues by opening and resetting streams while keeping
             // the window closed.
-            ready.remove(stream);
+            readyStreams.remove(stream);
             blockedOnConnectionWindow.remove(stream);
             stream.queued = false;
         }
@@ -626,10 +626,10 @@ public final class Http2Writer {
     /** Returns the header block, preceded by a dynamic table size update if the peer needs one. */
     public byte[] withTableSizeUpdate(byte[] block) {
         if (!headerTableReduced) return block;
-        byte[] updated = new byte[1 + block.length];
-        updated[0] = TABLE_SIZE_ZERO;
-        System.arraycopy(block, 0, updated, 1, block.length);
-        return updated;
+        byte[] updatedBlock = new byte[1 + block.length];
+        updatedBlock[0] = TABLE_SIZE_ZERO;
+        System.arraycopy(block, 0, updatedBlock, 1, block.length);
+        return updatedBlock;
     }
 
     public void setMaxFrameSize(int size) {
@@ -716,7 +716,7 @@ public final class Http2Writer {
             for (OutboundStream stream : streams) {
                 drop(stream);
             }
-            ready.clear();
+            readyStreams.clear();
             blockedOnConnectionWindow.clear();
             length = 0;
         } finally {
@@ -733,8 +733,8 @@ public final class Http2Writer {
                 fillBuffer();
                 if (length == 0 || closed) {
                     writing = false;
-                    shrink();
-                    if (!closeWhenDrained || !ready.isEmpty() && !closed) {
+                    shrinkBuffers();
+                    if (!closeWhenDrained || !readyStreams.isEmpty() && !closed) {
                         return;
                     }
                     break;
@@ -745,8 +745,8 @@ public final class Http2Writer {
                 }
                 toWrite = buffer;
                 count = length;
-                buffer = spare;
-                spare = toWrite;
+                buffer = spareBuffer;
+                spareBuffer = toWrite;
                 length = 0;
                 controlBytes = 0;
             } finally {
@@ -762,7 +762,7 @@ public final class Http2Writer {
     private boolean write(byte[] bytes, int count) {
         try {
             sink.write(bytes, 0, count);
-            sentBytes.accept(count);
+            sentBytesListener.accept(count);
             return true;
         } catch (IOException e) {
             // Not logged, because disconnects are routine. The connection's calls are cancelled.
@@ -778,19 +778,19 @@ public final class Http2Writer {
         }
     }
 
-    private void shrink() {
+    private void shrinkBuffers() {
         if (buffer.length > INITIAL_BUFFER_BYTES) {
             buffer = new byte[INITIAL_BUFFER_BYTES];
         }
-        if (spare.length > INITIAL_BUFFER_BYTES) {
-            spare = new byte[INITIAL_BUFFER_BYTES];
+        if (spareBuffer.length > INITIAL_BUFFER_BYTES) {
+            spareBuffer = new byte[INITIAL_BUFFER_BYTES];
         }
     }
 
     private void enqueue(OutboundStream stream) {
         if (!stream.queued && !stream.ended && stream.isSendable()) {
             stream.queued = true;
-            ready.add(stream);
+            readyStreams.add(stream);
         }
     }
 
@@ -803,7 +803,7 @@ public final class Http2Writer {
             OutboundStream stream =
                     connectionWindow > 0 && !blockedOnConnectionWindow.isEmpty()
                             ? blockedOnConnectionWindow.poll()
-                            : ready.poll();
+                            : readyStreams.poll();
             if (stream == null) return;
             if (stream.ended) {
                 stream.queued = false;
@@ -834,7 +834,7 @@ public final class Http2Writer {
             if (stream.ended || !stream.isSendable()) {
                 stream.queued = false;
             } else if (connectionWindow > 0) {
-                ready.add(stream);
+                readyStreams.add(stream);
             } else {
                 blockedOnConnectionWindow.add(stream);
             }
@@ -957,9 +957,9 @@ public final class Http2Writer {
 
     private void ensureCapacity(int count) {
         if (buffer.length < length + count) {
-            byte[] larger = new byte[Math.max(buffer.length * 2, length + count)];
-            System.arraycopy(buffer, 0, larger, 0, length);
-            buffer = larger;
+            byte[] newBuffer = new byte[Math.max(buffer.length * 2, length + count)];
+            System.arraycopy(buffer, 0, newBuffer, 0, length);
+            buffer = newBuffer;
         }
     }
 }

@@ -20,28 +20,30 @@ public final class RecentStreams {
         SKIPPED
     }
 
-    /** A stream's identifier, negated once the client has ended the stream. */
+    /** Each slot holds a stream ID, negated once the client has ended that stream. */
     private final int[] slots = new int[SLOTS];
 
-    private int highest;
+    private int highestStreamId;
 
     /** Records a new stream; identifiers are odd and increasing. */
-    public void opened(int stream) {
-        highest = stream;
+    public void recordOpened(int stream) {
+        highestStreamId = stream;
         slots[slot(stream)] = stream;
     }
 
     /** Records the client's END_STREAM or RST_STREAM. */
-    public void ended(int stream) {
+    public void recordEnded(int stream) {
         if (slots[slot(stream)] == stream) slots[slot(stream)] = -stream;
     }
 
     public State state(int stream) {
-        int recorded = slots[slot(stream)];
-        if (recorded == stream || stream > highest || highest - stream >= 2 * SLOTS) {
+        int slotValue = slots[slot(stream)];
+        if (slotValue == stream
+                || stream > highestStreamId
+                || highestStreamId - stream >= 2 * SLOTS) {
             return State.MAY_SEND;
         }
-        return recorded == -stream ? State.ENDED : State.SKIPPED;
+        return slotValue == -stream ? State.ENDED : State.SKIPPED;
     }
 
     private static int slot(int stream) {

@@ -23,14 +23,14 @@ public final class SendBatch {
     private SendBatch() {}
 
     /** Runs an action and then flushes what it sent. A nested call joins the enclosing batch. */
-    public static void run(Runnable sends) {
+    public static void run(Runnable action) {
         if (CURRENT.isBound()) {
-            sends.run();
+            action.run();
             return;
         }
         SendBatch batch = new SendBatch();
         try {
-            ScopedValue.where(CURRENT, batch).run(sends);
+            ScopedValue.where(CURRENT, batch).run(action);
         } finally {
             batch.flush();
         }

@@ -38,10 +38,10 @@ final class HpackTest {
         assertEquals("www.example.com", first.authority());
         var second = decode("8286 84be 5886 a8eb 1064 9cbf");
         assertEquals("www.example.com", second.authority());
-        assertEquals("no-cache", second.first("cache-control"));
+        assertEquals("no-cache", second.firstValue("cache-control"));
         var third = decode("8287 85bf 4088 25a8 49e9 5ba9 7d7f 8925 a849 e95b b8e8 b4bf");
         assertEquals("/index.html", third.path());
-        assertEquals("custom-value", third.first("custom-key"));
+        assertEquals("custom-value", third.firstValue("custom-key"));
         assertFalse(third.isMalformedRequest());
     }
 
@@ -133,13 +133,13 @@ final class HpackTest {
 
     @Test
     void oversizedListIsMarkedAndTableStaysInSync() throws Http2ConnectionException {
-        HpackDecoder small = new HpackDecoder(4096, 100);
+        HpackDecoder limitedDecoder = new HpackDecoder(4096, 100);
         byte[] block =
                 HexFormat.of().parseHex("400161" + "0162" + "4001630164" + "40016501" + "66");
-        ReceivedHeaders headers = small.decode(block, 0, block.length);
+        ReceivedHeaders headers = limitedDecoder.decode(block, 0, block.length);
         assertTrue(headers.isTooLarge());
         assertEquals(2, headers.size());
         byte[] reference = {(byte) (0x80 | 62)};
-        assertEquals("f", small.decode(reference, 0, 1).first("e"));
+        assertEquals("f", limitedDecoder.decode(reference, 0, 1).firstValue("e"));
     }
 }

@@ -8,14 +8,20 @@ import java.lang.management.ManagementFactory;
  * Divides the process's open file limit ({@code ulimit -n}) between client connections and
  * everything else. Thread-safe.
  *
- * <p>Clients must never take the last descriptor: storage needs new files to make progress, and
+ * <p>Clients must never exhaust the file descriptors: storage needs new files to make progress, and
  * Helidon closes a listener permanently after one failed {@code accept}.
  */
 public final class FileDescriptors {
-    /** The smallest reserve; etcd uses the same value. */
+    /**
+     * The minimum number of descriptors reserved for uses other than client connections; etcd uses
+     * the same value.
+     */
     public static final int MIN_RESERVED = 150;
 
-    /** The smallest limit with the full reserve, which covers 1,024 incoming peer connections. */
+    /**
+     * The lowest open file limit at which the reserve reaches its maximum, which covers 1,024
+     * incoming peer connections.
+     */
     public static final int RECOMMENDED_LIMIT = 4096;
 
     private FileDescriptors() {}

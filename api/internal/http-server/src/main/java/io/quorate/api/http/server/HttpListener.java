@@ -66,14 +66,17 @@ public final class HttpListener implements AutoCloseable {
         }
     }
 
-    private static void checkPort(InetSocketAddress address, boolean reuse) throws IOException {
+    private static void checkPort(InetSocketAddress address, boolean reusePort) throws IOException {
         try (ServerSocket socket = new ServerSocket()) {
-            if (reuse) socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+            if (reusePort) socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
             socket.bind(address);
         }
     }
 
-    /** Replaces a socket file left by an earlier process, as etcd does. */
+    /**
+     * Verifies that a Unix domain socket can be bound. As in etcd, a socket file left by an earlier
+     * process is deleted.
+     */
     private static void checkSocketFile(Path file) throws IOException {
         try (ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             Files.deleteIfExists(file);
@@ -146,7 +149,7 @@ public final class HttpListener implements AutoCloseable {
             throw bindError(url, e);
         } catch (RuntimeException e) {
             for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-                if (cause instanceof IOException io) throw bindError(url, io);
+                if (cause instanceof IOException ioException) throw bindError(url, ioException);
             }
             throw e;
         }

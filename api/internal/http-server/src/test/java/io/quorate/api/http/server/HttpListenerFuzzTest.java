@@ -37,8 +37,8 @@ import io.quorate.api.http.server.helidon.StreamSocket;
 import io.quorate.api.http.server.http1.Http1Selector;
 import io.quorate.api.http.server.http1.Http1ServerConnection;
 import io.quorate.api.http.server.http1.ReadHeaderTimeout;
+import io.quorate.api.http.server.http2.HelidonHttp2Bridge;
 import io.quorate.api.http.server.http2.Http2ConnectionSelector;
-import io.quorate.api.http.server.http2.RoutedHttp2Request;
 import io.quorate.fuzz.FuzzTarget;
 
 import org.junit.jupiter.api.Test;
@@ -74,7 +74,7 @@ class HttpListenerFuzzTest {
 
     private final HttpRouting.Builder routing = HttpRouting.builder().any(this::route);
     private final Router router = Router.builder().addRouting(routing).build();
-    private final StreamHttpServer.DefaultListenerContext settings =
+    private final StreamHttpServer.DefaultListenerContext listenerContext =
             new StreamHttpServer.DefaultListenerContext(
                     HttpListener.builder(routing).buildPrototype(),
                     Executors.newVirtualThreadPerTaskExecutor(),
@@ -90,13 +90,13 @@ class HttpListenerFuzzTest {
             new ProtocolSelector(Optional.empty(), "", List.of(http1, http2));
 
     /** The number of requests that Helidon has routed since our parser accepted the last one. */
-    private int routed;
+    private int helidonRequestCount;
 
     private boolean smuggled;
 
     /** Paths of even length read the body and stream the response; the others ignore the body. */
     private void route(ServerRequest request, ServerResponse response) throws IOException {
-        smuggled |= ++routed > 1;
+        smuggled |= ++helidonRequestCount > 1;
         if (request.path().rawPath().length() % 2 != 0) {
             response.send("ignored");
             return;
@@ -140,7 +140,7 @@ class HttpListenerFuzzTest {
         var connection =
                 HELIDON.connection(new SingleRequestContext(context(twoRequests, 8192)) {});
         assertThrows(CloseConnectionException.class, () -> connection.handle(UNLIMITED));
-        assertEquals(1, routed);
+        assertEquals(1, helidonRequestCount);
     }
 
     private List<String> serve(byte[] input, int readSize) throws InterruptedException {
@@ -149,7 +149,7 @@ class HttpListenerFuzzTest {
                 new HttpHandler() {
                     @Override
                     public boolean canHandle(HttpRequest request) {
-                        routed = 0;
+                        helidonRequestCount = 0;
                         events.add(request.method() + " " + request.path());
                         return request.path().startsWith("/c");
                     }
@@ -175,7 +175,7 @@ class HttpListenerFuzzTest {
      */
     @FuzzTarget(saveGenerated = false)
     void http2Page(byte[] input) {
-        routed = 0;
+        helidonRequestCount = 0;
         smuggled = false;
         HttpHandler handler =
                 new HttpHandler() {
@@ -188,12 +188,12 @@ class HttpListenerFuzzTest {
                     public HttpRequestListener open(
                             HttpRequest request, HttpResponseWriter response) {
                         return new BufferingListener(body -> {
-                            RoutedHttp2Request routedRequest =
-                                    new RoutedHttp2Request(
+                            HelidonHttp2Bridge bridge =
+                                    new HelidonHttp2Bridge(
                                             context(new byte[0], 1), request, response);
-                            if (body.length > 0) routedRequest.onBody(body, 0, body.length);
-                            routedRequest.onRequestEnd();
-                            routedRequest.serve(HELIDON, UNLIMITED);
+                            if (body.length > 0) bridge.onBody(body, 0, body.length);
+                            bridge.onRequestEnd();
+                            bridge.serve(HELIDON, UNLIMITED);
                         });
                     }
                 };
@@ -219,7 +219,7 @@ class HttpListenerFuzzTest {
         try {
             connection.receive(frames.array(), 0, frames.position());
             while (!tasks.isEmpty()) tasks.poll().run();
-            assertEquals(0, connection.openCalls(), "the response did not end");
+            assertEquals(0, connection.activeCallCount(), "the response did not end");
             assertFalse(smuggled, "Helidon parsed one request as two");
         } finally {
             connection.disconnected();
@@ -265,12 +265,13 @@ class HttpListenerFuzzTest {
         String requestLine = "PRI * HTTP/2.0";
         var reader = context(input, 1 + input.length % 7).dataReader();
         if (text.startsWith(Http2ConnectionSelector.PREFACE)) {
-            assertEquals(http2, protocolSelector.choose(reader));
+            assertEquals(http2, protocolSelector.detectProtocol(reader));
         } else if (text.startsWith(requestLine) || requestLine.startsWith(text)) {
-            assertThrows(CloseConnectionException.class, () -> protocolSelector.choose(reader));
+            assertThrows(
+                    CloseConnectionException.class, () -> protocolSelector.detectProtocol(reader));
             return;
         } else {
-            assertEquals(http1, protocolSelector.choose(reader));
+            assertEquals(http1, protocolSelector.detectProtocol(reader));
         }
         assertEquals(input[0], reader.read(), "protocol detection must not consume bytes");
     }
@@ -289,7 +290,7 @@ class HttpListenerFuzzTest {
                     }
                 };
         return new StreamConnectionContext(
-                new StreamSocket(in, new ByteArrayOutputStream()), settings, router);
+                new StreamSocket(in, new ByteArrayOutputStream()), listenerContext, router);
     }
 
     private static final class DiscardingSink implements ByteSink {

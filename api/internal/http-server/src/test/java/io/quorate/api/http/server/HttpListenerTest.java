@@ -37,7 +37,10 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
 final class HttpListenerTest {
-    /** With Nagle's algorithm, about one response in a few hundred was delayed by 40 ms. */
+    /**
+     * Regression test: with Nagle's algorithm, about one response in a few hundred was delayed by
+     * 40 ms.
+     */
     @Test
     void tcpNoDelayIsEnabled() {
         var config = HttpListener.builder(HttpRouting.builder()).buildPrototype();
@@ -45,14 +48,15 @@ final class HttpListenerTest {
     }
 
     /**
-     * Helidon only logs a bind failure, so a member could otherwise report that it is serving
-     * clients.
+     * Helidon only logs a bind failure. Without this check, a member could report that it is
+     * serving clients although its port is not bound.
      */
     @Test
     @Tag("EX-10")
     void addressInUseFailsWithEtcdMessage() throws IOException {
-        try (ServerSocket occupied = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-            String address = "127.0.0.1:" + occupied.getLocalPort();
+        try (ServerSocket occupyingSocket =
+                new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            String address = "127.0.0.1:" + occupyingSocket.getLocalPort();
             MemberUrl url = MemberUrl.parse("http://" + address);
             ConfigException error =
                     assertThrows(
@@ -74,10 +78,10 @@ final class HttpListenerTest {
     @Timeout(60)
     void clientWithIncompleteRequestHeadIsDisconnected() throws Exception {
         assertEquals(Duration.ofMinutes(5), HttpListener.READ_HEADER_TIMEOUT);
-        MemberUrl ephemeral = MemberUrl.parse("http://127.0.0.1:0");
+        MemberUrl url = MemberUrl.parse("http://127.0.0.1:0");
         try (HttpListener listener =
                         HttpListener.start(
-                                ephemeral,
+                                url,
                                 HttpRouting.builder()
                                         .get("/", (ignored, response) -> response.send("ok")),
                                 Optional.of(HttpHandler.NONE),
@@ -85,16 +89,16 @@ final class HttpListenerTest {
                                 false,
                                 Duration.ofMillis(1500),
                                 config -> {});
-                Socket slow = new Socket("127.0.0.1", listener.boundUrl().port());
-                Socket fast = new Socket("127.0.0.1", listener.boundUrl().port())) {
-            slow.setSoTimeout(50_000);
-            fast.setSoTimeout(50_000);
+                Socket slowClient = new Socket("127.0.0.1", listener.boundUrl().port());
+                Socket fastClient = new Socket("127.0.0.1", listener.boundUrl().port())) {
+            slowClient.setSoTimeout(50_000);
+            fastClient.setSoTimeout(50_000);
             for (int request = 0; request < 2; request++) {
                 // The timeout does not apply between requests.
-                if (request == 1) assertEquals(-1, slow.getInputStream().read());
-                write(fast, "GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-                if (request == 0) write(slow, "GET / HTTP/1.1\r\nHost: x\r\n");
-                assertEquals("HTTP/1.1 200 OK\r\n", firstLine(fast));
+                if (request == 1) assertEquals(-1, slowClient.getInputStream().read());
+                write(fastClient, "GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+                if (request == 0) write(slowClient, "GET / HTTP/1.1\r\nHost: x\r\n");
+                assertEquals("HTTP/1.1 200 OK\r\n", readStatusLine(fastClient));
             }
         }
     }
@@ -155,7 +159,10 @@ final class HttpListenerTest {
         SSLSocket connect(String protocol) throws IOException {
             int port = listener.boundUrl().port();
             var socket =
-                    (SSLSocket) tls.client().getSocketFactory().createSocket("127.0.0.1", port);
+                    (SSLSocket)
+                            tls.newClientContext()
+                                    .getSocketFactory()
+                                    .createSocket("127.0.0.1", port);
             socket.setEnabledProtocols(new String[] {protocol});
             socket.setSoTimeout(30_000);
             write(socket, Http2ConnectionSelector.PREFACE + "\0\0\0\4\0\0\0\0\0");
@@ -170,7 +177,7 @@ final class HttpListenerTest {
     }
 
     /** Reads a complete response and returns its status line. */
-    private static String firstLine(Socket socket) throws IOException {
+    private static String readStatusLine(Socket socket) throws IOException {
         StringBuilder response = new StringBuilder();
         while (!response.toString().endsWith("\r\n\r\nok")) {
             int next = socket.getInputStream().read();

@@ -54,7 +54,7 @@ public final class Der {
      *
      * @throws IOException if the input is truncated
      */
-    static Optional<byte[]> field(byte[] sequence, int tag) throws IOException {
+    static Optional<byte[]> findField(byte[] sequence, int tag) throws IOException {
         return fields(fields(sequence).getFirst().content).stream()
                 .filter(field -> field.tag == tag)
                 .map(Field::content)
@@ -85,9 +85,9 @@ public final class Der {
         in.get();
         int length = in.get() & 255;
         if (length > 127) {
-            int bytes = length & 127;
+            int lengthBytes = length & 127;
             length = 0;
-            for (int i = 0; i < bytes; i++) length = length << 8 | in.get() & 255;
+            for (int i = 0; i < lengthBytes; i++) length = length << 8 | in.get() & 255;
         }
         if (length < 0 || length > in.remaining()) throw new BufferUnderflowException();
         byte[] content = new byte[length];

@@ -54,12 +54,14 @@ public final class Pem {
     private static final byte[] VERSION_0 = {2, 1, 0};
 
     /** SEQUENCE { rsaEncryption, NULL } */
-    private static final byte[] RSA = {
+    private static final byte[] RSA_ALGORITHM_ID = {
         0x30, 13, 6, 9, 0x2a, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xf7, 13, 1, 1, 1, 5, 0
     };
 
     /** id-ecPublicKey */
-    private static final byte[] EC = {6, 7, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 2, 1};
+    private static final byte[] EC_PUBLIC_KEY_OID = {
+        6, 7, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 2, 1
+    };
 
     private Pem() {}
 
@@ -78,19 +80,19 @@ public final class Pem {
     }
 
     /** Parses all certificates in the content of a file. */
-    public static List<X509Certificate> certificates(Path name, byte[] file)
+    public static List<X509Certificate> certificates(Path fileName, byte[] file)
             throws IOException, GeneralSecurityException {
-        List<X509Certificate> found = new ArrayList<>();
-        for (byte[] der : encodedCertificates(file)) found.add(certificate(der));
-        if (found.isEmpty()) {
-            throw new IOException(name + " contains no PEM certificate");
+        List<X509Certificate> certificates = new ArrayList<>();
+        for (byte[] der : encodedCertificates(file)) certificates.add(certificate(der));
+        if (certificates.isEmpty()) {
+            throw new IOException(fileName + " contains no PEM certificate");
         }
-        return found;
+        return certificates;
     }
 
     /** Returns the DER encoding of each certificate in a file; possibly none. */
     public static List<byte[]> encodedCertificates(byte[] file) {
-        return blocks(file).stream()
+        return parseBlocks(file).stream()
                 .filter(block -> CERTIFICATE_LABELS.contains(block.label()))
                 .map(Block::der)
                 .toList();
@@ -117,30 +119,31 @@ public final class Pem {
     /**
      * Like {@link #privateKey(Path)}, for content that has already been read.
      *
-     * @param name the file name, for error messages
+     * @param fileName the file name, for error messages
      */
-    public static PrivateKey privateKey(String name, byte[] file)
+    public static PrivateKey privateKey(String fileName, byte[] file)
             throws IOException, GeneralSecurityException {
-        return decodePrivateKey(name, toPkcs8(name, file));
+        return decodePrivateKey(fileName, toPkcs8(fileName, file));
     }
 
     /**
      * Parses the first public key in a file: a SubjectPublicKeyInfo, a PKCS #1 key, or the key of a
      * certificate.
      *
-     * @param name the file name, for error messages
+     * @param fileName the file name, for error messages
      * @throws IOException if there is no public key
      * @throws GeneralSecurityException if the key type is unsupported
      */
-    public static PublicKey publicKey(String name, byte[] file)
+    public static PublicKey publicKey(String fileName, byte[] file)
             throws IOException, GeneralSecurityException {
-        for (Block block : blocks(file)) {
+        for (Block block : parseBlocks(file)) {
             switch (block.label()) {
                 case "PUBLIC KEY" -> {
-                    return decodePublicKey(name, block.der());
+                    return decodePublicKey(fileName, block.der());
                 }
                 case "RSA PUBLIC KEY" -> {
-                    return decodePublicKey(name, Der.sequence(RSA, Der.bitString(block.der())));
+                    return decodePublicKey(
+                            fileName, Der.sequence(RSA_ALGORITHM_ID, Der.bitString(block.der())));
                 }
                 case "CERTIFICATE" -> {
                     return certificate(block.der()).getPublicKey();
@@ -150,42 +153,43 @@ public final class Pem {
                 }
             }
         }
-        throw new IOException(name + " contains no PEM public key");
+        throw new IOException(fileName + " contains no PEM public key");
     }
 
     /**
      * Returns the public key that corresponds to the first private key in a file. The result is
      * empty if an EC key omits its public point, which OpenSSL and Go always include.
      *
-     * @param name the file name, for error messages
+     * @param fileName the file name, for error messages
      * @throws IOException if there is no private key
      * @throws GeneralSecurityException if the key type is unsupported
      */
-    public static Optional<PublicKey> derivePublicKey(String name, byte[] file)
+    public static Optional<PublicKey> derivePublicKey(String fileName, byte[] file)
             throws IOException, GeneralSecurityException {
-        byte[] pkcs8 = toPkcs8(name, file);
-        return switch (decodePrivateKey(name, pkcs8)) {
+        byte[] pkcs8 = toPkcs8(fileName, file);
+        return switch (decodePrivateKey(fileName, pkcs8)) {
             case RSAPrivateCrtKey rsa ->
                     Optional.of(
                             KeyFactory.getInstance("RSA")
                                     .generatePublic(
                                             new RSAPublicKeySpec(
                                                     rsa.getModulus(), rsa.getPublicExponent())));
-            case ECPrivateKey ec -> publicPoint(name, pkcs8);
+            case ECPrivateKey ec -> publicPoint(fileName, pkcs8);
             case EdECPrivateKey ed -> Optional.of(derivePublicKey(ed));
             default -> Optional.empty();
         };
     }
 
     /** Reads the public point from the optional field [1] of SEC 1 (RFC 5915). */
-    private static Optional<PublicKey> publicPoint(String name, byte[] pkcs8)
+    private static Optional<PublicKey> publicPoint(String fileName, byte[] pkcs8)
             throws IOException, GeneralSecurityException {
-        byte[] algorithm = Der.field(pkcs8, 0x30).orElseThrow();
-        Optional<byte[]> point = Der.field(Der.field(pkcs8, 4).orElseThrow(), 0xa1);
+        byte[] algorithm = Der.findField(pkcs8, 0x30).orElseThrow();
+        Optional<byte[]> point = Der.findField(Der.findField(pkcs8, 4).orElseThrow(), 0xa1);
         return point.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
-                        decodePublicKey(name, Der.sequence(Der.sequence(algorithm), point.get())));
+                        decodePublicKey(
+                                fileName, Der.sequence(Der.sequence(algorithm), point.get())));
     }
 
     /**
@@ -228,13 +232,13 @@ public final class Pem {
      * Splits a file like Go's {@code pem.Decode}: boundaries count only at the start of a line, so
      * a block can be commented out, and malformed blocks are skipped.
      */
-    private static List<Block> blocks(byte[] file) {
+    private static List<Block> parseBlocks(byte[] file) {
         String text = new String(file, StandardCharsets.ISO_8859_1);
         List<Block> blocks = new ArrayList<>();
         String label = null;
         List<String> body = new ArrayList<>();
-        for (String raw : text.substring(text.startsWith(BOM) ? BOM.length() : 0).split("\n")) {
-            String line = raw.stripTrailing();
+        for (String rawLine : text.substring(text.startsWith(BOM) ? BOM.length() : 0).split("\n")) {
+            String line = rawLine.stripTrailing();
             if (line.startsWith(BEGIN) && line.endsWith(DASHES)) {
                 label = line.substring(BEGIN.length(), line.length() - DASHES.length());
                 body.clear();
@@ -264,35 +268,35 @@ public final class Pem {
     }
 
     /** Returns the first private key in a file, converted to PKCS #8. */
-    private static byte[] toPkcs8(String name, byte[] file) throws IOException {
-        for (Block block : blocks(file)) {
+    private static byte[] toPkcs8(String fileName, byte[] file) throws IOException {
+        for (Block block : parseBlocks(file)) {
             // The file may also contain certificates and curve parameters.
             if (!(" " + block.label()).endsWith(" PRIVATE KEY")) continue;
             if (block.encrypted()) {
-                throw new IOException(name + " is encrypted; decrypt it with openssl pkey");
+                throw new IOException(fileName + " is encrypted; decrypt it with openssl pkey");
             }
             // All three formats are a sequence that starts with a version.
-            List<Der.Field> fields = sequence(block.der());
+            List<Der.Field> fields = sequenceFields(block.der());
             return switch (fields.size() < 2 ? 0 : fields.get(1).tag()) {
                 case SEQUENCE -> block.der();
-                case INTEGER -> wrapInPkcs8(RSA, block.der());
-                case OCTET_STRING -> wrapInPkcs8(ecAlgorithm(name, block.der()), block.der());
+                case INTEGER -> wrapInPkcs8(RSA_ALGORITHM_ID, block.der());
+                case OCTET_STRING -> wrapInPkcs8(ecAlgorithm(fileName, block.der()), block.der());
                 default ->
                         throw new IOException(
                                 "tls: failed to parse private key: "
-                                        + name
+                                        + fileName
                                         + " is not in PKCS #8, PKCS #1 or SEC 1 format");
             };
         }
-        throw new IOException(name + " contains no PEM private key");
+        throw new IOException(fileName + " contains no PEM private key");
     }
 
     /** Returns the fields of a DER sequence; none if the bytes are something else. */
-    private static List<Der.Field> sequence(byte[] der) {
+    private static List<Der.Field> sequenceFields(byte[] der) {
         try {
             List<Der.Field> values = Der.fields(der);
-            boolean sequence = !values.isEmpty() && values.getFirst().tag() == SEQUENCE;
-            return sequence ? Der.fields(values.getFirst().content()) : List.of();
+            boolean isSequence = !values.isEmpty() && values.getFirst().tag() == SEQUENCE;
+            return isSequence ? Der.fields(values.getFirst().content()) : List.of();
         } catch (IOException e) {
             return List.of();
         }
@@ -303,11 +307,12 @@ public final class Pem {
      * the JDK does not parse. The modulus and the private exponent suffice for signing.
      */
     private static Optional<RSAPrivateKeySpec> multiPrimeRsa(byte[] pkcs8) {
-        List<Der.Field> outer = sequence(pkcs8);
-        if (outer.size() < 3 || !Arrays.equals(Der.sequence(outer.get(1).content()), RSA)) {
+        List<Der.Field> outer = sequenceFields(pkcs8);
+        if (outer.size() < 3
+                || !Arrays.equals(Der.sequence(outer.get(1).content()), RSA_ALGORITHM_ID)) {
             return Optional.empty();
         }
-        List<Der.Field> key = sequence(outer.get(2).content());
+        List<Der.Field> key = sequenceFields(outer.get(2).content());
         if (key.size() < 4 || !Arrays.equals(key.getFirst().content(), new byte[] {1})) {
             return Optional.empty();
         }
@@ -317,7 +322,7 @@ public final class Pem {
                         new BigInteger(1, key.get(3).content())));
     }
 
-    private static PrivateKey decodePrivateKey(String name, byte[] pkcs8)
+    private static PrivateKey decodePrivateKey(String fileName, byte[] pkcs8)
             throws GeneralSecurityException {
         Optional<RSAPrivateKeySpec> multiPrime = multiPrimeRsa(pkcs8);
         if (multiPrime.isPresent()) {
@@ -331,10 +336,10 @@ public final class Pem {
                 // Try the next algorithm.
             }
         }
-        throw new GeneralSecurityException(name + " is not an RSA, EC or Ed25519 key");
+        throw new GeneralSecurityException(fileName + " is not an RSA, EC or Ed25519 key");
     }
 
-    private static PublicKey decodePublicKey(String name, byte[] der)
+    private static PublicKey decodePublicKey(String fileName, byte[] der)
             throws GeneralSecurityException {
         for (String algorithm : ALGORITHMS) {
             try {
@@ -344,7 +349,7 @@ public final class Pem {
                 // Try the next algorithm.
             }
         }
-        throw new GeneralSecurityException(name + " is not an RSA, EC or Ed25519 key");
+        throw new GeneralSecurityException(fileName + " is not an RSA, EC or Ed25519 key");
     }
 
     /**
@@ -358,15 +363,15 @@ public final class Pem {
      * Reads the curve from the optional field [0] of SEC 1 (RFC 5915), which all common tools
      * write.
      */
-    private static byte[] ecAlgorithm(String name, byte[] sec1) throws IOException {
+    private static byte[] ecAlgorithm(String fileName, byte[] sec1) throws IOException {
         byte[] curve =
-                Der.field(sec1, 0xa0)
+                Der.findField(sec1, 0xa0)
                         .orElseThrow(() ->
                                 new IOException(
-                                        name
+                                        fileName
                                                 + " does not name its curve; rewrite it with"
                                                 + " openssl pkey"));
-        return Der.sequence(EC, curve);
+        return Der.sequence(EC_PUBLIC_KEY_OID, curve);
     }
 
     /** Encodes one PEM block, with the same line length as OpenSSL and Go. */

@@ -91,21 +91,22 @@ public final class ChainVerifier {
     /**
      * Verifies a certificate.
      *
-     * @param presented the leaf certificate, followed by intermediates in any order
+     * @param presentedChain the leaf certificate, followed by intermediates in any order
      * @param hosts the leaf must match at least one of them; empty to skip this check
      * @throws CertificateException with Go's reason and the subject of the offending certificate
      */
-    public void verify(List<X509Certificate> presented, List<String> hosts)
+    public void verify(List<X509Certificate> presentedChain, List<String> hosts)
             throws CertificateException {
-        for (X509Certificate certificate : presented) checkParsable(certificate);
-        X509Certificate leaf = presented.getFirst();
+        for (X509Certificate certificate : presentedChain) checkParsable(certificate);
+        X509Certificate leaf = presentedChain.getFirst();
         checkCertificate(leaf);
         Optional<String> mismatch = HostNameMatcher.findMismatch(leaf, hosts);
         if (mismatch.isPresent()) throw new InvalidCertificateException(mismatch.get(), leaf);
         boolean valid =
                 trusted.contains(leaf)
                         ? isValidChain(List.of(leaf))
-                        : buildChain(List.of(leaf), presented.subList(1, presented.size()));
+                        : buildChain(
+                                List.of(leaf), presentedChain.subList(1, presentedChain.size()));
         if (valid) return;
         if (chainError != null) throw chainError;
         throw new InvalidCertificateException(
@@ -145,16 +146,16 @@ public final class ChainVerifier {
     }
 
     private static List<X509Certificate> append(List<X509Certificate> chain, X509Certificate next) {
-        List<X509Certificate> longer = new ArrayList<>(chain);
-        longer.add(next);
-        return longer;
+        List<X509Certificate> extendedChain = new ArrayList<>(chain);
+        extendedChain.add(next);
+        return extendedChain;
     }
 
     /**
      * Returns whether a candidate signed the last certificate of the chain and was permitted to.
      */
     private boolean isValidIssuer(
-            X509Certificate candidate, List<X509Certificate> chain, boolean root)
+            X509Certificate candidate, List<X509Certificate> chain, boolean isRoot)
             throws CertificateException {
         X509Certificate subject = chain.getLast();
         byte[] issuerName = subject.getIssuerX500Principal().getEncoded();
@@ -168,7 +169,7 @@ public final class ChainVerifier {
                     chain.getFirst());
         }
         try {
-            checkIsCa(candidate, chain.size() - 1, root);
+            checkIsCa(candidate, chain.size() - 1, isRoot);
             checkSignature(subject, candidate);
             checkCertificate(candidate);
             return true;
@@ -187,7 +188,7 @@ public final class ChainVerifier {
      *
      * @param intermediateCount the number of intermediates between it and the leaf
      */
-    private static void checkIsCa(X509Certificate candidate, int intermediateCount, boolean root)
+    private static void checkIsCa(X509Certificate candidate, int intermediateCount, boolean isRoot)
             throws InvalidCertificateException {
         int maxPathLength = candidate.getBasicConstraints();
         boolean[] usages = candidate.getKeyUsage();
@@ -200,7 +201,7 @@ public final class ChainVerifier {
                             + " certificate",
                     candidate);
         }
-        if (maxPathLength < 0 && !root) {
+        if (maxPathLength < 0 && !isRoot) {
             throw new InvalidCertificateException(
                     "x509: certificate is not authorized to sign other certificates", candidate);
         }
@@ -242,13 +243,13 @@ public final class ChainVerifier {
      * period.
      */
     private void checkCertificate(X509Certificate certificate) throws InvalidCertificateException {
-        Set<String> critical = certificate.getCriticalExtensionOIDs();
-        if (critical != null) {
-            boolean known = KNOWN_EXTENSIONS.containsAll(critical);
+        Set<String> criticalOids = certificate.getCriticalExtensionOIDs();
+        if (criticalOids != null) {
+            boolean allKnown = KNOWN_EXTENSIONS.containsAll(criticalOids);
             boolean namesHandled =
-                    !critical.contains(ID_CE + "17")
+                    !criticalOids.contains(ID_CE + "17")
                             || HostNameMatcher.hasSupportedNames(certificate);
-            if (!known || !namesHandled) {
+            if (!allKnown || !namesHandled) {
                 throw new InvalidCertificateException(
                         "x509: unhandled critical extension", certificate);
             }

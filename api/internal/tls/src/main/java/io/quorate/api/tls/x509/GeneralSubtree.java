@@ -14,32 +14,32 @@ import java.util.Map;
  * One subtree of a CA's name constraints.
  *
  * @param kind the GeneralName type
- * @param value a domain, with a leading dot if the domain itself is excluded; a mailbox; or an IP
+ * @param value a domain, with a leading dot to match only its subdomains; a mailbox; or an IP
  *     address followed by its mask
  */
 public record GeneralSubtree(int kind, byte[] value) {
     /** The supported name types, with their names in Go's error messages. */
-    static final Map<Integer, String> KINDS =
+    static final Map<Integer, String> SUPPORTED_TYPES =
             Map.of(1, "email address", 2, "DNS name", 6, "URI", 7, "IP address");
 
     private static final int EMAIL = 1;
-    private static final int URL = 6;
+    private static final int URI = 6;
     private static final int IP = 7;
 
     /** The bits of a tag that hold its number. */
     private static final int TAG_NUMBER_MASK = 0x1f;
 
     static GeneralSubtree of(Der.Field name) throws IOException {
-        GeneralSubtree tree = new GeneralSubtree(name.tag() & TAG_NUMBER_MASK, name.content());
+        GeneralSubtree subtree = new GeneralSubtree(name.tag() & TAG_NUMBER_MASK, name.content());
         int length = name.content().length;
-        if (tree.kind == IP && length != 8 && length != 32) {
+        if (subtree.kind == IP && length != 8 && length != 32) {
             throw new IOException("invalid IP address constraint");
         }
-        return tree;
+        return subtree;
     }
 
     boolean isSupported() {
-        return KINDS.containsKey(kind);
+        return SUPPORTED_TYPES.containsKey(kind);
     }
 
     /**
@@ -49,11 +49,11 @@ public record GeneralSubtree(int kind, byte[] value) {
     static String hostOf(int kind, String name) {
         String result = name;
         if (kind == EMAIL) result = name.substring(name.lastIndexOf('@') + 1);
-        if (kind == URL) result = host(name);
+        if (kind == URI) result = uriHost(name);
         return result.endsWith(".") ? "" : result.toLowerCase(Locale.ROOT);
     }
 
-    private static String host(String url) {
+    private static String uriHost(String url) {
         try {
             String host = GoUrl.parse(url).host();
             return HostNameMatcher.isAddress(host) ? "" : host;

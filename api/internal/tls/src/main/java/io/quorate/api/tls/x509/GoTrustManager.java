@@ -32,13 +32,13 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 public final class GoTrustManager extends X509ExtendedTrustManager {
     /**
-     * Null for the system roots. They are loaded lazily, because a server without client
-     * authentication never needs them.
+     * The trusted CA certificates, or null for the system roots. The system roots are loaded
+     * lazily, because a server without client authentication never needs them.
      */
-    private final @Nullable List<X509Certificate> trusted;
+    private final @Nullable List<X509Certificate> trustedCertificates;
 
-    GoTrustManager(@Nullable List<X509Certificate> trusted) {
-        this.trusted = trusted;
+    GoTrustManager(@Nullable List<X509Certificate> trustedCertificates) {
+        this.trustedCertificates = trustedCertificates;
     }
 
     /**
@@ -55,8 +55,8 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
                 : new GoTrustManager(null);
     }
 
-    private List<X509Certificate> trusted() throws CertificateException {
-        if (trusted != null) return trusted;
+    private List<X509Certificate> trustedCertificates() throws CertificateException {
+        if (trustedCertificates != null) return trustedCertificates;
         try {
             return SystemRoots.get();
         } catch (GeneralSecurityException e) {
@@ -65,27 +65,27 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+    public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
         verify(chain, ChainVerifier.Usage.CLIENT, List.of());
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+    public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
         verify(chain, ChainVerifier.Usage.CLIENT, List.of());
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type)
+    public void checkClientTrusted(X509Certificate[] chain, String authType)
             throws CertificateException {
         verify(chain, ChainVerifier.Usage.CLIENT, List.of());
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+    public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        if (!(socket instanceof SSLSocket tlsSocket)) throw withoutConnection();
+        if (!(socket instanceof SSLSocket tlsSocket)) throw missingConnectionError();
         verify(
                 chain,
                 ChainVerifier.Usage.SERVER,
@@ -93,7 +93,7 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+    public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
         verify(
                 chain,
@@ -102,12 +102,12 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type)
+    public void checkServerTrusted(X509Certificate[] chain, String authType)
             throws CertificateException {
-        throw withoutConnection();
+        throw missingConnectionError();
     }
 
-    private static CertificateException withoutConnection() {
+    private static CertificateException missingConnectionError() {
         return new CertificateException(
                 "cannot verify a server certificate without its connection");
     }
@@ -115,12 +115,15 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         // As in Go, a certificate request does not list the system roots.
-        return trusted == null ? new X509Certificate[0] : trusted.toArray(X509Certificate[]::new);
+        return trustedCertificates == null
+                ? new X509Certificate[0]
+                : trustedCertificates.toArray(X509Certificate[]::new);
     }
 
     private void verify(X509Certificate[] chain, ChainVerifier.Usage usage, List<String> hosts)
             throws CertificateException {
-        new ChainVerifier(trusted(), usage, Instant.now()).verify(List.of(chain), hosts);
+        new ChainVerifier(trustedCertificates(), usage, Instant.now())
+                .verify(List.of(chain), hosts);
     }
 
     /** Returns the SNI name and the connected host. The certificate may match either. */
@@ -130,8 +133,8 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
             return List.of();
         }
         List<String> hosts = new ArrayList<>();
-        if (session instanceof ExtendedSSLSession extended) {
-            for (SNIServerName name : extended.getRequestedServerNames()) {
+        if (session instanceof ExtendedSSLSession extendedSession) {
+            for (SNIServerName name : extendedSession.getRequestedServerNames()) {
                 if (name.getType() != StandardConstants.SNI_HOST_NAME) continue;
                 hosts.add(new String(name.getEncoded(), StandardCharsets.UTF_8));
             }

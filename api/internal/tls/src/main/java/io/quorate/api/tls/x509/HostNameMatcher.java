@@ -22,7 +22,10 @@ public final class HostNameMatcher {
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
 
-    /** Possessive, because a greedy group takes a stack frame for each repetition. */
+    /**
+     * Matches dot-separated DNS labels. The group is possessive, because a greedy group takes a
+     * stack frame per repetition and could overflow the stack.
+     */
     private static final String LABELS = "[a-z0-9_][a-z0-9_-]*(?:\\.[a-z0-9_][a-z0-9_-]*)*+";
 
     private static final Pattern HOST_NAME = Pattern.compile(LABELS);
@@ -38,8 +41,8 @@ public final class HostNameMatcher {
     /** Parses an IP address, ignoring brackets and a zone. */
     public static Optional<InetAddress> parseAddress(String host) {
         boolean bracketed = host.startsWith("[") && host.endsWith("]");
-        String bare = bracketed ? host.substring(1, host.length() - 1) : host;
-        return IpLiteral.parse(IpLiteral.withoutZone(bare));
+        String bareHost = bracketed ? host.substring(1, host.length() - 1) : host;
+        return IpLiteral.parse(IpLiteral.withoutZone(bareHost));
     }
 
     public static List<String> dnsNames(X509Certificate certificate) {
@@ -51,15 +54,15 @@ public final class HostNameMatcher {
     }
 
     private static List<String> names(X509Certificate certificate, int kind) {
-        List<String> found = new ArrayList<>();
+        List<String> values = new ArrayList<>();
         try {
             for (SubjectAlternativeNames.Name name : SubjectAlternativeNames.of(certificate)) {
-                if (name.kind() == kind) found.add(name.value());
+                if (name.kind() == kind) values.add(name.value());
             }
         } catch (CertificateParsingException e) {
             // Chain verification rejects such a certificate.
         }
-        return found;
+        return values;
     }
 
     /**
@@ -86,13 +89,14 @@ public final class HostNameMatcher {
     private static boolean matches(String pattern, String host) {
         String lowerPattern = pattern.toLowerCase(Locale.ROOT);
         String name = host.toLowerCase(Locale.ROOT);
-        String bare = stripTrailingDot(name);
-        if (!HOST_NAME.matcher(bare).matches() || !HOST_PATTERN.matcher(lowerPattern).matches()) {
+        String bareHost = stripTrailingDot(name);
+        if (!HOST_NAME.matcher(bareHost).matches()
+                || !HOST_PATTERN.matcher(lowerPattern).matches()) {
             return lowerPattern.equals(name) && !name.isEmpty() && !name.equals(".");
         }
-        if (!lowerPattern.startsWith("*.")) return lowerPattern.equals(bare);
-        int dot = bare.indexOf('.');
-        return dot > 0 && lowerPattern.substring(1).equals(bare.substring(dot));
+        if (!lowerPattern.startsWith("*.")) return lowerPattern.equals(bareHost);
+        int dot = bareHost.indexOf('.');
+        return dot > 0 && lowerPattern.substring(1).equals(bareHost.substring(dot));
     }
 
     private static String stripTrailingDot(String host) {
@@ -101,7 +105,7 @@ public final class HostNameMatcher {
 
     /** Returns whether the certificate has a subject alternative name of a supported type. */
     static boolean hasSupportedNames(X509Certificate certificate) {
-        return GeneralSubtree.KINDS.keySet().stream()
+        return GeneralSubtree.SUPPORTED_TYPES.keySet().stream()
                 .anyMatch(kind -> !names(certificate, kind).isEmpty());
     }
 
@@ -122,11 +126,11 @@ public final class HostNameMatcher {
             return Optional.of(
                     "x509: certificate relies on legacy Common Name field, use SANs instead");
         }
-        boolean address = isAddress(host);
-        List<String> valid = address ? addresses(certificate) : dnsNames(certificate);
-        if (valid.isEmpty()) {
+        boolean isAddress = isAddress(host);
+        List<String> validNames = isAddress ? addresses(certificate) : dnsNames(certificate);
+        if (validNames.isEmpty()) {
             return Optional.of(
-                    (address
+                    (isAddress
                                     ? "x509: cannot validate certificate for %s because it doesn't"
                                             + " contain any IP SANs"
                                     : "x509: certificate is not valid for any names, but wanted to"
@@ -134,7 +138,10 @@ public final class HostNameMatcher {
                             .formatted(host));
         }
         return Optional.of(
-                "x509: certificate is valid for " + String.join(", ", valid) + ", not " + host);
+                "x509: certificate is valid for "
+                        + String.join(", ", validNames)
+                        + ", not "
+                        + host);
     }
 
     /**
@@ -157,16 +164,18 @@ public final class HostNameMatcher {
                     + host;
         }
         if (resolvesTo(names, remote)) return "";
-        String quoted =
+        String quotedNames =
                 names.stream().map(name -> '"' + name + '"').collect(Collectors.joining(" "));
-        return "tls: \"" + host + "\" does not match any of DNSNames [" + quoted + "]";
+        return "tls: \"" + host + "\" does not match any of DNSNames [" + quotedNames + "]";
     }
 
     private static boolean resolvesTo(List<String> names, InetAddress remote) {
-        String reverse = remote.getCanonicalHostName();
+        String reverseName = remote.getCanonicalHostName();
         for (String name : names) {
             boolean wildcard = name.startsWith("*.");
-            if (wildcard ? reverse.endsWith(name.substring(1)) : reverse.equals(name)) return true;
+            if (wildcard ? reverseName.endsWith(name.substring(1)) : reverseName.equals(name)) {
+                return true;
+            }
         }
         for (String name : names) {
             // The JDK would resolve an empty name to the loopback address.

@@ -12,11 +12,12 @@ import java.util.stream.Stream;
 
 /**
  * The name constraints of a CA (RFC 5280 §4.2.1.10), as Go interprets them. They apply only to
- * subject alternative names, so any CA may issue a certificate that has none. The JDK would treat
- * its common name as a host name.
+ * subject alternative names, so any CA may issue a certificate without such names. The JDK, in
+ * contrast, would check that certificate's common name as a host name.
  *
- * @param permitted if it has subtrees of a name's type, the name must be in one of them
- * @param excluded a name must be in none of these subtrees
+ * @param permitted the permitted subtrees; if any has the type of a name, the name must be in one
+ *     of those
+ * @param excluded the subtrees that must not contain any name
  */
 public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtree> excluded) {
     private static final String OID = "2.5.29.30";
@@ -36,10 +37,10 @@ public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtre
         try {
             byte[] octets = Der.fields(extension).getFirst().content();
             for (Der.Field list : Der.fields(Der.fields(octets).getFirst().content())) {
-                List<GeneralSubtree> trees =
+                List<GeneralSubtree> subtrees =
                         list.tag() == PERMITTED_SUBTREES_TAG ? permitted : excluded;
-                for (Der.Field tree : Der.fields(list.content())) {
-                    trees.add(GeneralSubtree.of(Der.fields(tree.content()).getFirst()));
+                for (Der.Field subtree : Der.fields(list.content())) {
+                    subtrees.add(GeneralSubtree.of(Der.fields(subtree.content()).getFirst()));
                 }
             }
         } catch (IOException | NoSuchElementException e) {
@@ -63,11 +64,11 @@ public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtre
      *
      * @throws CertificateException if a name violates the constraints
      */
-    public void check(List<X509Certificate> signed) throws CertificateException {
+    public void check(List<X509Certificate> certificates) throws CertificateException {
         if (permitted.isEmpty() && excluded.isEmpty()) return;
-        for (X509Certificate certificate : signed) {
+        for (X509Certificate certificate : certificates) {
             for (SubjectAlternativeNames.Name name : SubjectAlternativeNames.of(certificate)) {
-                String violation = violation(name.kind(), name.value());
+                String violation = findViolation(name.kind(), name.value());
                 if (!violation.isEmpty()) {
                     throw new InvalidCertificateException(
                             "x509: a root or intermediate certificate is not authorized to sign"
@@ -79,18 +80,20 @@ public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtre
         }
     }
 
-    private String violation(int kind, String name) {
-        String description = GeneralSubtree.KINDS.get(kind) + " \"" + name + "\"";
+    private String findViolation(int kind, String name) {
+        String description = GeneralSubtree.SUPPORTED_TYPES.get(kind) + " \"" + name + "\"";
         String host = GeneralSubtree.hostOf(kind, name);
         if (host.isEmpty()) return description + " cannot be matched against constraints";
         List<GeneralSubtree> sameType =
-                permitted.stream().filter(tree -> tree.kind() == kind).toList();
-        if (!sameType.isEmpty() && sameType.stream().noneMatch(tree -> tree.contains(name, host))) {
+                permitted.stream().filter(subtree -> subtree.kind() == kind).toList();
+        if (!sameType.isEmpty()
+                && sameType.stream().noneMatch(subtree -> subtree.contains(name, host))) {
             return description + " is not permitted by any constraint";
         }
-        for (GeneralSubtree tree : excluded) {
-            if (tree.kind() == kind && (tree.contains(name, host) || tree.overlapsWildcard(host))) {
-                return description + " is excluded by constraint " + tree;
+        for (GeneralSubtree subtree : excluded) {
+            if (subtree.kind() == kind
+                    && (subtree.contains(name, host) || subtree.overlapsWildcard(host))) {
+                return description + " is excluded by constraint " + subtree;
             }
         }
         return "";

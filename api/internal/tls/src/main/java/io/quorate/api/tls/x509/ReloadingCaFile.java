@@ -41,13 +41,13 @@ public final class ReloadingCaFile {
 
     public synchronized GoTrustManager current() {
         try {
-            byte[] latest = Pem.read(file);
-            if (Arrays.equals(latest, content)) {
+            byte[] latestContent = Pem.read(file);
+            if (Arrays.equals(latestContent, content)) {
                 lastError = "";
                 return trustManager;
             }
-            trustManager = new GoTrustManager(Pem.certificates(file, latest));
-            content = latest;
+            trustManager = new GoTrustManager(Pem.certificates(file, latestContent));
+            content = latestContent;
             lastError = "";
             LOG.log(
                     INFO,

@@ -44,12 +44,12 @@ public final class SignatureAlgorithms {
         if (algorithm.equals(PSS) && hasStandardPssParameters(certificate.getSigAlgParams())) {
             return Optional.empty();
         }
-        String insecure = INSECURE.get(algorithm);
+        String insecureName = INSECURE.get(algorithm);
         return Optional.of(
                 "x509: cannot verify signature: "
-                        + (insecure == null
+                        + (insecureName == null
                                 ? "algorithm unimplemented"
-                                : "insecure algorithm " + insecure));
+                                : "insecure algorithm " + insecureName));
     }
 
     /**

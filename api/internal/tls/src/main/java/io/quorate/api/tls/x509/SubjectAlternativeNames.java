@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.NoSuchElementException;
 
 /**
- * Reads the subject alternative names of a certificate (RFC 5280, section 4.2.1.6). The JDK reports
- * none at all if one of them does not follow its stricter syntax, such as a URI without a scheme.
+ * Reads the subject alternative names of a certificate (RFC 5280, section 4.2.1.6). The JDK's
+ * parser is not used, because it reports no names at all if one of them violates its stricter
+ * syntax, such as a URI without a scheme.
  */
 final class SubjectAlternativeNames {
     static final String OID = "2.5.29.17";
@@ -24,7 +25,7 @@ final class SubjectAlternativeNames {
     /**
      * One name.
      *
-     * @param kind the GeneralName type, a key of {@link GeneralSubtree#KINDS}
+     * @param kind the GeneralName type, a key of {@link GeneralSubtree#SUPPORTED_TYPES}
      * @param value the name, or the text form of an IP address
      */
     record Name(int kind, String value) {}
@@ -44,7 +45,7 @@ final class SubjectAlternativeNames {
             byte[] sequence = Der.fields(extension).getFirst().content();
             for (Der.Field field : Der.fields(Der.fields(sequence).getFirst().content())) {
                 int kind = field.tag() ^ CONTEXT_SPECIFIC;
-                if (!GeneralSubtree.KINDS.containsKey(kind)) continue;
+                if (!GeneralSubtree.SUPPORTED_TYPES.containsKey(kind)) continue;
                 String value =
                         kind == IP_ADDRESS
                                 ? InetAddress.getByAddress(field.content()).getHostAddress()

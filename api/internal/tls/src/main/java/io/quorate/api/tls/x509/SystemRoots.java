@@ -45,19 +45,19 @@ final class SystemRoots {
                     "/etc/ssl/cert.pem");
     private static final List<String> DIRECTORIES = List.of("/etc/ssl/certs", "/etc/pki/tls/certs");
 
-    private static @Nullable List<X509Certificate> loaded;
+    private static @Nullable List<X509Certificate> cachedRoots;
 
     private SystemRoots() {}
 
     /** Returns the roots of this process, which are read on first use. Thread-safe. */
     static synchronized List<X509Certificate> get() throws GeneralSecurityException {
-        if (loaded == null) {
-            loaded =
+        if (cachedRoots == null) {
+            cachedRoots =
                     System.getProperty("javax.net.ssl.trustStore") != null
                             ? jvmRoots()
                             : load(System.getenv(), BUNDLES, DIRECTORIES);
         }
-        return loaded;
+        return cachedRoots;
     }
 
     /** Reads the roots. Unreadable files and invalid certificates are skipped, as in Go. */
@@ -67,17 +67,17 @@ final class SystemRoots {
         String file = environment.getOrDefault("SSL_CERT_FILE", "");
         String path = environment.getOrDefault("SSL_CERT_DIR", "");
         // Directories usually repeat the bundle; each certificate is parsed once.
-        Set<ByteBuffer> encoded = new LinkedHashSet<>();
+        Set<ByteBuffer> encodedRoots = new LinkedHashSet<>();
         for (String bundle : file.isEmpty() ? bundles : List.of(file)) {
-            Optional<List<ByteBuffer>> found = read(bundle);
-            found.ifPresent(encoded::addAll);
-            if (found.isPresent()) break;
+            Optional<List<ByteBuffer>> certificates = read(bundle);
+            certificates.ifPresent(encodedRoots::addAll);
+            if (certificates.isPresent()) break;
         }
         for (String directory : path.isEmpty() ? directories : List.of(path.split(":"))) {
-            for (String entry : files(directory)) read(entry).ifPresent(encoded::addAll);
+            for (String entry : listFiles(directory)) read(entry).ifPresent(encodedRoots::addAll);
         }
         List<X509Certificate> roots = new ArrayList<>();
-        for (ByteBuffer der : encoded) {
+        for (ByteBuffer der : encodedRoots) {
             try {
                 roots.add(Pem.certificate(der.array()));
             } catch (GeneralSecurityException e) {
@@ -98,7 +98,7 @@ final class SystemRoots {
         }
     }
 
-    private static List<String> files(String directory) {
+    private static List<String> listFiles(String directory) {
         // An empty path would be the working directory.
         if (directory.isEmpty()) return List.of();
         try (Stream<Path> entries = Files.list(Path.of(directory))) {

@@ -37,17 +37,19 @@ final class PemTest {
     @ValueSource(
             strings = {"PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", "ECDSA PRIVATE KEY"})
     void keyFormatIsDetectedWhateverTheLabel(String label) throws Exception {
-        byte[] pkcs1 = Der.field(RSA.getEncoded(), 4).orElseThrow();
+        byte[] pkcs1 = Der.findField(RSA.getEncoded(), 4).orElseThrow();
         byte[] sec1 =
                 Der.sequence(
                         TestDer.integer(BigInteger.ONE),
                         Der.octetString(EC.getS().toByteArray()),
                         Der.tagged(0xa0, TestDer.oid("1.2.840.10045.3.1.7")));
 
-        assertArrayEquals(RSA.getEncoded(), key(Pem.block(label, pkcs1)).getEncoded());
-        assertArrayEquals(RSA.getEncoded(), key(Pem.block(label, RSA.getEncoded())).getEncoded());
-        assertEquals(EC.getS(), ((ECPrivateKey) key(Pem.block(label, sec1))).getS());
-        assertEquals(EC.getS(), ((ECPrivateKey) key(Pem.block(label, EC.getEncoded()))).getS());
+        assertArrayEquals(RSA.getEncoded(), parseKey(Pem.block(label, pkcs1)).getEncoded());
+        assertArrayEquals(
+                RSA.getEncoded(), parseKey(Pem.block(label, RSA.getEncoded())).getEncoded());
+        assertEquals(EC.getS(), ((ECPrivateKey) parseKey(Pem.block(label, sec1))).getS());
+        assertEquals(
+                EC.getS(), ((ECPrivateKey) parseKey(Pem.block(label, EC.getEncoded()))).getS());
     }
 
     @Test
@@ -74,11 +76,11 @@ final class PemTest {
                                                 p.multiply(q).modInverse(r)))));
 
         Signature signature = Signature.getInstance("SHA256withRSA");
-        signature.initSign(key(Pem.block("RSA PRIVATE KEY", pkcs1)));
-        byte[] signed = signature.sign();
+        signature.initSign(parseKey(Pem.block("RSA PRIVATE KEY", pkcs1)));
+        byte[] signatureBytes = signature.sign();
         signature.initVerify(
                 KeyFactory.getInstance("RSA").generatePublic(new RSAPublicKeySpec(n, e)));
-        assertTrue(signature.verify(signed));
+        assertTrue(signature.verify(signatureBytes));
     }
 
     @Test
@@ -90,34 +92,37 @@ final class PemTest {
         for (String file : List.of(legacy, Pem.block("ENCRYPTED PRIVATE KEY", new byte[32]))) {
             assertEquals(
                     "key is encrypted; decrypt it with openssl pkey",
-                    assertThrows(IOException.class, () -> key(file)).getMessage());
+                    assertThrows(IOException.class, () -> parseKey(file)).getMessage());
         }
         for (byte[] der : List.of(new byte[0], new byte[] {0x30, 9}, Der.sequence())) {
             String file = Pem.block("EC PRIVATE KEY", der);
-            String message = assertThrows(IOException.class, () -> key(file)).getMessage();
+            String message = assertThrows(IOException.class, () -> parseKey(file)).getMessage();
             assertTrue(message.startsWith("tls: failed to parse private key"), message);
         }
     }
 
     @Test
     void commentedOutCertificateIsIgnored() {
-        assertEquals(0, count(CERTIFICATE.replaceAll("(?m)^", "# ")));
-        assertEquals(0, count("#" + CERTIFICATE));
+        assertEquals(0, countCertificates(CERTIFICATE.replaceAll("(?m)^", "# ")));
+        assertEquals(0, countCertificates("#" + CERTIFICATE));
     }
 
     @Test
     void malformedBlocksAreSkipped() {
         String invalid = "-----BEGIN CERTIFICATE-----\nA\n-----END CERTIFICATE-----\n";
         String unfinished = "-----BEGIN CERTIFICATE-----\nAAAA\n";
-        assertEquals(1, count(invalid + unfinished + CERTIFICATE));
+        assertEquals(1, countCertificates(invalid + unfinished + CERTIFICATE));
     }
 
     @Test
     void certificatesAreFoundAmongTextHeadersAndWindowsLineEndings() {
-        assertEquals(2, count("subject=a\n" + CERTIFICATE + "\nsubject=b\n" + CERTIFICATE));
-        assertEquals(1, count("\ufeff" + CERTIFICATE.replace("\n", " \r\n")));
-        assertEquals(1, count(CERTIFICATE.replaceFirst("\n", "\nComment: ours\n\n")));
-        assertEquals(1, count(CERTIFICATE.replace("CERTIFICATE", "X509 CERTIFICATE").strip()));
+        assertEquals(
+                2, countCertificates("subject=a\n" + CERTIFICATE + "\nsubject=b\n" + CERTIFICATE));
+        assertEquals(1, countCertificates("\ufeff" + CERTIFICATE.replace("\n", " \r\n")));
+        assertEquals(1, countCertificates(CERTIFICATE.replaceFirst("\n", "\nComment: ours\n\n")));
+        assertEquals(
+                1,
+                countCertificates(CERTIFICATE.replace("CERTIFICATE", "X509 CERTIFICATE").strip()));
     }
 
     private static byte[] integers(BigInteger... values) {
@@ -126,14 +131,14 @@ final class PemTest {
         return out.toByteArray();
     }
 
-    private static PrivateKey key(String file) throws Exception {
+    private static PrivateKey parseKey(String file) throws Exception {
         return Pem.privateKey("key", file.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Counts the certificates in a file, and asserts that each equals {@link #CERTIFICATE}. */
-    private static int count(String file) {
-        List<byte[]> found = Pem.encodedCertificates(file.getBytes(StandardCharsets.UTF_8));
-        for (byte[] der : found) assertEquals(CERTIFICATE, Pem.block("CERTIFICATE", der));
-        return found.size();
+    private static int countCertificates(String file) {
+        List<byte[]> certificates = Pem.encodedCertificates(file.getBytes(StandardCharsets.UTF_8));
+        for (byte[] der : certificates) assertEquals(CERTIFICATE, Pem.block("CERTIFICATE", der));
+        return certificates.size();
     }
 }

@@ -46,15 +46,15 @@ class TlsFuzzTest {
                         Der.tagged(0x86, "https://a.example.com/".getBytes(UTF_8)),
                         Der.tagged(0x87, new byte[] {10, 0, 0, 1}));
         byte[] network = Der.tagged(0x87, new byte[] {10, 0, 0, 0, -1, 0, 0, 0});
-        TestCertificateBuilder draft =
+        TestCertificateBuilder builder =
                 new TestCertificateBuilder("a")
                         .ca(1)
                         .keyUsage(TestCertificateBuilder.CERT_SIGN)
                         .extendedKeyUsage(TestCertificateBuilder.SERVER_AUTH);
-        draft.extension("2.5.29.17", false, names)
+        builder.extension("2.5.29.17", false, names)
                 .permitted(TestCertificateBuilder.dns("example.com"), network);
         return List.of(
-                draft.selfSign().der(),
+                builder.selfSign().der(),
                 new TestCertificateBuilder("b").hosts("a.example.com").selfSign().der());
     }
 
@@ -79,10 +79,11 @@ class TlsFuzzTest {
                                 0xa1,
                                 Der.tagged(
                                         3,
-                                        Der.field(ec.getPublic().getEncoded(), 3).orElseThrow())));
+                                        Der.findField(ec.getPublic().getEncoded(), 3)
+                                                .orElseThrow())));
         return List.of(
                 rsa,
-                Der.field(rsa, 4).orElseThrow(),
+                Der.findField(rsa, 4).orElseThrow(),
                 sec1,
                 TestCertificateBuilder.keys("Ed25519", 0).getPrivate().getEncoded(),
                 Pem.block("PRIVATE KEY", ec.getPrivate().getEncoded()).getBytes(UTF_8),

@@ -15,20 +15,22 @@ import java.util.List;
 
 /** Valid and invalid certificates as they occur in practice, each with Go's verdict. */
 final class CertificateCases {
-    private static final String UNKNOWN = "x509: certificate signed by unknown authority";
-    private static final String USAGE = "x509: certificate specifies an incompatible key usage";
+    private static final String UNKNOWN_AUTHORITY = "x509: certificate signed by unknown authority";
+    private static final String INCOMPATIBLE_USAGE =
+            "x509: certificate specifies an incompatible key usage";
     private static final String EXPIRED = "x509: certificate has expired or is not yet valid: ";
-    private static final String INSECURE = "x509: cannot verify signature: insecure algorithm ";
+    private static final String INSECURE_ALGORITHM =
+            "x509: cannot verify signature: insecure algorithm ";
     private static final String CANNOT_SIGN =
             "x509: invalid signature: parent certificate cannot sign this kind of certificate";
-    private static final String NOT_FOR_NAME =
+    private static final String NAME_NOT_AUTHORIZED =
             "x509: a root or intermediate certificate is not authorized to sign for this name: ";
-    private static final String UNHANDLED = "x509: unhandled critical extension";
+    private static final String UNHANDLED_EXTENSION = "x509: unhandled critical extension";
 
     private static final KeyPair RSA = TestCertificateBuilder.keys("RSA", 2048);
     private static final KeyPair SMALL_RSA = TestCertificateBuilder.keys("RSA", 512);
 
-    private final List<Case> all = new ArrayList<>();
+    private final List<Case> testCases = new ArrayList<>();
     private final IssuedCertificate root = new TestCertificateBuilder("root").ca().selfSign();
     private final IssuedCertificate rsaRoot =
             new TestCertificateBuilder("rsa root").keys(RSA).ca().selfSign();
@@ -59,17 +61,17 @@ final class CertificateCases {
 
     static List<Case> all() {
         CertificateCases cases = new CertificateCases();
-        cases.usages();
-        cases.signatures();
-        cases.hosts();
-        cases.validityPeriods();
-        cases.chains();
-        cases.constraints();
-        cases.clients();
-        return cases.all;
+        cases.addKeyUsageCases();
+        cases.addSignatureCases();
+        cases.addHostCases();
+        cases.addValidityCases();
+        cases.addChainCases();
+        cases.addNameConstraintCases();
+        cases.addClientCases();
+        return cases.testCases;
     }
 
-    private void server(String name, String expectedError, IssuedCertificate... presented) {
+    private void addServerCase(String name, String expectedError, IssuedCertificate... presented) {
         add(name, "localhost", expectedError, List.of(presented), List.of(root));
     }
 
@@ -79,64 +81,68 @@ final class CertificateCases {
             String expectedError,
             List<IssuedCertificate> presented,
             List<IssuedCertificate> trusted) {
-        all.add(new Case(name, host, expectedError, presented, trusted));
+        testCases.add(new Case(name, host, expectedError, presented, trusted));
     }
 
     private static TestCertificateBuilder localhostCertificate() {
         return new TestCertificateBuilder("member").hosts("localhost");
     }
 
-    private void usages() {
-        int kubernetes =
+    private void addKeyUsageCases() {
+        int kubernetesKeyUsage =
                 TestCertificateBuilder.KEY_ENCIPHERMENT | TestCertificateBuilder.DATA_ENCIPHERMENT;
-        server("no key usage", "", localhostCertificate().signWith(root));
-        server(
+        addServerCase("no key usage", "", localhostCertificate().signWith(root));
+        addServerCase(
                 "key usage from the Kubernetes documentation",
                 "",
-                localhostCertificate().keyUsage(kubernetes).signWith(root));
+                localhostCertificate().keyUsage(kubernetesKeyUsage).signWith(root));
         add(
                 "key usage from the Kubernetes documentation, RSA",
                 "localhost",
                 "",
-                List.of(localhostCertificate().keys(RSA).keyUsage(kubernetes).signWith(rsaRoot)),
+                List.of(
+                        localhostCertificate()
+                                .keys(RSA)
+                                .keyUsage(kubernetesKeyUsage)
+                                .signWith(rsaRoot)),
                 List.of(rsaRoot));
-        server(
+        addServerCase(
                 "key usage cRLSign only",
                 "",
                 localhostCertificate().keyUsage(TestCertificateBuilder.CRL_SIGN).signWith(root));
-        server(
+        addServerCase(
                 "extended key usage serverAuth",
                 "",
                 localhostCertificate()
                         .extendedKeyUsage(TestCertificateBuilder.SERVER_AUTH)
                         .signWith(root));
-        server(
+        addServerCase(
                 "any extended key usage",
                 "",
                 localhostCertificate().extendedKeyUsage("2.5.29.37.0").signWith(root));
-        server(
+        addServerCase(
                 "extended key usage clientAuth",
-                USAGE,
+                INCOMPATIBLE_USAGE,
                 localhostCertificate()
                         .extendedKeyUsage(TestCertificateBuilder.CLIENT_AUTH)
                         .signWith(root));
-        server(
+        addServerCase(
                 "extended key usage codeSigning",
-                USAGE,
+                INCOMPATIBLE_USAGE,
                 localhostCertificate().extendedKeyUsage("1.3.6.1.5.5.7.3.3").signWith(root));
         IssuedCertificate clientOnlyCa =
                 new TestCertificateBuilder("client-only CA")
                         .ca()
                         .extendedKeyUsage(TestCertificateBuilder.CLIENT_AUTH)
                         .signWith(root);
-        server(
+        addServerCase(
                 "serverAuth not permitted by the intermediate",
-                USAGE,
+                INCOMPATIBLE_USAGE,
                 localhostCertificate().signWith(clientOnlyCa),
                 clientOnlyCa);
-        server(
+        addServerCase(
                 "leaf claims serverAuth that the intermediate does not permit",
-                USAGE,
+                INCOMPATIBLE_USAGE,
                 localhostCertificate()
                         .extendedKeyUsage(TestCertificateBuilder.SERVER_AUTH)
                         .signWith(clientOnlyCa),
@@ -149,32 +155,36 @@ final class CertificateCases {
         add(
                 "serverAuth not permitted by the root",
                 "localhost",
-                USAGE,
+                INCOMPATIBLE_USAGE,
                 List.of(localhostCertificate().signWith(clientOnlyRoot)),
                 List.of(clientOnlyRoot));
     }
 
-    private void signatures() {
-        server(
+    private void addSignatureCases() {
+        addServerCase(
                 "SHA-1 with ECDSA",
-                INSECURE + "ECDSA-SHA1",
+                INSECURE_ALGORITHM + "ECDSA-SHA1",
                 localhostCertificate().signature("SHA1withECDSA").signWith(root));
-        rsa(
+        addRsaCase(
                 "SHA-1 with RSA",
-                INSECURE + "SHA1-RSA",
+                INSECURE_ALGORITHM + "SHA1-RSA",
                 localhostCertificate().signature("SHA1withRSA"));
-        rsa("MD5", INSECURE + "MD5-RSA", localhostCertificate().signature("MD5withRSA"));
-        rsa(
+        addRsaCase(
+                "MD5",
+                INSECURE_ALGORITHM + "MD5-RSA",
+                localhostCertificate().signature("MD5withRSA"));
+        addRsaCase(
                 "SHA-224",
                 "algorithm unimplemented",
                 localhostCertificate().signature("SHA224withRSA"));
-        rsa("PSS", "", localhostCertificate().pss(32));
-        rsa("PSS with a short salt", "algorithm unimplemented", localhostCertificate().pss(20));
+        addRsaCase("PSS", "", localhostCertificate().pss(32));
+        addRsaCase(
+                "PSS with a short salt", "algorithm unimplemented", localhostCertificate().pss(20));
         IssuedCertificate weakIntermediate =
                 new TestCertificateBuilder("weak").ca().signature("SHA1withECDSA").signWith(root);
-        server(
+        addServerCase(
                 "SHA-1 intermediate",
-                UNKNOWN,
+                UNKNOWN_AUTHORITY,
                 localhostCertificate().signWith(weakIntermediate),
                 weakIntermediate);
         IssuedCertificate oldRoot =
@@ -185,7 +195,7 @@ final class CertificateCases {
                 "",
                 List.of(localhostCertificate().signWith(oldRoot)),
                 List.of(oldRoot));
-        IssuedCertificate edwards =
+        IssuedCertificate ed25519Root =
                 new TestCertificateBuilder("ed")
                         .keys(TestCertificateBuilder.keys("Ed25519", 0))
                         .ca()
@@ -194,25 +204,26 @@ final class CertificateCases {
                 "Ed25519",
                 "localhost",
                 "",
-                List.of(localhostCertificate().signWith(edwards)),
-                List.of(edwards));
-        IssuedCertificate small =
+                List.of(localhostCertificate().signWith(ed25519Root)),
+                List.of(ed25519Root));
+        IssuedCertificate smallKeyRoot =
                 new TestCertificateBuilder("small").keys(SMALL_RSA).ca().selfSign();
         add(
                 "512-bit issuer key",
                 "localhost",
                 "512-bit keys are insecure",
-                List.of(localhostCertificate().signWith(small)),
-                List.of(small));
-        IssuedCertificate huge = new TestCertificateBuilder("huge").keys(hugeKey()).signWith(root);
-        server(
+                List.of(localhostCertificate().signWith(smallKeyRoot)),
+                List.of(smallKeyRoot));
+        IssuedCertificate hugeKeyCertificate =
+                new TestCertificateBuilder("huge").keys(hugeKey()).signWith(root);
+        addServerCase(
                 "unrelated certificate with more than 8192 bits",
                 "RSA key larger than 8192 bits",
                 localhostCertificate().signWith(root),
-                huge);
+                hugeKeyCertificate);
     }
 
-    private void rsa(String name, String expectedError, TestCertificateBuilder builder) {
+    private void addRsaCase(String name, String expectedError, TestCertificateBuilder builder) {
         add(name, "localhost", expectedError, List.of(builder.signWith(rsaRoot)), List.of(rsaRoot));
     }
 
@@ -227,28 +238,29 @@ final class CertificateCases {
         }
     }
 
-    private void hosts() {
+    private void addHostCases() {
         String legacyCommonName =
                 "x509: certificate relies on legacy Common Name field, use SANs instead";
-        host("localhost", legacyCommonName, new TestCertificateBuilder("localhost"));
-        host(
+        addHostCase("localhost", legacyCommonName, new TestCertificateBuilder("localhost"));
+        addHostCase(
                 "localhost",
                 "is not valid for any names, but wanted to match localhost",
                 new TestCertificateBuilder("a"));
-        host(
+        addHostCase(
                 "localhost",
                 "x509: certificate is valid for a.example, b, not localhost",
                 new TestCertificateBuilder("localhost").hosts("a.example", "b"));
-        host("127.0.0.1", "", new TestCertificateBuilder("a").hosts("127.0.0.1", "localhost"));
-        host(
+        addHostCase(
+                "127.0.0.1", "", new TestCertificateBuilder("a").hosts("127.0.0.1", "localhost"));
+        addHostCase(
                 "127.0.0.1",
                 "because it doesn't contain any IP SANs",
                 new TestCertificateBuilder("127.0.0.1").hosts("localhost"));
-        host(
+        addHostCase(
                 "127.0.0.1",
                 "x509: certificate is valid for 10.0.0.1, not 127.0.0.1",
                 new TestCertificateBuilder("a").hosts("10.0.0.1"));
-        host(
+        addHostCase(
                 "127.0.0.1",
                 "because it doesn't contain any IP SANs",
                 new TestCertificateBuilder("a")
@@ -256,24 +268,25 @@ final class CertificateCases {
                                 "2.5.29.17",
                                 false,
                                 Der.sequence(TestCertificateBuilder.dns("127.0.0.1"))));
-        host("::1", "", new TestCertificateBuilder("a").hosts("::1"));
-        host("a.example.com", "", new TestCertificateBuilder("a").hosts("*.example.com"));
-        host("A.example.com", "", new TestCertificateBuilder("a").hosts("a.EXAMPLE.com"));
-        host(
+        addHostCase("::1", "", new TestCertificateBuilder("a").hosts("::1"));
+        addHostCase("a.example.com", "", new TestCertificateBuilder("a").hosts("*.example.com"));
+        addHostCase("A.example.com", "", new TestCertificateBuilder("a").hosts("a.EXAMPLE.com"));
+        addHostCase(
                 "example.com",
                 "not example.com",
                 new TestCertificateBuilder("a").hosts("*.example.com"));
-        host(
+        addHostCase(
                 "a.b.example.com",
                 "not a.b.example.com",
                 new TestCertificateBuilder("a").hosts("*.example.com"));
-        host(
+        addHostCase(
                 "ab.example.com",
                 "not ab.example.com",
                 new TestCertificateBuilder("a").hosts("a*.example.com"));
-        host("a_b.example.com", "", new TestCertificateBuilder("a").hosts("a_b.example.com"));
-        host("a.example.com.", "", new TestCertificateBuilder("a").hosts("a.example.com"));
-        host("localhost", "", withUri("no-scheme"));
+        addHostCase(
+                "a_b.example.com", "", new TestCertificateBuilder("a").hosts("a_b.example.com"));
+        addHostCase("a.example.com.", "", new TestCertificateBuilder("a").hosts("a.example.com"));
+        addHostCase("localhost", "", withUri("no-scheme"));
     }
 
     /** Returns a certificate for localhost that also has a URI as an alternative name. */
@@ -284,18 +297,19 @@ final class CertificateCases {
         return new TestCertificateBuilder("a").extension("2.5.29.17", false, names);
     }
 
-    private void host(String host, String expectedError, TestCertificateBuilder builder) {
+    private void addHostCase(String host, String expectedError, TestCertificateBuilder builder) {
         add(
-                "host " + host + ", " + all.size(),
+                "host " + host + ", " + testCases.size(),
                 host,
                 expectedError,
                 List.of(builder.signWith(root)),
                 List.of(root));
     }
 
-    private void validityPeriods() {
-        server("expired", EXPIRED, localhostCertificate().validDays(-9, -1).signWith(root));
-        server("not yet valid", EXPIRED, localhostCertificate().validDays(1, 9).signWith(root));
+    private void addValidityCases() {
+        addServerCase("expired", EXPIRED, localhostCertificate().validDays(-9, -1).signWith(root));
+        addServerCase(
+                "not yet valid", EXPIRED, localhostCertificate().validDays(1, 9).signWith(root));
         IssuedCertificate expiredRoot =
                 new TestCertificateBuilder("gone").ca().validDays(-9, -1).selfSign();
         add(
@@ -306,38 +320,39 @@ final class CertificateCases {
                 List.of(expiredRoot));
         IssuedCertificate expiredIntermediate =
                 new TestCertificateBuilder("above").ca().validDays(-9, -1).signWith(root);
-        server(
+        addServerCase(
                 "expired intermediate",
                 EXPIRED,
                 localhostCertificate().signWith(expiredIntermediate),
                 expiredIntermediate);
     }
 
-    private void chains() {
+    private void addChainCases() {
         IssuedCertificate leaf = localhostCertificate().signWith(intermediate);
-        server("one intermediate", "", leaf, intermediate);
-        server("missing intermediate", UNKNOWN, leaf);
+        addServerCase("one intermediate", "", leaf, intermediate);
+        addServerCase("missing intermediate", UNKNOWN_AUTHORITY, leaf);
         add("trusted intermediate", "localhost", "", List.of(leaf), List.of(intermediate));
-        IssuedCertificate deep = new TestCertificateBuilder("deep").ca().signWith(intermediate);
+        IssuedCertificate secondIntermediate =
+                new TestCertificateBuilder("deep").ca().signWith(intermediate);
         IssuedCertificate unrelated = new TestCertificateBuilder("stranger").selfSign();
-        server(
+        addServerCase(
                 "intermediates in arbitrary order",
                 "",
-                localhostCertificate().signWith(deep),
+                localhostCertificate().signWith(secondIntermediate),
                 unrelated,
                 intermediate,
-                deep);
+                secondIntermediate);
         add(
                 "untrusted issuer",
                 "localhost",
-                UNKNOWN,
+                UNKNOWN_AUTHORITY,
                 List.of(localhostCertificate().signWith(root)),
                 List.of(unrelated));
         IssuedCertificate sameName = new TestCertificateBuilder("root").ca().selfSign();
         add(
                 "different CA with the same name",
                 "localhost",
-                UNKNOWN,
+                UNKNOWN_AUTHORITY,
                 List.of(localhostCertificate().signWith(root)),
                 List.of(sameName));
         add(
@@ -346,8 +361,13 @@ final class CertificateCases {
                 "",
                 List.of(localhostCertificate().signWith(root)),
                 List.of(sameName, root));
-        IssuedCertificate self = localhostCertificate().selfSign();
-        add("trusted self-signed leaf", "localhost", "", List.of(self), List.of(self));
+        IssuedCertificate selfSignedLeaf = localhostCertificate().selfSign();
+        add(
+                "trusted self-signed leaf",
+                "localhost",
+                "",
+                List.of(selfSignedLeaf),
+                List.of(selfSignedLeaf));
         IssuedCertificate expired = localhostCertificate().validDays(-9, -1).selfSign();
         add(
                 "expired trusted self-signed leaf",
@@ -355,14 +375,18 @@ final class CertificateCases {
                 EXPIRED,
                 List.of(expired),
                 List.of(expired));
-        IssuedCertificate plain = new TestCertificateBuilder("plain").signWith(root);
-        server("issuer is not a CA", CANNOT_SIGN, localhostCertificate().signWith(plain), plain);
+        IssuedCertificate nonCaIssuer = new TestCertificateBuilder("plain").signWith(root);
+        addServerCase(
+                "issuer is not a CA",
+                CANNOT_SIGN,
+                localhostCertificate().signWith(nonCaIssuer),
+                nonCaIssuer);
         IssuedCertificate crlOnly =
                 new TestCertificateBuilder("mute")
                         .ca()
                         .keyUsage(TestCertificateBuilder.CRL_SIGN)
                         .signWith(root);
-        server(
+        addServerCase(
                 "issuer has only cRLSign",
                 CANNOT_SIGN,
                 localhostCertificate().signWith(crlOnly),
@@ -372,20 +396,21 @@ final class CertificateCases {
                         .ca()
                         .keyUsage(TestCertificateBuilder.CERT_SIGN)
                         .signWith(root);
-        server("issuer has keyCertSign", "", localhostCertificate().signWith(signer), signer);
+        addServerCase(
+                "issuer has keyCertSign", "", localhostCertificate().signWith(signer), signer);
         IssuedCertificate pathLengthZero = new TestCertificateBuilder("last").ca(0).signWith(root);
-        IssuedCertificate beyond =
+        IssuedCertificate excessIntermediate =
                 new TestCertificateBuilder("beyond").ca().signWith(pathLengthZero);
-        server(
+        addServerCase(
                 "path length at the limit",
                 "",
                 localhostCertificate().signWith(pathLengthZero),
                 pathLengthZero);
-        server(
+        addServerCase(
                 "path length exceeded",
                 "too many intermediates",
-                localhostCertificate().signWith(beyond),
-                beyond,
+                localhostCertificate().signWith(excessIntermediate),
+                excessIntermediate,
                 pathLengthZero);
         IssuedCertificate v1Root = new TestCertificateBuilder("first").version(1).selfSign();
         add(
@@ -396,33 +421,33 @@ final class CertificateCases {
                 List.of(v1Root));
         IssuedCertificate v1Intermediate =
                 new TestCertificateBuilder("one").version(1).signWith(root);
-        server(
+        addServerCase(
                 "version 1 intermediate",
                 "not authorized to sign other certificates",
                 localhostCertificate().signWith(v1Intermediate),
                 v1Intermediate);
-        server(
+        addServerCase(
                 "negative serial number",
                 "x509: negative serial number",
                 localhostCertificate().serial(-5).signWith(root));
         byte[] asn1Null = {5, 0};
-        server(
+        addServerCase(
                 "unknown extension",
                 "",
                 localhostCertificate().extension("1.2.3.4", false, asn1Null).signWith(root));
-        server(
+        addServerCase(
                 "unknown critical extension",
-                UNHANDLED,
+                UNHANDLED_EXTENSION,
                 localhostCertificate().extension("1.2.3.4", true, asn1Null).signWith(root));
     }
 
-    private void constraints() {
-        constrained(
+    private void addNameConstraintCases() {
+        addConstrainedCases(
                 "permitted",
                 "",
                 new TestCertificateBuilder("c").permitted(TestCertificateBuilder.dns("localhost")),
                 localhostCertificate());
-        constrained(
+        addConstrainedCases(
                 "leading dot",
                 "",
                 new TestCertificateBuilder("c")
@@ -430,63 +455,64 @@ final class CertificateCases {
                                 TestCertificateBuilder.dns(".example.com"),
                                 TestCertificateBuilder.dns("localhost")),
                 new TestCertificateBuilder("m").hosts("localhost", "a.example.com"));
-        constrained(
+        addConstrainedCases(
                 "not permitted",
-                NOT_FOR_NAME,
+                NAME_NOT_AUTHORIZED,
                 new TestCertificateBuilder("c")
                         .permitted(TestCertificateBuilder.dns("example.com")),
                 localhostCertificate());
-        constrained(
+        addConstrainedCases(
                 "one of two not permitted",
-                NOT_FOR_NAME,
+                NAME_NOT_AUTHORIZED,
                 new TestCertificateBuilder("c").permitted(TestCertificateBuilder.dns("localhost")),
                 new TestCertificateBuilder("m").hosts("localhost", "b.example"));
-        constrained(
+        addConstrainedCases(
                 "excluded",
-                NOT_FOR_NAME,
+                NAME_NOT_AUTHORIZED,
                 new TestCertificateBuilder("c").excluded(TestCertificateBuilder.dns("localhost")),
                 localhostCertificate());
-        constrained(
+        addConstrainedCases(
                 "another excluded",
                 "",
                 new TestCertificateBuilder("c").excluded(TestCertificateBuilder.dns("calhost")),
                 localhostCertificate());
-        constrained(
+        addConstrainedCases(
                 "wildcard covers an excluded name",
-                NOT_FOR_NAME,
+                NAME_NOT_AUTHORIZED,
                 new TestCertificateBuilder("c")
                         .excluded(TestCertificateBuilder.dns("a.example.com")),
                 new TestCertificateBuilder("m").hosts("localhost", "*.example.com"));
-        constrained(
+        addConstrainedCases(
                 "address permitted",
                 "",
                 new TestCertificateBuilder("c").permitted(network("10.0.0.0", "255.0.0.0")),
                 new TestCertificateBuilder("m").hosts("localhost", "10.1.2.3"));
-        constrained(
+        addConstrainedCases(
                 "address not permitted",
-                NOT_FOR_NAME,
+                NAME_NOT_AUTHORIZED,
                 new TestCertificateBuilder("c").permitted(network("10.0.0.0", "255.0.0.0")),
                 new TestCertificateBuilder("m").hosts("localhost", "11.1.2.3"));
-        constrained(
+        addConstrainedCases(
                 "URI with an underscore permitted",
                 "",
                 new TestCertificateBuilder("c").permitted(Der.tagged(0x86, ".example".getBytes())),
                 withUri("spiffe://trust_domain.example/etcd"));
         byte[] subject = Der.tagged(0xa4, Der.sequence());
-        constrained(
+        addConstrainedCases(
                 "directory name constraint",
-                UNHANDLED,
+                UNHANDLED_EXTENSION,
                 new TestCertificateBuilder("c").permitted(subject),
                 localhostCertificate());
     }
 
-    private void constrained(
+    private void addConstrainedCases(
             String name,
             String expectedError,
             TestCertificateBuilder ca,
             TestCertificateBuilder builder) {
-        IssuedCertificate constrained = ca.ca().signWith(root);
-        server("names: " + name, expectedError, builder.signWith(constrained), constrained);
+        IssuedCertificate constrainedCa = ca.ca().signWith(root);
+        addServerCase(
+                "names: " + name, expectedError, builder.signWith(constrainedCa), constrainedCa);
         IssuedCertificate constrainedRoot = ca.selfSign();
         add(
                 "name constraints on the root: " + name,
@@ -507,34 +533,35 @@ final class CertificateCases {
         }
     }
 
-    private void clients() {
-        client("", new TestCertificateBuilder("alice"));
-        client(
+    private void addClientCases() {
+        addClientCase("", new TestCertificateBuilder("alice"));
+        addClientCase(
                 "",
                 new TestCertificateBuilder("alice")
                         .extendedKeyUsage(TestCertificateBuilder.CLIENT_AUTH));
-        client(
+        addClientCase(
                 "",
                 new TestCertificateBuilder("alice")
                         .extendedKeyUsage(
                                 TestCertificateBuilder.SERVER_AUTH,
                                 TestCertificateBuilder.CLIENT_AUTH));
-        client(
+        addClientCase(
                 "",
                 new TestCertificateBuilder("alice")
                         .keyUsage(TestCertificateBuilder.KEY_ENCIPHERMENT));
-        client(
+        addClientCase(
                 "",
                 new TestCertificateBuilder("alice")
                         .keyUsage(TestCertificateBuilder.DIGITAL_SIGNATURE)
                         .hosts("elsewhere.example"));
-        client(
-                USAGE,
+        addClientCase(
+                INCOMPATIBLE_USAGE,
                 new TestCertificateBuilder("alice")
                         .extendedKeyUsage(TestCertificateBuilder.SERVER_AUTH));
-        client(EXPIRED, new TestCertificateBuilder("alice").validDays(-9, -1));
-        client(INSECURE, new TestCertificateBuilder("alice").signature("SHA1withECDSA"));
-        IssuedCertificate local =
+        addClientCase(EXPIRED, new TestCertificateBuilder("alice").validDays(-9, -1));
+        addClientCase(
+                INSECURE_ALGORITHM, new TestCertificateBuilder("alice").signature("SHA1withECDSA"));
+        IssuedCertificate constrainedRoot =
                 new TestCertificateBuilder("local")
                         .ca()
                         .permitted(TestCertificateBuilder.dns("example.com"))
@@ -543,19 +570,19 @@ final class CertificateCases {
                 "client without SANs under name constraints",
                 "",
                 "",
-                List.of(new TestCertificateBuilder("alice").signWith(local)),
-                List.of(local));
+                List.of(new TestCertificateBuilder("alice").signWith(constrainedRoot)),
+                List.of(constrainedRoot));
         add(
                 "client with an untrusted issuer",
                 "",
-                UNKNOWN,
+                UNKNOWN_AUTHORITY,
                 List.of(new TestCertificateBuilder("alice").selfSign()),
                 List.of(root));
     }
 
-    private void client(String expectedError, TestCertificateBuilder builder) {
+    private void addClientCase(String expectedError, TestCertificateBuilder builder) {
         add(
-                "client " + all.size(),
+                "client " + testCases.size(),
                 "",
                 expectedError,
                 List.of(builder.signWith(root)),

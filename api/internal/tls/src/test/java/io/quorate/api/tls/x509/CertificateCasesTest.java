@@ -100,14 +100,14 @@ final class CertificateCasesTest {
                         .filter(Files::isExecutable)
                         .findFirst();
         assumeTrue(go.isPresent(), "Go is not installed");
-        ProcessBuilder run =
+        ProcessBuilder processBuilder =
                 new ProcessBuilder(
                         go.get().toString(),
                         "run",
                         Path.of("src/test/go/verify.go").toAbsolutePath().toString(),
                         directory.toString());
-        run.environment().put("GOTOOLCHAIN", "local");
-        Process process = run.redirectErrorStream(true).start();
+        processBuilder.environment().put("GOTOOLCHAIN", "local");
+        Process process = processBuilder.redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertEquals(0, process.waitFor(), output);
         List<String> mismatches = new ArrayList<>();
@@ -122,14 +122,14 @@ final class CertificateCasesTest {
         assertEquals(List.of(), mismatches);
     }
 
-    private static TlsConfig files(Case testCase, Optional<Path> trusted) {
+    private static TlsConfig tlsConfig(Case testCase, Optional<Path> trustedCa) {
         return new TlsConfig(
                 Optional.of(caseDirectory(testCase).resolve("cert.pem")),
                 Optional.of(caseDirectory(testCase).resolve("key.pem")),
                 Optional.empty(),
                 Optional.empty(),
-                trusted,
-                trusted.isPresent(),
+                trustedCa,
+                trustedCa.isPresent(),
                 Optional.empty(),
                 List.of(),
                 List.of(),
@@ -142,10 +142,11 @@ final class CertificateCasesTest {
      * string.
      */
     private static String verifyServer(Case testCase) throws Exception {
-        TlsContexts server = new TlsContexts(files(testCase, Optional.empty()), TlsPolicy.DEFAULT);
-        Optional<Path> trusted = Optional.of(caseDirectory(testCase).resolve("ca.pem"));
+        TlsContexts server =
+                new TlsContexts(tlsConfig(testCase, Optional.empty()), TlsPolicy.DEFAULT);
+        Optional<Path> trustedCa = Optional.of(caseDirectory(testCase).resolve("ca.pem"));
         SSLContext client =
-                ClientSslContexts.create(trusted, Optional.empty(), Optional.empty(), false);
+                ClientSslContexts.create(trustedCa, Optional.empty(), Optional.empty(), false);
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             CompletableFuture<String> serverResult =
                     CompletableFuture.supplyAsync(() -> accept(listener, server));
@@ -161,9 +162,9 @@ final class CertificateCasesTest {
      */
     private static String verifyClient(Case testCase) throws Exception {
         // The server's own certificate is irrelevant.
-        TlsConfig files =
-                files(CASES.getFirst(), Optional.of(caseDirectory(testCase).resolve("ca.pem")));
-        TlsContexts server = new TlsContexts(files, TlsPolicy.DEFAULT);
+        TlsConfig config =
+                tlsConfig(CASES.getFirst(), Optional.of(caseDirectory(testCase).resolve("ca.pem")));
+        TlsContexts server = new TlsContexts(config, TlsPolicy.DEFAULT);
         SSLContext client =
                 ClientSslContexts.create(
                         Optional.empty(),
@@ -179,10 +180,11 @@ final class CertificateCasesTest {
     }
 
     private static String connect(int port, SSLContext context, String host) {
-        try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), port);
+        try (Socket plainSocket = new Socket(InetAddress.getLoopbackAddress(), port);
                 SSLSocket tlsSocket =
                         (SSLSocket)
-                                context.getSocketFactory().createSocket(plain, host, port, true)) {
+                                context.getSocketFactory()
+                                        .createSocket(plainSocket, host, port, true)) {
             SSLParameters parameters = tlsSocket.getSSLParameters();
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
             tlsSocket.setSSLParameters(parameters);
@@ -195,13 +197,13 @@ final class CertificateCasesTest {
     }
 
     private static String accept(ServerSocket listener, TlsContexts tls) {
-        try (Socket plain = listener.accept();
+        try (Socket plainSocket = listener.accept();
                 SSLSocket tlsSocket =
                         (SSLSocket)
-                                tls.server()
+                                tls.newServerContext()
                                         .getSocketFactory()
                                         .createSocket(
-                                                plain,
+                                                plainSocket,
                                                 new ByteArrayInputStream(new byte[0]),
                                                 true)) {
             tlsSocket.setSSLParameters(tls.serverParameters());

@@ -99,8 +99,8 @@ public final class TestCertificateBuilder {
     }
 
     /** Signs with RSASSA-PSS, SHA-256 and the given salt length. */
-    TestCertificateBuilder pss(int salt) {
-        saltBytes = salt;
+    TestCertificateBuilder pss(int saltLength) {
+        saltBytes = saltLength;
         return signature("RSASSA-PSS");
     }
 
@@ -147,18 +147,18 @@ public final class TestCertificateBuilder {
     }
 
     public TestCertificateBuilder extendedKeyUsage(String... oids) {
-        List<byte[]> all = new ArrayList<>();
-        for (String oid : oids) all.add(TestDer.oid(oid));
-        return extension("2.5.29.37", false, Der.sequence(all.toArray(byte[][]::new)));
+        List<byte[]> encodedValues = new ArrayList<>();
+        for (String oid : oids) encodedValues.add(TestDer.oid(oid));
+        return extension("2.5.29.37", false, Der.sequence(encodedValues.toArray(byte[][]::new)));
     }
 
     /** Adds DNS names and IP addresses as subject alternative names. */
     public TestCertificateBuilder hosts(String... hosts) {
-        List<byte[]> all = new ArrayList<>();
+        List<byte[]> encodedValues = new ArrayList<>();
         for (String host : hosts) {
-            all.add(HostNameMatcher.isAddress(host) ? address(host) : dns(host));
+            encodedValues.add(HostNameMatcher.isAddress(host) ? address(host) : dns(host));
         }
-        return extension("2.5.29.17", false, Der.sequence(all.toArray(byte[][]::new)));
+        return extension("2.5.29.17", false, Der.sequence(encodedValues.toArray(byte[][]::new)));
     }
 
     public static byte[] dns(String name) {
@@ -184,9 +184,9 @@ public final class TestCertificateBuilder {
     }
 
     private static byte[] subtrees(int tag, byte[]... names) {
-        List<byte[]> all = new ArrayList<>();
-        for (byte[] tree : names) all.add(Der.sequence(tree));
-        return Der.tagged(tag, all.toArray(byte[][]::new));
+        List<byte[]> encodedValues = new ArrayList<>();
+        for (byte[] name : names) encodedValues.add(Der.sequence(name));
+        return Der.tagged(tag, encodedValues.toArray(byte[][]::new));
     }
 
     public IssuedCertificate selfSign() {

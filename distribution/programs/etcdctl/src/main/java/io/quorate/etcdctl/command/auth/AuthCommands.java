@@ -16,7 +16,8 @@ import io.quorate.etcdctl.connection.RpcException;
 /** The {@code auth} commands. */
 public final class AuthCommands {
     private static final String ROOT = "root";
-    private static final String NO_ROOT_ROLE = "etcdserver: root user does not have root role";
+    private static final String NO_ROOT_ROLE_MESSAGE =
+            "etcdserver: root user does not have root role";
 
     private AuthCommands() {}
 
@@ -45,31 +46,31 @@ public final class AuthCommands {
      */
     private static void enable(Invocation invocation) {
         requireNoArguments(invocation);
-        try (EtcdctlClient cluster = CommandContext.create(invocation).connect()) {
+        try (EtcdctlClient client = CommandContext.create(invocation).connect()) {
             try {
-                enable(cluster);
+                enable(client);
             } catch (RpcException e) {
-                if (!e.hasDescription(NO_ROOT_ROLE)) throw e;
-                cluster.write(
+                if (!e.hasDescription(NO_ROOT_ROLE_MESSAGE)) throw e;
+                client.write(
                         AuthGrpc.getRoleAddMethod(),
                         AuthRoleAddRequest.newBuilder().setName(ROOT).build());
-                cluster.write(
+                client.write(
                         AuthGrpc.getUserGrantRoleMethod(),
                         AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build());
-                enable(cluster);
+                enable(client);
             }
         }
         invocation.terminal().println("Authentication Enabled");
     }
 
-    private static void enable(EtcdctlClient cluster) {
-        cluster.write(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+    private static void enable(EtcdctlClient client) {
+        client.write(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
     }
 
     private static void disable(Invocation invocation) {
         requireNoArguments(invocation);
-        try (EtcdctlClient cluster = CommandContext.create(invocation).connect()) {
-            cluster.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
+        try (EtcdctlClient client = CommandContext.create(invocation).connect()) {
+            client.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
         }
         invocation.terminal().println("Authentication Disabled");
     }
@@ -77,10 +78,10 @@ public final class AuthCommands {
     private static void status(Invocation invocation) {
         requireNoArguments(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connect()) {
+        try (EtcdctlClient client = context.connect()) {
             context.printer()
                     .authStatus(
-                            cluster.read(
+                            client.read(
                                     AuthGrpc.getAuthStatusMethod(),
                                     AuthStatusRequest.getDefaultInstance()));
         }

@@ -72,11 +72,11 @@ public final class RoleCommands {
     private static void add(Invocation invocation) {
         String role = roleArgument(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .authChange(
                             "Role " + role + " created",
-                            cluster.write(
+                            client.write(
                                     AuthGrpc.getRoleAddMethod(),
                                     AuthRoleAddRequest.newBuilder()
                                             .setName(ByteStrings.decodeUtf8(role))
@@ -87,11 +87,11 @@ public final class RoleCommands {
     private static void delete(Invocation invocation) {
         String role = roleArgument(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .authChange(
                             "Role " + role + " deleted",
-                            cluster.write(
+                            client.write(
                                     AuthGrpc.getRoleDeleteMethod(),
                                     AuthRoleDeleteRequest.newBuilder()
                                             .setRole(ByteStrings.decodeUtf8(role))
@@ -102,11 +102,11 @@ public final class RoleCommands {
     private static void get(Invocation invocation) {
         String role = roleArgument(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .roleGet(
                             role,
-                            cluster.read(
+                            client.read(
                                     AuthGrpc.getRoleGetMethod(),
                                     AuthRoleGetRequest.newBuilder()
                                             .setRole(ByteStrings.decodeUtf8(role))
@@ -119,10 +119,10 @@ public final class RoleCommands {
             throw ExitException.badArguments("role list command requires no arguments");
         }
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .roleList(
-                            cluster.read(
+                            client.read(
                                     AuthGrpc.getRoleListMethod(),
                                     AuthRoleListRequest.getDefaultInstance()));
         }
@@ -160,11 +160,11 @@ public final class RoleCommands {
                                         .setRangeEnd(range.end()))
                         .build();
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .authChange(
                             "Role " + args.getFirst() + " updated",
-                            cluster.write(AuthGrpc.getRoleGrantPermissionMethod(), request));
+                            client.write(AuthGrpc.getRoleGrantPermissionMethod(), request));
         }
     }
 
@@ -183,11 +183,11 @@ public final class RoleCommands {
                         .setRangeEnd(range.end())
                         .build();
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .authChange(
                             revokedMessage(args.get(0), args.get(1), range.end()),
-                            cluster.write(AuthGrpc.getRoleRevokePermissionMethod(), request));
+                            client.write(AuthGrpc.getRoleRevokePermissionMethod(), request));
         }
     }
 
@@ -196,16 +196,16 @@ public final class RoleCommands {
         String range =
                 end.equals(KeyRanges.ZERO)
                         ? "[" + key + ", <open ended>"
-                        : "[" + key + ", " + KeyRanges.toByteString(end) + ")";
+                        : "[" + key + ", " + KeyRanges.toLatin1(end) + ")";
         return "Permission of range " + range + " is revoked from role " + role;
     }
 
     private static Range parseRange(List<String> args, FlagValues flags) {
         boolean prefix = flags.getBoolean("prefix");
         boolean fromKey = flags.getBoolean("from-key");
-        ByteString key = KeyRanges.toBytes(args.getFirst());
+        ByteString key = KeyRanges.fromLatin1(args.getFirst());
         if (key.isEmpty()) {
-            if (prefix && fromKey) throw mutuallyExclusiveFlags();
+            if (prefix && fromKey) throw mutuallyExclusiveFlagsError();
             return new Range(KeyRanges.ZERO, prefix || fromKey ? KeyRanges.ZERO : ByteString.EMPTY);
         }
         if (args.size() > 1) {
@@ -215,14 +215,14 @@ public final class RoleCommands {
             if (fromKey) {
                 throw ExitException.badArguments("unexpected endkey argument with --from-key flag");
             }
-            return new Range(key, KeyRanges.toBytes(args.get(1)));
+            return new Range(key, KeyRanges.fromLatin1(args.get(1)));
         }
-        if (prefix && fromKey) throw mutuallyExclusiveFlags();
+        if (prefix && fromKey) throw mutuallyExclusiveFlagsError();
         if (prefix) return new Range(key, KeyRanges.prefixEnd(key));
         return new Range(key, fromKey ? KeyRanges.ZERO : ByteString.EMPTY);
     }
 
-    private static ExitException mutuallyExclusiveFlags() {
+    private static ExitException mutuallyExclusiveFlagsError() {
         return ExitException.badArguments("--from-key and --prefix flags are mutually exclusive");
     }
 }

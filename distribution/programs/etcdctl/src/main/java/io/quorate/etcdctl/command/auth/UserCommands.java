@@ -37,7 +37,7 @@ public final class UserCommands {
                         "add <user name or user:password> [options]",
                         "Adds a new user",
                         UserCommands::add,
-                        interactive("Read password from stdin instead of interactive terminal"),
+                        interactiveFlag("Read password from stdin instead of interactive terminal"),
                         Flag.string(
                                 "new-user-password", "Supply password from the command line flag"),
                         Flag.bool(
@@ -54,7 +54,7 @@ public final class UserCommands {
                         "passwd <user name> [options]",
                         "Changes password of user",
                         UserCommands::changePassword,
-                        interactive(
+                        interactiveFlag(
                                 "If true, read password from stdin instead of interactive"
                                         + " terminal")),
                 Command.leaf(
@@ -67,7 +67,7 @@ public final class UserCommands {
                         UserCommands::revokeRole));
     }
 
-    private static Flag interactive(String usage) {
+    private static Flag interactiveFlag(String usage) {
         return Flag.of("interactive", FlagType.BOOL, "true", usage);
     }
 
@@ -77,7 +77,7 @@ public final class UserCommands {
         return invocation.arguments();
     }
 
-    private static String text(String bytes) {
+    private static String decodeUtf8(String bytes) {
         return ByteStrings.decodeUtf8(bytes);
     }
 
@@ -96,22 +96,22 @@ public final class UserCommands {
         int colon = name.indexOf(':');
         String user = name;
         if (!noPassword && !passwordFlag.isEmpty()) {
-            request.setPassword(text(passwordFlag));
+            request.setPassword(decodeUtf8(passwordFlag));
         } else if (!noPassword && colon >= 0) {
             user = name.substring(0, colon);
             if (user.isEmpty()) throw ExitException.badArguments("empty user name is not allowed");
-            request.setPassword(text(name.substring(colon + 1)));
+            request.setPassword(decodeUtf8(name.substring(colon + 1)));
         } else if (!noPassword) {
-            request.setPassword(text(readPassword(invocation, name)));
+            request.setPassword(decodeUtf8(readPassword(invocation, name)));
         }
-        request.setName(text(user))
+        request.setName(decodeUtf8(user))
                 .setOptions(UserAddOptions.newBuilder().setNoPassword(noPassword));
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .authChange(
                             "User " + user + " created",
-                            cluster.write(AuthGrpc.getUserAddMethod(), request.build()));
+                            client.write(AuthGrpc.getUserAddMethod(), request.build()));
         }
     }
 
@@ -135,15 +135,15 @@ public final class UserCommands {
                         .getFirst();
         AuthUserChangePasswordRequest request =
                 AuthUserChangePasswordRequest.newBuilder()
-                        .setName(text(user))
-                        .setPassword(text(readPassword(invocation, user)))
+                        .setName(decodeUtf8(user))
+                        .setPassword(decodeUtf8(readPassword(invocation, user)))
                         .build();
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .authChange(
                             "Password updated",
-                            cluster.write(AuthGrpc.getUserChangePasswordMethod(), request));
+                            client.write(AuthGrpc.getUserChangePasswordMethod(), request));
         }
     }
 
@@ -157,14 +157,14 @@ public final class UserCommands {
                                 "user delete command requires user name as its argument")
                         .getFirst();
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .authChange(
                             "User " + user + " deleted",
-                            cluster.write(
+                            client.write(
                                     AuthGrpc.getUserDeleteMethod(),
                                     AuthUserDeleteRequest.newBuilder()
-                                            .setName(text(user))
+                                            .setName(decodeUtf8(user))
                                             .build()));
         }
     }
@@ -177,27 +177,27 @@ public final class UserCommands {
                                 "user get command requires user name as its argument")
                         .getFirst();
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             AuthUserGetResponse response =
-                    cluster.read(
+                    client.read(
                             AuthGrpc.getUserGetMethod(),
-                            AuthUserGetRequest.newBuilder().setName(text(user)).build());
+                            AuthUserGetRequest.newBuilder().setName(decodeUtf8(user)).build());
             if (invocation.flags().getBoolean("detail")) {
-                printRoleDetails(context, cluster, user, response.getRolesList());
+                printRoleDetails(context, client, user, response.getRolesList());
             } else context.printer().userGet(user, response);
         }
     }
 
     /** Prints the permissions of each role. The first line is the same in every output format. */
     private static void printRoleDetails(
-            CommandContext context, EtcdctlClient cluster, String user, List<String> roles) {
+            CommandContext context, EtcdctlClient client, String user, List<String> roles) {
         context.terminal().println("User: " + user);
         for (String role : roles) {
             context.terminal().println("");
             context.printer()
                     .roleGet(
                             ByteStrings.encodeUtf8(role),
-                            cluster.read(
+                            client.read(
                                     AuthGrpc.getRoleGetMethod(),
                                     AuthRoleGetRequest.newBuilder().setRole(role).build()));
         }
@@ -206,10 +206,10 @@ public final class UserCommands {
     private static void list(Invocation invocation) {
         requireArguments(invocation, 0, "user list command requires no arguments");
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .userList(
-                            cluster.read(
+                            client.read(
                                     AuthGrpc.getUserListMethod(),
                                     AuthUserListRequest.getDefaultInstance()));
         }
@@ -223,15 +223,15 @@ public final class UserCommands {
                         "user grant command requires user name and role name as its argument");
         AuthUserGrantRoleRequest request =
                 AuthUserGrantRoleRequest.newBuilder()
-                        .setUser(text(args.get(0)))
-                        .setRole(text(args.get(1)))
+                        .setUser(decodeUtf8(args.get(0)))
+                        .setRole(decodeUtf8(args.get(1)))
                         .build();
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .authChange(
                             "Role " + args.get(1) + " is granted to user " + args.get(0),
-                            cluster.write(AuthGrpc.getUserGrantRoleMethod(), request));
+                            client.write(AuthGrpc.getUserGrantRoleMethod(), request));
         }
     }
 
@@ -243,15 +243,15 @@ public final class UserCommands {
                         "user revoke-role requires user name and role name as its argument");
         AuthUserRevokeRoleRequest request =
                 AuthUserRevokeRoleRequest.newBuilder()
-                        .setName(text(args.get(0)))
-                        .setRole(text(args.get(1)))
+                        .setName(decodeUtf8(args.get(0)))
+                        .setRole(decodeUtf8(args.get(1)))
                         .build();
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .authChange(
                             "Role " + args.get(1) + " is revoked from user " + args.get(0),
-                            cluster.write(AuthGrpc.getUserRevokeRoleMethod(), request));
+                            client.write(AuthGrpc.getUserRevokeRoleMethod(), request));
         }
     }
 }

@@ -71,7 +71,7 @@ public final class CheckCommands {
                         "perf [options]",
                         "Check the performance of the etcd cluster",
                         CheckCommands::perf,
-                        flags(
+                        checkFlags(
                                 "The performance check's workload model. Accepted workloads:"
                                         + " s(small), m(medium), l(large), xl(xLarge). Different"
                                         + " workload models use different configurations in terms"
@@ -87,7 +87,7 @@ public final class CheckCommands {
                                 "Check the memory usage of holding data for different workloads on"
                                         + " a given server endpoint.",
                                 CheckCommands::datascale,
-                                flags(
+                                checkFlags(
                                         "The datascale check's workload model. Accepted workloads:"
                                                 + " s(small), m(medium), l(large), xl(xLarge)",
                                         "/etcdctl-check-datascale/",
@@ -97,7 +97,7 @@ public final class CheckCommands {
                                         + " endpoints are provided, first endpoint will be used."));
     }
 
-    private static Flag[] flags(
+    private static Flag[] checkFlags(
             String loadUsage, String prefix, String prefixUsage, String... choices) {
         return new Flag[] {
             Flag.of("load", FlagType.STRING, "s", loadUsage).withChoices(choices),
@@ -108,11 +108,9 @@ public final class CheckCommands {
     }
 
     /**
-     * The workload sizes of {@code --load}.
-     *
-     * @param clients the number of connections, each with one request in flight
-     * @param perSecond the target write rate of {@code perf}
-     * @param keys the number of keys that {@code datascale} writes
+     * The workload sizes of {@code --load}. Each has a number of connections (with one request in
+     * flight per connection), a target write rate for {@code perf}, and the number of keys that
+     * {@code datascale} writes.
      */
     private enum Workload {
         SMALL(50, 150, 10_000),
@@ -120,14 +118,14 @@ public final class CheckCommands {
         LARGE(500, 8_000, 1_000_000),
         X_LARGE(1_000, 15_000, 3_000_000);
 
-        private final int clients;
-        private final int perSecond;
-        private final int keys;
+        private final int clientCount;
+        private final int writesPerSecond;
+        private final int keyCount;
 
-        Workload(int clients, int perSecond, int keys) {
-            this.clients = clients;
-            this.perSecond = perSecond;
-            this.keys = keys;
+        Workload(int clientCount, int writesPerSecond, int keyCount) {
+            this.clientCount = clientCount;
+            this.writesPerSecond = writesPerSecond;
+            this.keyCount = keyCount;
         }
 
         static Workload of(FlagValues flags) {
@@ -151,26 +149,27 @@ public final class CheckCommands {
         Optional<PutRequest> next();
     }
 
-    private static RequestStats write(
+    private static RequestStats runPuts(
             CommandContext context, Workload workload, PutSource puts, Runnable afterEach) {
         RequestStats stats = new RequestStats();
         List<EtcdctlClient> clients = new ArrayList<>();
-        for (int i = 0; i < workload.clients; i++) clients.add(context.connectWithoutTimeout());
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        for (int i = 0; i < workload.clientCount; i++) clients.add(context.connectWithoutTimeout());
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             for (EtcdctlClient client : clients) {
-                threads.execute(() -> write(client, puts, stats, afterEach));
+                executor.execute(() -> runPuts(client, puts, stats, afterEach));
             }
         }
         clients.forEach(EtcdctlClient::close);
         return stats;
     }
 
-    private static void write(
+    private static void runPuts(
             EtcdctlClient client, PutSource puts, RequestStats stats, Runnable afterEach) {
         for (Optional<PutRequest> put = puts.next(); put.isPresent(); put = puts.next()) {
             long start = System.nanoTime();
             try {
-                client.client().call(KVGrpc.getPutMethod(), put.get(), RetryPolicy.NON_IDEMPOTENT);
+                client.delegate()
+                        .call(KVGrpc.getPutMethod(), put.get(), RetryPolicy.NON_IDEMPOTENT);
                 stats.recordSuccess((System.nanoTime() - start) / 1e9);
             } catch (StatusRuntimeException e) {
                 stats.recordFailure(new RpcException(e.getStatus()).getMessage());
@@ -179,15 +178,15 @@ public final class CheckCommands {
         }
     }
 
-    private static void requireEmptyPrefix(EtcdctlClient cluster, String prefix, String quote) {
-        ByteString key = KeyRanges.toBytes(prefix);
-        RangeRequest probe =
+    private static void requireEmptyPrefix(EtcdctlClient client, String prefix, String quote) {
+        ByteString key = KeyRanges.fromLatin1(prefix);
+        RangeRequest request =
                 RangeRequest.newBuilder()
                         .setKey(key)
                         .setRangeEnd(KeyRanges.prefixEnd(key))
                         .setLimit(1)
                         .build();
-        if (cluster.read(KVGrpc.getRangeMethod(), probe).getKvsCount() > 0) {
+        if (client.read(KVGrpc.getRangeMethod(), request).getKvsCount() > 0) {
             throw new ExitException(
                     ExitException.INVALID_INPUT,
                     "prefix "
@@ -202,19 +201,20 @@ public final class CheckCommands {
     }
 
     /** Returns a fixed-length random key under the prefix. */
-    private static ByteString randomKey(ByteString prefix, int bytes, SplittableRandom random) {
-        byte[] name = new byte[bytes];
+    private static ByteString randomKey(
+            ByteString prefix, int suffixLength, SplittableRandom random) {
+        byte[] suffix = new byte[suffixLength];
         long number = random.nextLong(Long.MAX_VALUE);
         for (int i = 0; number != 0; i++) {
-            name[i] = (byte) (number & 0x7f | 0x80);
+            suffix[i] = (byte) (number & 0x7f | 0x80);
             number >>>= 7;
         }
-        return prefix.concat(ByteString.copyFrom(name));
+        return prefix.concat(ByteString.copyFrom(suffix));
     }
 
-    private static DeleteRangeResponse delete(EtcdctlClient cluster, String prefix) {
-        ByteString key = KeyRanges.toBytes(prefix);
-        return cluster.write(
+    private static DeleteRangeResponse deletePrefix(EtcdctlClient client, String prefix) {
+        ByteString key = KeyRanges.fromLatin1(prefix);
+        return client.write(
                 KVGrpc.getDeleteRangeMethod(),
                 DeleteRangeRequest.newBuilder()
                         .setKey(key)
@@ -222,9 +222,9 @@ public final class CheckCommands {
                         .build());
     }
 
-    private static void compact(EtcdctlClient cluster, long revision, Terminal terminal) {
+    private static void compact(EtcdctlClient client, long revision, Terminal terminal) {
         terminal.println("Compacting with revision " + revision);
-        cluster.write(
+        client.write(
                 KVGrpc.getCompactMethod(),
                 CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
         terminal.println("Compacted with revision " + revision);
@@ -233,8 +233,8 @@ public final class CheckCommands {
     private static void defragment(CommandContext context) {
         for (String endpoint : context.endpoints()) {
             context.terminal().println("Defragmenting " + GoFormat.quote(endpoint));
-            try (EtcdctlClient member = context.connectToMember(endpoint)) {
-                member.write(
+            try (EtcdctlClient memberClient = context.connectToMember(endpoint)) {
+                memberClient.write(
                         MaintenanceGrpc.getDefragmentMethod(),
                         DefragmentRequest.getDefaultInstance());
             }
@@ -250,6 +250,7 @@ public final class CheckCommands {
                 CommandContext.LOGGER);
     }
 
+    /** Prints the failed requests by error message, and returns whether there were any. */
     private static boolean printFailures(RequestStats.Summary summary, Terminal terminal) {
         if (summary.failures().isEmpty()) return false;
         terminal.println("FAIL: too many errors");
@@ -259,8 +260,8 @@ public final class CheckCommands {
         return true;
     }
 
-    private static String formatDecimal(int count, double value) {
-        return String.format(Locale.ROOT, "%." + count + "f", value);
+    private static String formatDecimal(int decimalPlaces, double value) {
+        return String.format(Locale.ROOT, "%." + decimalPlaces + "f", value);
     }
 
     // ---- perf
@@ -276,25 +277,25 @@ public final class CheckCommands {
         private long nextNanos = System.nanoTime();
 
         RateLimitedPuts(String prefix, Workload workload, AtomicBoolean interrupted) {
-            this.prefix = KeyRanges.toBytes(prefix);
-            this.intervalNanos = 1_000_000_000L / workload.perSecond;
+            this.prefix = KeyRanges.fromLatin1(prefix);
+            this.intervalNanos = 1_000_000_000L / workload.writesPerSecond;
             this.endNanos = nextNanos + Duration.ofSeconds(PERF_SECONDS).toNanos();
             this.interrupted = interrupted;
         }
 
         @Override
         public Optional<PutRequest> next() {
-            long due;
+            long dueNanos;
             ByteString key;
             synchronized (this) {
                 // The rate is an upper bound, so do not burst to make up for lost time.
                 nextNanos = Math.max(nextNanos + intervalNanos, System.nanoTime() - intervalNanos);
-                due = nextNanos;
+                dueNanos = nextNanos;
                 key = randomKey(prefix, 256, random);
             }
-            while (due - System.nanoTime() > 0) {
-                if (interrupted.get() || due - endNanos >= 0) return Optional.empty();
-                LockSupport.parkNanos(due - System.nanoTime());
+            while (dueNanos - System.nanoTime() > 0) {
+                if (interrupted.get() || dueNanos - endNanos >= 0) return Optional.empty();
+                LockSupport.parkNanos(dueNanos - System.nanoTime());
             }
             if (interrupted.get() || System.nanoTime() - endNanos >= 0) return Optional.empty();
             return Optional.of(PutRequest.newBuilder().setKey(key).setValue(value).build());
@@ -308,12 +309,12 @@ public final class CheckCommands {
         Terminal terminal = invocation.terminal();
         AtomicBoolean interrupted = new AtomicBoolean();
         Signals.onTermination(() -> interrupted.set(true));
-        try (EtcdctlClient cluster = cleanupClient(context)) {
-            requireEmptyPrefix(cluster, prefix, "'");
+        try (EtcdctlClient client = cleanupClient(context)) {
+            requireEmptyPrefix(client, prefix, "'");
             ProgressBar bar = new ProgressBar(terminal, PERF_SECONDS);
             Thread ticker = Thread.ofVirtual().start(() -> tickEverySecond(bar));
             RequestStats.Summary summary =
-                    write(
+                    runPuts(
                                     context,
                                     workload,
                                     new RateLimitedPuts(prefix, workload, interrupted),
@@ -321,7 +322,7 @@ public final class CheckCommands {
                             .summary();
             ticker.interrupt();
             bar.finish();
-            cleanUp(cluster, prefix, invocation.flags().getBoolean("auto-compact"), terminal);
+            cleanUp(client, prefix, invocation.flags().getBoolean("auto-compact"), terminal);
             if (invocation.flags().getBoolean("auto-defrag")) defragment(context);
             printVerdict(summary, workload, terminal);
         }
@@ -339,37 +340,37 @@ public final class CheckCommands {
     }
 
     private static void cleanUp(
-            EtcdctlClient cluster, String prefix, boolean compact, Terminal terminal) {
+            EtcdctlClient client, String prefix, boolean compact, Terminal terminal) {
         long revision;
         try {
-            revision = delete(cluster, prefix).getHeader().getRevision();
+            revision = deletePrefix(client, prefix).getHeader().getRevision();
         } catch (RpcException e) {
             terminal.println(
                     "FAIL: Cleanup failed during key deletion: ERROR(" + e.getMessage() + ")");
             return;
         }
-        if (compact) compact(cluster, revision, terminal);
+        if (compact) compact(client, revision, terminal);
     }
 
     private static void printVerdict(
             RequestStats.Summary summary, Workload workload, Terminal terminal) {
         boolean passed = !printFailures(summary, terminal);
-        int writesPerSecond = (int) summary.perSecond() + 1;
-        if (summary.perSecond() / workload.perSecond <= MIN_THROUGHPUT_RATIO) {
+        int writesPerSecond = (int) summary.requestsPerSecond() + 1;
+        if (summary.requestsPerSecond() / workload.writesPerSecond <= MIN_THROUGHPUT_RATIO) {
             terminal.println("FAIL: Throughput too low: " + writesPerSecond + " writes/s");
             passed = false;
         } else {
             terminal.println("PASS: Throughput is " + writesPerSecond + " writes/s");
         }
-        String slowest = formatDecimal(6, summary.slowest()) + "s";
-        if (summary.slowest() > MAX_LATENCY_SECONDS) {
+        String slowest = formatDecimal(6, summary.maxLatencySeconds()) + "s";
+        if (summary.maxLatencySeconds() > MAX_LATENCY_SECONDS) {
             terminal.println("Slowest request took too long: " + slowest);
             passed = false;
         } else {
             terminal.println("PASS: Slowest request took " + slowest);
         }
-        String stddev = formatDecimal(6, summary.stddev()) + "s";
-        if (summary.stddev() > MAX_STDDEV_SECONDS) {
+        String stddev = formatDecimal(6, summary.stddevSeconds()) + "s";
+        if (summary.stddevSeconds() > MAX_STDDEV_SECONDS) {
             terminal.println("Stddev too high: " + stddev);
             passed = false;
         } else {
@@ -387,46 +388,46 @@ public final class CheckCommands {
         CommandContext context = CommandContext.create(invocation);
         Terminal terminal = invocation.terminal();
         String endpoint = context.endpoints().getFirst();
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
-            requireEmptyPrefix(cluster, prefix, "");
-            double before = residentMemory(context, endpoint, "before");
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+            requireEmptyPrefix(client, prefix, "");
+            double memoryBefore = residentMemory(context, endpoint, "before");
             terminal.println(
                     "Start data scale check for work load ["
-                            + workload.keys
+                            + workload.keyCount
                             + " key-value pairs, 1024 bytes per key-value, "
-                            + workload.clients
+                            + workload.clientCount
                             + " concurrent clients].");
             terminal.flush();
             RequestStats.Summary summary = writeKeys(context, workload, prefix);
-            double after = residentMemory(context, endpoint, "after");
-            long revision = delete(cluster, prefix).getHeader().getRevision();
-            if (invocation.flags().getBoolean("auto-compact")) compact(cluster, revision, terminal);
+            double memoryAfter = residentMemory(context, endpoint, "after");
+            long revision = deletePrefix(client, prefix).getHeader().getRevision();
+            if (invocation.flags().getBoolean("auto-compact")) compact(client, revision, terminal);
             if (invocation.flags().getBoolean("auto-defrag")) defragment(context);
             if (printFailures(summary, terminal)) throw ExitException.silently(ExitException.ERROR);
             terminal.println(
                     "PASS: Approximate system memory used : "
-                            + formatDecimal(2, (after - before) / (1024 * 1024))
+                            + formatDecimal(2, (memoryAfter - memoryBefore) / (1024 * 1024))
                             + " MB.");
         }
     }
 
     private static RequestStats.Summary writeKeys(
             CommandContext context, Workload workload, String prefix) {
-        ByteString start = KeyRanges.toBytes(prefix);
+        ByteString keyPrefix = KeyRanges.fromLatin1(prefix);
         ByteString value = ByteString.copyFrom(new byte[512]);
-        AtomicLong remaining = new AtomicLong(workload.keys);
+        AtomicLong remaining = new AtomicLong(workload.keyCount);
         SplittableRandom random = new SplittableRandom();
         PutSource puts =
                 () -> {
                     if (remaining.getAndDecrement() <= 0) return Optional.empty();
                     ByteString key;
                     synchronized (random) {
-                        key = randomKey(start, 512, random);
+                        key = randomKey(keyPrefix, 512, random);
                     }
                     return Optional.of(PutRequest.newBuilder().setKey(key).setValue(value).build());
                 };
-        ProgressBar bar = new ProgressBar(context.terminal(), workload.keys);
-        RequestStats stats = write(context, workload, puts, bar::step);
+        ProgressBar bar = new ProgressBar(context.terminal(), workload.keyCount);
+        RequestStats stats = runPuts(context, workload, puts, bar::step);
         bar.finish();
         return stats.summary();
     }
@@ -438,7 +439,7 @@ public final class CheckCommands {
      */
     private static double residentMemory(CommandContext context, String endpoint, String phase) {
         try {
-            Optional<Double> bytes = readMemory(context, endpoint);
+            Optional<Double> bytes = fetchResidentMemory(context, endpoint);
             if (bytes.isPresent()) return bytes.get();
             context.terminal().println("could not find: " + MEMORY_METRIC);
         } catch (IOException | InvalidValueException e) {
@@ -457,10 +458,10 @@ public final class CheckCommands {
         throw ExitException.silently(ExitException.ERROR);
     }
 
-    private static Optional<Double> readMemory(CommandContext context, String endpoint)
+    private static Optional<Double> fetchResidentMemory(CommandContext context, String endpoint)
             throws IOException {
-        String base = endpoint.contains("://") ? endpoint : "http://" + endpoint;
-        HttpUrl url = HttpUrl.parse(ByteStrings.decodeUtf8(base));
+        String baseUrl = endpoint.contains("://") ? endpoint : "http://" + endpoint;
+        HttpUrl url = HttpUrl.parse(ByteStrings.decodeUtf8(baseUrl));
         TlsLayer tls =
                 context.config()
                         .tls()

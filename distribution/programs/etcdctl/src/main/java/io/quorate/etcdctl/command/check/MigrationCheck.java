@@ -50,7 +50,7 @@ final class MigrationCheck {
 
     /**
      * A compaction between two responses makes their hashes incomparable, so the comparison is
-     * retried.
+     * attempted up to this many times.
      */
     private static final int HASH_ATTEMPTS = 3;
 
@@ -73,7 +73,7 @@ final class MigrationCheck {
 
     private void run() {
         List<MemberStatus> voters = new ArrayList<>();
-        for (Member member : members()) {
+        for (Member member : listMembers()) {
             fetchStatus(member).ifPresent(voters::add);
             member.getPeerURLsList().forEach(url -> checkPeerUrl(url).ifPresent(problems::add));
         }
@@ -84,9 +84,9 @@ final class MigrationCheck {
         if (!problems.isEmpty()) throw ExitException.silently(ExitException.ERROR);
     }
 
-    private List<Member> members() {
-        try (EtcdctlClient cluster = context.connect()) {
-            return cluster.read(
+    private List<Member> listMembers() {
+        try (EtcdctlClient client = context.connect()) {
+            return client.read(
                             ClusterGrpc.getMemberListMethod(),
                             MemberListRequest.getDefaultInstance())
                     .getMembersList();
@@ -124,7 +124,10 @@ final class MigrationCheck {
         return Optional.empty();
     }
 
-    /** Rejects the peer URLs that etcd accepts and {@code rafthttp} cannot dial. */
+    /**
+     * Returns a problem description if the peer URL is one that etcd accepts but {@code rafthttp}
+     * cannot dial.
+     */
     static Optional<String> checkPeerUrl(String url) {
         if (MemberUrl.tryParse(url).filter(parsed -> !parsed.isUnixSocket()).isPresent()) {
             return Optional.empty();
@@ -154,7 +157,7 @@ final class MigrationCheck {
                 problems.add(
                         "a downgrade is in progress; finish it or run etcdctl downgrade cancel");
             }
-            // Quorate members adapt to the cluster version.
+            // Skip the version check for Quorate members, which adapt to the cluster version.
             if (status.getVersion().equals(EtcdRelease.VERSION)) continue;
             Matcher version = VERSION_PATTERN.matcher(status.getVersion());
             String description = member.name() + " runs etcd " + status.getVersion();
@@ -207,26 +210,27 @@ final class MigrationCheck {
             try (EtcdctlClient client = context.connectToMember(member.endpoint())) {
                 // After a linearizable read, this member has applied at least the first member's
                 // revision.
-                RangeRequest probe =
-                        RangeRequest.newBuilder().setKey(KeyRanges.toBytes("health")).build();
+                RangeRequest readRequest =
+                        RangeRequest.newBuilder().setKey(KeyRanges.fromLatin1("health")).build();
                 long memberRevision =
-                        client.read(KVGrpc.getRangeMethod(), probe).getHeader().getRevision();
+                        client.read(KVGrpc.getRangeMethod(), readRequest).getHeader().getRevision();
                 if (revision == 0) revision = memberRevision;
                 // Prefer revision 0: for the compact revision, etcd may return a hash cached before
                 // the compaction.
                 var request =
                         HashKVRequest.newBuilder()
                                 .setRevision(memberRevision == revision ? 0 : revision);
-                HashKVResponse hash =
+                HashKVResponse hashResponse =
                         client.read(MaintenanceGrpc.getHashKVMethod(), request.build());
-                if (request.getRevision() == 0 && hash.getHeader().getRevision() != revision) {
-                    hash =
+                if (request.getRevision() == 0
+                        && hashResponse.getHeader().getRevision() != revision) {
+                    hashResponse =
                             client.read(
                                     MaintenanceGrpc.getHashKVMethod(),
                                     request.setRevision(revision).build());
                 }
-                compactRevisions.add(hash.getCompactRevision());
-                hashes.put(member.name(), Integer.toUnsignedString(hash.getHash()));
+                compactRevisions.add(hashResponse.getCompactRevision());
+                hashes.put(member.name(), Integer.toUnsignedString(hashResponse.getHash()));
             }
         }
         if (compactRevisions.size() > 1) return false;

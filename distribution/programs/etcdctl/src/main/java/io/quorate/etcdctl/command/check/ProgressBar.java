@@ -12,7 +12,7 @@ final class ProgressBar {
     private final Terminal terminal;
     private final long total;
     private final long startNanos = System.nanoTime();
-    private long done;
+    private long completedSteps;
     private int shownPermille = -1;
 
     /** Creates and draws a bar that is full after {@code total} steps. */
@@ -24,31 +24,44 @@ final class ProgressBar {
 
     /** Advances by one step, and redraws if the change is visible. */
     synchronized void step() {
-        done++;
+        completedSteps++;
         redraw();
     }
 
     private void redraw() {
-        int permille = (int) (done * 1000 / total);
+        int permille = (int) (completedSteps * 1000 / total);
         if (permille == shownPermille) return;
         shownPermille = permille;
-        int filled = (int) (done * WIDTH / total);
-        String head = filled == 0 || filled == WIDTH ? "" : ">";
+        int filled = (int) (completedSteps * WIDTH / total);
+        String arrowHead = filled == 0 || filled == WIDTH ? "" : ">";
         String bar =
-                "-".repeat(Math.max(0, filled - head.length())) + head + "_".repeat(WIDTH - filled);
+                "-".repeat(Math.max(0, filled - arrowHead.length()))
+                        + arrowHead
+                        + "_".repeat(WIDTH - filled);
         terminal.printErr(
-                "\r" + done + " / " + total + " [" + bar + "] " + percent() + "% " + speed());
+                "\r"
+                        + completedSteps
+                        + " / "
+                        + total
+                        + " ["
+                        + bar
+                        + "] "
+                        + percent()
+                        + "% "
+                        + speed());
     }
 
     private String percent() {
-        return BigDecimal.valueOf(done * 100)
+        return BigDecimal.valueOf(completedSteps * 100)
                 .divide(BigDecimal.valueOf(total), 2, RoundingMode.HALF_UP)
                 .toPlainString();
     }
 
     private String speed() {
         double seconds = (System.nanoTime() - startNanos) / 1e9;
-        return done == 0 || seconds == 0 ? "? p/s" : Math.round(done / seconds) + " p/s";
+        return completedSteps == 0 || seconds == 0
+                ? "? p/s"
+                : Math.round(completedSteps / seconds) + " p/s";
     }
 
     /** Ends the progress line. */

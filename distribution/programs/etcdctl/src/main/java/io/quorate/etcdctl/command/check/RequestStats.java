@@ -22,13 +22,16 @@ final class RequestStats {
     /**
      * Aggregated results.
      *
-     * @param perSecond successful requests per second over the whole run
-     * @param slowest the maximum latency in seconds, or 0 without successful requests
-     * @param stddev the standard deviation of the latency in seconds
+     * @param requestsPerSecond successful requests per second over the whole run
+     * @param maxLatencySeconds the maximum latency, or 0 without successful requests
+     * @param stddevSeconds the standard deviation of the latency
      * @param failures the number of failures by error message
      */
     record Summary(
-            double perSecond, double slowest, double stddev, Map<String, Integer> failures) {}
+            double requestsPerSecond,
+            double maxLatencySeconds,
+            double stddevSeconds,
+            Map<String, Integer> failures) {}
 
     synchronized Summary summary() {
         double elapsedSeconds = (System.nanoTime() - startNanos) / 1e9;
@@ -39,12 +42,12 @@ final class RequestStats {
             slowest = Math.max(slowest, latency);
         }
         double average = latenciesSeconds.isEmpty() ? 0 : sum / latenciesSeconds.size();
-        double squares = 0;
+        double sumOfSquares = 0;
         for (double latency : latenciesSeconds) {
-            squares += (latency - average) * (latency - average);
+            sumOfSquares += (latency - average) * (latency - average);
         }
         double stddev =
-                latenciesSeconds.isEmpty() ? 0 : Math.sqrt(squares / latenciesSeconds.size());
+                latenciesSeconds.isEmpty() ? 0 : Math.sqrt(sumOfSquares / latenciesSeconds.size());
         return new Summary(
                 latenciesSeconds.size() / elapsedSeconds, slowest, stddev, new TreeMap<>(failures));
     }

@@ -26,8 +26,8 @@ public final class AlarmCommands {
     private static void list(Invocation invocation) {
         requireNoArguments(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connect()) {
-            context.printer().alarm(listAlarms(cluster));
+        try (EtcdctlClient client = context.connect()) {
+            context.printer().alarm(listAlarms(client));
         }
     }
 
@@ -38,27 +38,27 @@ public final class AlarmCommands {
         }
     }
 
-    static AlarmResponse listAlarms(EtcdctlClient cluster) {
-        return cluster.read(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance());
+    static AlarmResponse listAlarms(EtcdctlClient client) {
+        return client.read(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance());
     }
 
     /** Disarms each active alarm with its own request and merges the responses. */
     private static void disarm(Invocation invocation) {
         requireNoArguments(invocation);
         CommandContext context = CommandContext.create(invocation);
-        AlarmResponse.Builder disarmed = AlarmResponse.newBuilder();
-        try (EtcdctlClient cluster = context.connect()) {
-            for (AlarmMember alarm : listAlarms(cluster).getAlarmsList()) {
+        AlarmResponse.Builder mergedResponse = AlarmResponse.newBuilder();
+        try (EtcdctlClient client = context.connect()) {
+            for (AlarmMember alarm : listAlarms(client).getAlarmsList()) {
                 AlarmRequest request =
                         AlarmRequest.newBuilder()
                                 .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
                                 .setMemberID(alarm.getMemberID())
                                 .setAlarmValue(alarm.getAlarmValue())
                                 .build();
-                disarmed.addAllAlarms(
-                        cluster.write(MaintenanceGrpc.getAlarmMethod(), request).getAlarmsList());
+                mergedResponse.addAllAlarms(
+                        client.write(MaintenanceGrpc.getAlarmMethod(), request).getAlarmsList());
             }
         }
-        context.printer().alarm(disarmed.build());
+        context.printer().alarm(mergedResponse.build());
     }
 }

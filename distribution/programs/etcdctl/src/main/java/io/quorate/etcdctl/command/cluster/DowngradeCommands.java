@@ -23,18 +23,25 @@ public final class DowngradeCommands {
                         "validate <TARGET_VERSION>",
                         "Validate downgrade capability before starting downgrade",
                         invocation ->
-                                run(invocation, DowngradeAction.VALIDATE, version(invocation))),
+                                run(
+                                        invocation,
+                                        DowngradeAction.VALIDATE,
+                                        targetVersionArgument(invocation))),
                 Command.leaf(
                         "enable <TARGET_VERSION>",
                         "Start a downgrade action to cluster",
-                        invocation -> run(invocation, DowngradeAction.ENABLE, version(invocation))),
+                        invocation ->
+                                run(
+                                        invocation,
+                                        DowngradeAction.ENABLE,
+                                        targetVersionArgument(invocation))),
                 Command.leaf(
                         "cancel",
                         "Cancel the ongoing downgrade action to cluster",
                         invocation -> run(invocation, DowngradeAction.CANCEL, "")));
     }
 
-    private static String version(Invocation invocation) {
+    private static String targetVersionArgument(Invocation invocation) {
         if (invocation.arguments().isEmpty()) {
             throw ExitException.badArguments("TARGET_VERSION not provided");
         }
@@ -53,11 +60,11 @@ public final class DowngradeCommands {
                         .setAction(action)
                         .setVersion(ByteStrings.decodeUtf8(version))
                         .build();
-        try (EtcdctlClient cluster = context.connect()) {
+        try (EtcdctlClient client = context.connect()) {
             context.printer()
                     .downgrade(
                             invocation.command().name(),
-                            cluster.write(MaintenanceGrpc.getDowngradeMethod(), request));
+                            client.write(MaintenanceGrpc.getDowngradeMethod(), request));
         }
     }
 }

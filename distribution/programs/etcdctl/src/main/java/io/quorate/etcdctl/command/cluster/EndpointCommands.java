@@ -36,7 +36,7 @@ import java.util.concurrent.Executors;
  * The {@code endpoint} commands and {@code defrag}, which operate on each endpoint individually.
  */
 public final class EndpointCommands {
-    private static final Flag CLUSTER =
+    private static final Flag CLUSTER_FLAG =
             Flag.bool("cluster", "use all endpoints from the cluster member list");
     private static final String PERMISSION_DENIED = "etcdserver: permission denied";
     private static final String STATUS_DESCRIPTION =
@@ -71,7 +71,7 @@ public final class EndpointCommands {
                                 Flag.integer(
                                         "rev",
                                         "maximum revision to hash (default: latest revision)")))
-                .withPersistentFlags(CLUSTER);
+                .withPersistentFlags(CLUSTER_FLAG);
     }
 
     public static Command defrag() {
@@ -79,7 +79,7 @@ public final class EndpointCommands {
                         "defrag",
                         "Defragments the storage of the etcd members with given endpoints",
                         EndpointCommands::defrag)
-                .withPersistentFlags(CLUSTER);
+                .withPersistentFlags(CLUSTER_FLAG);
     }
 
     /**
@@ -87,12 +87,12 @@ public final class EndpointCommands {
      */
     private static List<String> endpoints(CommandContext context) {
         if (!context.flags().getBoolean("cluster")) return context.flags().getList("endpoints");
-        try (EtcdctlClient cluster = context.connect()) {
+        try (EtcdctlClient client = context.connect()) {
             MemberListRequest request =
                     MemberListRequest.newBuilder().setLinearizable(true).build();
             List<String> endpoints = new ArrayList<>();
             for (Member member :
-                    cluster.read(ClusterGrpc.getMemberListMethod(), request).getMembersList()) {
+                    client.read(ClusterGrpc.getMemberListMethod(), request).getMembersList()) {
                 member.getClientURLsList()
                         .forEach(url -> endpoints.add(ByteStrings.encodeUtf8(url)));
             }
@@ -109,12 +109,12 @@ public final class EndpointCommands {
     private static void health(Invocation invocation) {
         CommandContext context = CommandContext.create(invocation);
         List<EndpointResults.Health> results = new ArrayList<>();
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             List<CompletableFuture<EndpointResults.Health>> futures =
                     endpoints(context).stream()
                             .map(endpoint ->
                                     CompletableFuture.supplyAsync(
-                                            () -> health(context, endpoint), threads))
+                                            () -> health(context, endpoint), executor))
                             .toList();
             futures.forEach(future -> results.add(future.join()));
         }
@@ -127,18 +127,19 @@ public final class EndpointCommands {
     /** Checks one member. It is healthy if it serves a linearizable read and no alarm is active. */
     private static EndpointResults.Health health(CommandContext context, String endpoint) {
         long start = System.nanoTime();
-        try (EtcdctlClient member = context.connectForHealthCheck(endpoint)) {
-            Optional<String> failure = probe(member);
+        try (EtcdctlClient client = context.connectForHealthCheck(endpoint)) {
+            Optional<String> failure = probeLinearizableRead(client);
             String elapsed = GoFormat.formatDuration(Duration.ofNanos(System.nanoTime() - start));
-            String error = failure.orElseGet(() -> describeAlarms(member));
+            String error = failure.orElseGet(() -> describeAlarms(client));
             return new EndpointResults.Health(endpoint, error.isEmpty(), elapsed, error);
         }
     }
 
-    private static Optional<String> probe(EtcdctlClient member) {
-        RangeRequest anyKey = RangeRequest.newBuilder().setKey(KeyRanges.toBytes("health")).build();
+    private static Optional<String> probeLinearizableRead(EtcdctlClient client) {
+        RangeRequest request =
+                RangeRequest.newBuilder().setKey(KeyRanges.fromLatin1("health")).build();
         try {
-            member.read(KVGrpc.getRangeMethod(), anyKey);
+            client.read(KVGrpc.getRangeMethod(), request);
             return Optional.empty();
         } catch (RpcException e) {
             // A permission error also proves that the cluster reached consensus.
@@ -148,10 +149,10 @@ public final class EndpointCommands {
         }
     }
 
-    private static String describeAlarms(EtcdctlClient member) {
+    private static String describeAlarms(EtcdctlClient client) {
         AlarmResponse response;
         try {
-            response = AlarmCommands.listAlarms(member);
+            response = AlarmCommands.listAlarms(client);
         } catch (RpcException e) {
             return "Unable to fetch the alarm list";
         }
@@ -175,8 +176,8 @@ public final class EndpointCommands {
         List<EndpointResults.Status> results = new ArrayList<>();
         boolean failed = false;
         for (String endpoint : endpoints(context)) {
-            try (EtcdctlClient member = context.connectToMember(endpoint)) {
-                results.add(new EndpointResults.Status(endpoint, status(member)));
+            try (EtcdctlClient client = context.connectToMember(endpoint)) {
+                results.add(new EndpointResults.Status(endpoint, status(client)));
             } catch (RpcException e) {
                 failed = true;
                 context.terminal()
@@ -192,8 +193,8 @@ public final class EndpointCommands {
         if (failed) throw ExitException.silently(ExitException.ERROR);
     }
 
-    public static StatusResponse status(EtcdctlClient member) {
-        return member.read(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    public static StatusResponse status(EtcdctlClient client) {
+        return client.read(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
     }
 
     // ---- hash
@@ -205,10 +206,10 @@ public final class EndpointCommands {
         List<EndpointResults.HashKv> results = new ArrayList<>();
         String failure = "";
         for (String endpoint : endpoints(context)) {
-            try (EtcdctlClient member = context.connectToMember(endpoint)) {
+            try (EtcdctlClient client = context.connectToMember(endpoint)) {
                 results.add(
                         new EndpointResults.HashKv(
-                                endpoint, member.read(MaintenanceGrpc.getHashKVMethod(), request)));
+                                endpoint, client.read(MaintenanceGrpc.getHashKVMethod(), request)));
             } catch (RpcException e) {
                 failure = e.getMessage();
                 context.terminal()
@@ -231,8 +232,8 @@ public final class EndpointCommands {
         boolean failed = false;
         for (String endpoint : endpoints(context)) {
             long start = System.nanoTime();
-            try (EtcdctlClient member = context.connectToMember(endpoint)) {
-                member.write(
+            try (EtcdctlClient client = context.connectToMember(endpoint)) {
+                client.write(
                         MaintenanceGrpc.getDefragmentMethod(),
                         DefragmentRequest.getDefaultInstance());
                 context.terminal()

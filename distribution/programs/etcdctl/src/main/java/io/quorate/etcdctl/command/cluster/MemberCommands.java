@@ -95,8 +95,8 @@ public final class MemberCommands {
                         .setIsLearner(invocation.flags().getBoolean("learner"))
                         .build();
         MemberAddResponse response;
-        try (EtcdctlClient cluster = context.connect()) {
-            response = cluster.write(ClusterGrpc.getMemberAddMethod(), request);
+        try (EtcdctlClient client = context.connect()) {
+            response = client.write(ClusterGrpc.getMemberAddMethod(), request);
         }
         context.printer().memberAdd(response);
         if (context.printer().isSimple()) {
@@ -126,10 +126,10 @@ public final class MemberCommands {
             Terminal terminal, String name, String peerUrls, MemberAddResponse response) {
         List<String> initialCluster = new ArrayList<>();
         for (Member member : response.getMembersList()) {
-            boolean added = member.getID() == response.getMember().getID();
+            boolean isNewMember = member.getID() == response.getMember().getID();
             for (String url : member.getPeerURLsList()) {
                 initialCluster.add(
-                        (added ? name : ByteStrings.encodeUtf8(member.getName()))
+                        (isNewMember ? name : ByteStrings.encodeUtf8(member.getName()))
                                 + "="
                                 + ByteStrings.encodeUtf8(url));
             }
@@ -144,7 +144,7 @@ public final class MemberCommands {
 
     // ---- remove, update, list, promote
 
-    private static long memberId(Invocation invocation) {
+    private static long parseMemberId(Invocation invocation) {
         if (invocation.arguments().size() != 1) {
             throw ExitException.badArguments("member ID is not provided");
         }
@@ -157,17 +157,17 @@ public final class MemberCommands {
     }
 
     private static void remove(Invocation invocation) {
-        long id = memberId(invocation);
+        long id = parseMemberId(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connect()) {
+        try (EtcdctlClient client = context.connect()) {
             MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
             context.printer()
-                    .memberRemove(id, cluster.write(ClusterGrpc.getMemberRemoveMethod(), request));
+                    .memberRemove(id, client.write(ClusterGrpc.getMemberRemoveMethod(), request));
         }
     }
 
     private static void update(Invocation invocation) {
-        long id = memberId(invocation);
+        long id = parseMemberId(invocation);
         List<String> urls = peerUrls(invocation);
         CommandContext context = CommandContext.create(invocation);
         PeerUrls.validate(urls);
@@ -176,9 +176,9 @@ public final class MemberCommands {
                         .setID(id)
                         .addAllPeerURLs(urls.stream().map(ByteStrings::decodeUtf8).toList())
                         .build();
-        try (EtcdctlClient cluster = context.connect()) {
+        try (EtcdctlClient client = context.connect()) {
             context.printer()
-                    .memberUpdate(id, cluster.write(ClusterGrpc.getMemberUpdateMethod(), request));
+                    .memberUpdate(id, client.write(ClusterGrpc.getMemberUpdateMethod(), request));
         }
     }
 
@@ -188,19 +188,18 @@ public final class MemberCommands {
                         .setLinearizable(!KvRequests.isSerializable(invocation.flags()))
                         .build();
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connect()) {
-            context.printer().memberList(cluster.read(ClusterGrpc.getMemberListMethod(), request));
+        try (EtcdctlClient client = context.connect()) {
+            context.printer().memberList(client.read(ClusterGrpc.getMemberListMethod(), request));
         }
     }
 
     private static void promote(Invocation invocation) {
-        long id = memberId(invocation);
+        long id = parseMemberId(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connect()) {
+        try (EtcdctlClient client = context.connect()) {
             MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
             context.printer()
-                    .memberPromote(
-                            id, cluster.write(ClusterGrpc.getMemberPromoteMethod(), request));
+                    .memberPromote(id, client.write(ClusterGrpc.getMemberPromoteMethod(), request));
         }
     }
 }

@@ -26,24 +26,24 @@ public final class MoveLeaderCommand {
         if (invocation.arguments().size() != 1) {
             throw ExitException.badArguments("move-leader command needs 1 argument");
         }
-        long target;
+        long targetId;
         try {
-            target = GoFormat.parseUint(invocation.arguments().getFirst(), 16);
+            targetId = GoFormat.parseUint(invocation.arguments().getFirst(), 16);
         } catch (InvalidValueException e) {
             throw ExitException.badArguments(String.valueOf(e.getMessage()));
         }
         CommandContext context = CommandContext.create(invocation);
         for (String endpoint : context.endpoints()) {
-            try (EtcdctlClient member = context.connectToMember(endpoint)) {
-                StatusResponse status = EndpointCommands.status(member);
+            try (EtcdctlClient client = context.connectToMember(endpoint)) {
+                StatusResponse status = EndpointCommands.status(client);
                 if (status.getHeader().getMemberId() != status.getLeader()) continue;
                 MoveLeaderRequest request =
-                        MoveLeaderRequest.newBuilder().setTargetID(target).build();
+                        MoveLeaderRequest.newBuilder().setTargetID(targetId).build();
                 context.printer()
                         .moveLeader(
                                 status.getLeader(),
-                                target,
-                                member.write(MaintenanceGrpc.getMoveLeaderMethod(), request));
+                                targetId,
+                                client.write(MaintenanceGrpc.getMoveLeaderMethod(), request));
                 return;
             }
         }

@@ -63,7 +63,7 @@ public final class SnapshotCommand {
 
     private static final int HASH_BYTES = 32;
 
-    /** The database size is a multiple of this, so any remainder is the checksum. */
+    /** The database size is a multiple of this block size, so any remainder is the checksum. */
     private static final int BLOCK_BYTES = 512;
 
     private final CommandContext context;
@@ -111,8 +111,8 @@ public final class SnapshotCommand {
                             + "]");
         }
         SnapshotCommand command = new SnapshotCommand(context, name);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
-            command.save(cluster);
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+            command.save(client);
         } catch (RpcException e) {
             throw failure(e.getMessage());
         }
@@ -128,11 +128,11 @@ public final class SnapshotCommand {
         return new ExitException(ExitException.INTERRUPTED, reason);
     }
 
-    private LogLine log(String message) {
+    private LogLine newLogLine(String message) {
         return new LogLine("info", Instant.now(), "", "snapshot/SnapshotCommand.java", message);
     }
 
-    private static LogLine clientLog(String message) {
+    private static LogLine newClientLogLine(String message) {
         return new LogLine(
                 "info", Instant.now(), "client", "snapshot/SnapshotCommand.java", message);
     }
@@ -141,16 +141,16 @@ public final class SnapshotCommand {
         context.terminal().printlnErr(line.toString());
     }
 
-    private void save(EtcdctlClient cluster) {
+    private void save(EtcdctlClient client) {
         try {
-            download(cluster);
+            download(client);
             DurableFiles.publish(partFile, file);
         } catch (IOException e) {
             throw failure("could not write snapshot: " + ByteStrings.encodeUtf8(String.valueOf(e)));
         } finally {
             deletePartFile();
         }
-        print(log("saved").with("path", ByteStrings.encodeUtf8(file.toString())));
+        print(newLogLine("saved").with("path", ByteStrings.encodeUtf8(file.toString())));
     }
 
     private void deletePartFile() {
@@ -168,26 +168,26 @@ public final class SnapshotCommand {
         }
     }
 
-    private void download(EtcdctlClient cluster) throws IOException {
+    private void download(EtcdctlClient client) throws IOException {
         // The default command timeout does not apply to snapshots.
         Duration timeout =
                 context.flags().isSet("command-timeout") ? context.timeout() : Duration.ZERO;
-        try (FileChannel channel = open()) {
+        try (FileChannel channel = openPartFile()) {
             print(
-                    log("created temporary db file")
+                    newLogLine("created temporary db file")
                             .with("path", ByteStrings.encodeUtf8(partFile.toString())));
             long start = System.nanoTime();
             try (ResponseStream<SnapshotResponse> chunks =
-                    cluster.stream(
+                    client.stream(
                             MaintenanceGrpc.getSnapshotMethod(),
                             SnapshotRequest.getDefaultInstance(),
                             timeout)) {
-                print(clientLog("opened snapshot stream; downloading"));
-                copy(cluster, chunks, channel);
+                print(newClientLogLine("opened snapshot stream; downloading"));
+                copy(client, chunks, channel);
             }
             verifyChecksum();
             print(
-                    log("fetched snapshot")
+                    newLogLine("fetched snapshot")
                             .with("endpoint", context.endpoints().getFirst())
                             .with("size", ByteSizes.format(size))
                             .with(
@@ -198,7 +198,7 @@ public final class SnapshotCommand {
         }
     }
 
-    private FileChannel open() {
+    private FileChannel openPartFile() {
         var ownerOnly =
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
         try {
@@ -220,30 +220,30 @@ public final class SnapshotCommand {
     }
 
     private void copy(
-            EtcdctlClient cluster, ResponseStream<SnapshotResponse> chunks, FileChannel channel)
+            EtcdctlClient client, ResponseStream<SnapshotResponse> chunks, FileChannel channel)
             throws IOException {
-        Optional<SnapshotResponse> chunk = cluster.next(chunks);
-        chunk.ifPresent(first -> version = first.getVersion());
-        print(log("fetching snapshot").with("endpoint", context.endpoints().getFirst()));
-        for (; chunk.isPresent(); chunk = cluster.next(chunks)) {
+        Optional<SnapshotResponse> chunk = client.next(chunks);
+        chunk.ifPresent(firstChunk -> version = firstChunk.getVersion());
+        print(newLogLine("fetching snapshot").with("endpoint", context.endpoints().getFirst()));
+        for (; chunk.isPresent(); chunk = client.next(chunks)) {
             ByteString blob = chunk.get().getBlob();
             for (ByteBuffer buffer : blob.asReadOnlyByteBufferList()) {
                 while (buffer.hasRemaining()) channel.write(buffer);
             }
             size += blob.size();
-            digest(blob);
+            updateDigest(blob);
         }
-        print(clientLog("completed snapshot read; closing"));
+        print(newClientLogLine("completed snapshot read; closing"));
     }
 
     /** Updates the digest, holding back the last 32 bytes, which may be the checksum. */
-    private void digest(ByteString blob) {
+    private void updateDigest(ByteString blob) {
         ByteString pending = tail.concat(blob);
-        int hashable = Math.max(0, pending.size() - HASH_BYTES);
-        for (ByteBuffer buffer : pending.substring(0, hashable).asReadOnlyByteBufferList()) {
+        int hashableLength = Math.max(0, pending.size() - HASH_BYTES);
+        for (ByteBuffer buffer : pending.substring(0, hashableLength).asReadOnlyByteBufferList()) {
             digest.update(buffer);
         }
-        tail = ByteString.copyFrom(pending.substring(hashable).toByteArray());
+        tail = ByteString.copyFrom(pending.substring(hashableLength).toByteArray());
     }
 
     private void verifyChecksum() {

@@ -52,29 +52,29 @@ public final class ElectCommand {
             throw ExitException.badArguments("proposal given but -l is set");
         }
         String name = invocation.arguments().getFirst();
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
-            if (listen) new Observer(context, cluster, name).run();
-            else campaign(context, cluster, name, invocation.arguments().get(1));
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+            if (listen) new Observer(context, client, name).run();
+            else campaign(context, client, name, invocation.arguments().get(1));
         }
     }
 
     private static void campaign(
-            CommandContext context, EtcdctlClient cluster, String name, String proposal) {
-        CompletableFuture<Void> signal = new CompletableFuture<>();
-        LockContender contender = LockContender.create(cluster, name, TTL_SECONDS);
+            CommandContext context, EtcdctlClient client, String name, String proposal) {
+        CompletableFuture<Void> signalReceived = new CompletableFuture<>();
+        LockContender contender = LockContender.create(client, name, TTL_SECONDS);
         Signals.onTermination(() -> {
             contender.cancel();
-            signal.complete(null);
+            signalReceived.complete(null);
         });
-        if (contender.acquire(KeyRanges.toBytes(proposal)).isEmpty()) {
+        if (contender.acquire(KeyRanges.fromLatin1(proposal)).isEmpty()) {
             contender.resign();
             throw new ExitException(ExitException.ERROR, "context canceled");
         }
-        context.printer().get(contender.get());
+        context.printer().get(contender.readKey());
         context.terminal().flush();
-        CompletableFuture<Void> lost = contender.leaseLost().exceptionally(failure -> null);
-        CompletableFuture.anyOf(signal, lost).join();
-        if (!signal.isDone()) {
+        CompletableFuture<Void> leaseLost = contender.leaseLost().exceptionally(failure -> null);
+        CompletableFuture.anyOf(signalReceived, leaseLost).join();
+        if (!signalReceived.isDone()) {
             throw new ExitException(ExitException.ERROR, "elect: session expired");
         }
         contender.resign();
@@ -83,22 +83,22 @@ public final class ElectCommand {
     /** Prints each leader and its proposals until interrupted. */
     private static final class Observer {
         private final CommandContext context;
-        private final EtcdctlClient cluster;
+        private final EtcdctlClient client;
         private final ByteString prefix;
         private Optional<Watch> activeWatch = Optional.empty();
         private boolean stopped;
 
-        Observer(CommandContext context, EtcdctlClient cluster, String name) {
+        Observer(CommandContext context, EtcdctlClient client, String name) {
             this.context = context;
-            this.cluster = cluster;
-            this.prefix = KeyRanges.toBytes(name + "/");
+            this.client = client;
+            this.prefix = KeyRanges.fromLatin1(name + "/");
         }
 
         void run() {
             Signals.onTermination(this::stop);
             while (!isStopped()) {
-                Optional<RangeResponse> leader = leader();
-                if (leader.isPresent()) follow(leader.get());
+                Optional<RangeResponse> leader = awaitLeader();
+                if (leader.isPresent()) printProposals(leader.get());
             }
         }
 
@@ -112,8 +112,8 @@ public final class ElectCommand {
         }
 
         /** Returns the current leader, waiting for one if necessary. Returns empty if stopped. */
-        private Optional<RangeResponse> leader() {
-            RangeRequest oldest =
+        private Optional<RangeResponse> awaitLeader() {
+            RangeRequest oldestKeyRequest =
                     RangeRequest.newBuilder()
                             .setKey(prefix)
                             .setRangeEnd(KeyRanges.prefixEnd(prefix))
@@ -121,23 +121,25 @@ public final class ElectCommand {
                             .setSortOrder(RangeRequest.SortOrder.ASCEND)
                             .setLimit(1)
                             .build();
-            RangeResponse current = cluster.read(KVGrpc.getRangeMethod(), oldest);
-            if (current.getKvsCount() > 0) {
-                return Optional.of(leader(current.getHeader(), current.getKvs(0)));
+            RangeResponse rangeResponse = client.read(KVGrpc.getRangeMethod(), oldestKeyRequest);
+            if (rangeResponse.getKvsCount() > 0) {
+                return Optional.of(
+                        toRangeResponse(rangeResponse.getHeader(), rangeResponse.getKvs(0)));
             }
-            WatchCreateRequest anyCandidate =
+            WatchCreateRequest candidatesRequest =
                     WatchCreateRequest.newBuilder()
                             .setKey(prefix)
-                            .setRangeEnd(oldest.getRangeEnd())
-                            .setStartRevision(current.getHeader().getRevision())
+                            .setRangeEnd(oldestKeyRequest.getRangeEnd())
+                            .setStartRevision(rangeResponse.getHeader().getRevision())
                             .build();
-            try (Watch watch = watch(anyCandidate)) {
+            try (Watch watch = openWatch(candidatesRequest)) {
                 for (Optional<WatchResponse> response = watch.next();
                         response.isPresent();
                         response = watch.next()) {
                     for (Event event : response.get().getEventsList()) {
                         if (event.getType() == Event.EventType.PUT) {
-                            return Optional.of(leader(response.get().getHeader(), event.getKv()));
+                            return Optional.of(
+                                    toRangeResponse(response.get().getHeader(), event.getKv()));
                         }
                     }
                 }
@@ -145,15 +147,15 @@ public final class ElectCommand {
             return Optional.empty();
         }
 
-        private static RangeResponse leader(ResponseHeader header, KeyValue kv) {
+        private static RangeResponse toRangeResponse(ResponseHeader header, KeyValue kv) {
             return RangeResponse.newBuilder()
                     .setHeader(header.toBuilder().setRevision(kv.getModRevision()))
                     .addKvs(kv)
                     .build();
         }
 
-        private Watch watch(WatchCreateRequest request) {
-            Watch watch = cluster.client().watch(request);
+        private Watch openWatch(WatchCreateRequest request) {
+            Watch watch = client.delegate().watch(request);
             synchronized (this) {
                 activeWatch = Optional.of(watch);
                 if (stopped) watch.close();
@@ -162,14 +164,14 @@ public final class ElectCommand {
         }
 
         /** Prints the leader's proposals until its key is deleted. */
-        private void follow(RangeResponse leader) {
+        private void printProposals(RangeResponse leader) {
             print(leader);
-            WatchCreateRequest changes =
+            WatchCreateRequest leaderKeyRequest =
                     WatchCreateRequest.newBuilder()
                             .setKey(leader.getKvs(0).getKey())
                             .setStartRevision(leader.getHeader().getRevision() + 1)
                             .build();
-            try (Watch watch = watch(changes)) {
+            try (Watch watch = openWatch(leaderKeyRequest)) {
                 for (Optional<WatchResponse> response = watch.next();
                         response.isPresent();
                         response = watch.next()) {

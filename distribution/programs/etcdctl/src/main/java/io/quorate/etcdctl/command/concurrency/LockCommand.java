@@ -40,7 +40,7 @@ public final class LockCommand {
      * Returns the session TTL. Like etcd's client, falls back to the default if the flag is not
      * positive.
      */
-    private static long ttl(Invocation invocation, CommandContext context) {
+    private static long sessionTtlSeconds(Invocation invocation, CommandContext context) {
         long seconds = invocation.flags().getLong("ttl");
         if (seconds > 0) return seconds;
         context.terminal()
@@ -64,19 +64,20 @@ public final class LockCommand {
         String name = invocation.arguments().getFirst();
         List<String> command = invocation.arguments().subList(1, invocation.arguments().size());
         CommandContext context = CommandContext.create(invocation);
-        CompletableFuture<Void> signal = new CompletableFuture<>();
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
-            LockContender contender = LockContender.create(cluster, name, ttl(invocation, context));
+        CompletableFuture<Void> signalReceived = new CompletableFuture<>();
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+            LockContender contender =
+                    LockContender.create(client, name, sessionTtlSeconds(invocation, context));
             Signals.onTermination(() -> {
                 contender.cancel();
-                signal.complete(null);
+                signalReceived.complete(null);
             });
             Optional<Long> revision = contender.acquire(ByteString.EMPTY);
             if (revision.isEmpty()) {
                 contender.release();
                 throw new ExitException(ExitException.ERROR, "context canceled");
             }
-            if (command.isEmpty()) holdUntilSignal(context, contender, signal);
+            if (command.isEmpty()) holdUntilSignal(context, contender, signalReceived);
             else runLocked(contender, revision.get(), command);
         } catch (IllegalStateException expired) {
             throw new ExitException(ExitException.ERROR, "mutex: " + expired.getMessage());
@@ -84,16 +85,20 @@ public final class LockCommand {
     }
 
     private static void holdUntilSignal(
-            CommandContext context, LockContender contender, CompletableFuture<Void> signal) {
-        RangeResponse key = contender.get();
-        if (key.getKvsCount() == 0) {
+            CommandContext context,
+            LockContender contender,
+            CompletableFuture<Void> signalReceived) {
+        RangeResponse keyResponse = contender.readKey();
+        if (keyResponse.getKvsCount() == 0) {
             throw new ExitException(ExitException.ERROR, "lock lost on init");
         }
-        context.printer().get(key);
+        context.printer().get(keyResponse);
         context.terminal().flush();
-        CompletableFuture<Void> lost = contender.leaseLost().exceptionally(failure -> null);
-        CompletableFuture.anyOf(signal, lost).join();
-        if (!signal.isDone()) throw new ExitException(ExitException.ERROR, "session expired");
+        CompletableFuture<Void> leaseLost = contender.leaseLost().exceptionally(failure -> null);
+        CompletableFuture.anyOf(signalReceived, leaseLost).join();
+        if (!signalReceived.isDone()) {
+            throw new ExitException(ExitException.ERROR, "session expired");
+        }
         contender.release();
     }
 
@@ -102,7 +107,7 @@ public final class LockCommand {
         Map<String, String> variables =
                 Map.of(
                         "ETCD_LOCK_KEY",
-                        KeyRanges.toByteString(contender.key()),
+                        KeyRanges.toLatin1(contender.key()),
                         "ETCD_LOCK_REV",
                         String.valueOf(revision));
         try {

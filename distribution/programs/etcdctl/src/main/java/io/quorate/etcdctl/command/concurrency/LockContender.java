@@ -32,34 +32,34 @@ import java.util.concurrent.CompletableFuture;
  * <p>Confined to the command's thread, except that the signal handler calls {@link #cancel}.
  */
 final class LockContender {
-    private final EtcdctlClient cluster;
-    private final LeaseKeepAlive lease;
+    private final EtcdctlClient client;
+    private final LeaseKeepAlive leaseKeepAlive;
     private final ByteString prefix;
     private final ByteString key;
     private long keyRevision;
     private Optional<Watch> activeWatch = Optional.empty();
     private boolean canceled;
 
-    private LockContender(EtcdctlClient cluster, String name, LeaseKeepAlive lease) {
-        this.cluster = cluster;
-        this.lease = lease;
-        this.prefix = KeyRanges.toBytes(name + "/");
-        this.key = prefix.concat(KeyRanges.toBytes(Long.toHexString(lease.id())));
+    private LockContender(EtcdctlClient client, String name, LeaseKeepAlive leaseKeepAlive) {
+        this.client = client;
+        this.leaseKeepAlive = leaseKeepAlive;
+        this.prefix = KeyRanges.fromLatin1(name + "/");
+        this.key = prefix.concat(KeyRanges.fromLatin1(Long.toHexString(leaseKeepAlive.id())));
     }
 
     /** Grants a lease, starts keeping it alive, and returns a contender that uses it. */
-    static LockContender create(EtcdctlClient cluster, String name, long ttlSeconds) {
+    static LockContender create(EtcdctlClient client, String name, long ttlSeconds) {
         long id =
-                cluster.write(
+                client.write(
                                 LeaseGrpc.getLeaseGrantMethod(),
                                 LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build())
                         .getID();
-        return new LockContender(cluster, name, cluster.client().leases().keepAlive(id));
+        return new LockContender(client, name, client.delegate().leases().keepAlive(id));
     }
 
     /** Returns a future that completes, normally or exceptionally, when the lease is lost. */
     CompletableFuture<Void> leaseLost() {
-        return lease.completion();
+        return leaseKeepAlive.completion();
     }
 
     ByteString key() {
@@ -73,23 +73,28 @@ final class LockContender {
      * @return the store revision at acquisition, or empty if {@link #cancel} was called
      */
     Optional<Long> acquire(ByteString value) {
-        TxnResponse enqueued = cluster.write(KVGrpc.getTxnMethod(), enqueueTxn(value));
+        TxnResponse txnResponse = client.write(KVGrpc.getTxnMethod(), enqueueTxn(value));
         keyRevision =
-                enqueued.getSucceeded()
-                        ? enqueued.getHeader().getRevision()
-                        : enqueued.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
-        RangeResponse owner = enqueued.getResponses(1).getResponseRange();
-        if (owner.getKvsCount() == 0 || owner.getKvs(0).getCreateRevision() == keyRevision) {
-            return Optional.of(enqueued.getHeader().getRevision());
+                txnResponse.getSucceeded()
+                        ? txnResponse.getHeader().getRevision()
+                        : txnResponse
+                                .getResponses(0)
+                                .getResponseRange()
+                                .getKvs(0)
+                                .getCreateRevision();
+        RangeResponse ownerResponse = txnResponse.getResponses(1).getResponseRange();
+        if (ownerResponse.getKvsCount() == 0
+                || ownerResponse.getKvs(0).getCreateRevision() == keyRevision) {
+            return Optional.of(txnResponse.getHeader().getRevision());
         }
         if (!awaitPredecessors()) return Optional.empty();
-        RangeResponse ownKey = get();
+        RangeResponse ownKey = readKey();
         if (ownKey.getKvsCount() == 0) throw new IllegalStateException("session is expired");
         return Optional.of(ownKey.getHeader().getRevision());
     }
 
     private TxnRequest enqueueTxn(ByteString value) {
-        RequestOp owner =
+        RequestOp ownerQuery =
                 RequestOp.newBuilder()
                         .setRequestRange(firstByCreateRevision(RangeRequest.SortOrder.ASCEND))
                         .build();
@@ -106,12 +111,12 @@ final class LockContender {
                                         PutRequest.newBuilder()
                                                 .setKey(key)
                                                 .setValue(value)
-                                                .setLease(lease.id())))
-                .addSuccess(owner)
+                                                .setLease(leaseKeepAlive.id())))
+                .addSuccess(ownerQuery)
                 .addFailure(
                         RequestOp.newBuilder()
                                 .setRequestRange(RangeRequest.newBuilder().setKey(key)))
-                .addFailure(owner)
+                .addFailure(ownerQuery)
                 .build();
     }
 
@@ -135,7 +140,7 @@ final class LockContender {
                         .setMaxCreateRevision(keyRevision - 1)
                         .build();
         while (true) {
-            RangeResponse predecessor = cluster.read(KVGrpc.getRangeMethod(), predecessorQuery);
+            RangeResponse predecessor = client.read(KVGrpc.getRangeMethod(), predecessorQuery);
             if (predecessor.getKvsCount() == 0) return true;
             boolean deleted =
                     awaitDeletion(
@@ -146,7 +151,7 @@ final class LockContender {
 
     private boolean awaitDeletion(ByteString predecessorKey, long revision) {
         Watch watch =
-                cluster.client()
+                client.delegate()
                         .watch(
                                 WatchCreateRequest.newBuilder()
                                         .setKey(predecessorKey)
@@ -175,19 +180,21 @@ final class LockContender {
     }
 
     /** Reads this contender's key. */
-    RangeResponse get() {
-        return cluster.read(KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(key).build());
+    RangeResponse readKey() {
+        return client.read(KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(key).build());
     }
 
     /** Deletes this contender's key, which passes ownership to the next contender. */
     void release() {
-        cluster.write(
+        client.write(
                 KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.newBuilder().setKey(key).build());
     }
 
-    /** Like {@link #release}, but does nothing if the key has been recreated since. */
+    /**
+     * Like {@link #release}, but does nothing if the key has been recreated since {@link #acquire}.
+     */
     void resign() {
-        cluster.write(
+        client.write(
                 KVGrpc.getTxnMethod(),
                 TxnRequest.newBuilder()
                         .addCompare(

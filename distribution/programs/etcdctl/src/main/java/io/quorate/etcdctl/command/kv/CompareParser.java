@@ -43,7 +43,7 @@ final class CompareParser {
                 new CompareParser(
                         line, line.substring(0, parenthesis), line.substring(parenthesis + 1));
         parser.tokenize();
-        return parser.compare();
+        return parser.buildCompare();
     }
 
     private static ExitException invalidInput(String message) {
@@ -52,16 +52,16 @@ final class CompareParser {
 
     private void tokenize() {
         key = readQuoted();
-        if (!remaining.startsWith(") ")) throw malformed();
+        if (!remaining.startsWith(") ")) throw malformedComparisonError();
         remaining = remaining.substring(1).stripLeading();
         int space = remaining.indexOf(' ');
         operator = space < 0 ? remaining : remaining.substring(0, space);
-        if (space < 0) throw malformed();
+        if (space < 0) throw malformedComparisonError();
         remaining = remaining.substring(space);
         value = readQuoted();
     }
 
-    private ExitException malformed() {
+    private ExitException malformedComparisonError() {
         return invalidInput(
                 "malformed comparison: "
                         + line
@@ -79,23 +79,23 @@ final class CompareParser {
     private String readQuoted() {
         remaining = remaining.stripLeading();
         char quote = remaining.isEmpty() ? 0 : remaining.charAt(0);
-        if (quote != '"' && quote != '`') throw malformed();
+        if (quote != '"' && quote != '`') throw malformedComparisonError();
         int index = 1;
         while (index < remaining.length() && remaining.charAt(index) != quote) {
             index += quote == '"' && remaining.charAt(index) == '\\' ? 2 : 1;
         }
-        if (index >= remaining.length()) throw malformed();
+        if (index >= remaining.length()) throw malformedComparisonError();
         String text = remaining.substring(0, index + 1);
         remaining = remaining.substring(index + 1);
         try {
             return GoFormat.unquote(text);
         } catch (InvalidValueException e) {
-            throw malformed();
+            throw malformedComparisonError();
         }
     }
 
-    private Compare compare() {
-        Compare.Builder compare = Compare.newBuilder().setKey(KeyRanges.toBytes(key));
+    private Compare buildCompare() {
+        Compare.Builder compare = Compare.newBuilder().setKey(KeyRanges.fromLatin1(key));
         switch (target) {
             case "ver", "version" ->
                     compare.setTarget(Compare.CompareTarget.VERSION).setVersion(parseNumber(10));
@@ -106,14 +106,14 @@ final class CompareParser {
                     compare.setTarget(Compare.CompareTarget.MOD).setModRevision(parseNumber(10));
             case "val", "value" ->
                     compare.setTarget(Compare.CompareTarget.VALUE)
-                            .setValue(KeyRanges.toBytes(value));
+                            .setValue(KeyRanges.fromLatin1(value));
             case "lease" ->
                     compare.setTarget(Compare.CompareTarget.LEASE).setLease(parseNumber(16));
             default ->
                     throw invalidInput(
                             "malformed comparison: " + line + " (unknown target " + target + ")");
         }
-        return compare.setResult(result()).build();
+        return compare.setResult(parseOperator()).build();
     }
 
     private long parseNumber(int radix) {
@@ -124,7 +124,7 @@ final class CompareParser {
         }
     }
 
-    private Compare.CompareResult result() {
+    private Compare.CompareResult parseOperator() {
         return switch (operator) {
             case "=" -> Compare.CompareResult.EQUAL;
             case "!=" -> Compare.CompareResult.NOT_EQUAL;

@@ -81,14 +81,15 @@ public final class KvCommands {
     }
 
     private static void get(Invocation invocation) {
-        RangeRequest request = KvRequests.get(invocation.arguments(), invocation.flags());
+        RangeRequest request =
+                KvRequests.buildRangeRequest(invocation.arguments(), invocation.flags());
         CommandContext context = CommandContext.create(invocation);
         RangeResponse response;
-        try (EtcdctlClient cluster = context.connect()) {
+        try (EtcdctlClient client = context.connect()) {
             response =
                     invocation.flags().getBoolean("stream")
-                            ? readStreamed(cluster, context, request)
-                            : cluster.read(KVGrpc.getRangeMethod(), request);
+                            ? readStreamed(client, context, request)
+                            : client.read(KVGrpc.getRangeMethod(), request);
         }
         if (request.getCountOnly() && !context.printer().isFields()) {
             throw ExitException.badArguments("--count-only is only for `--write-out=fields`");
@@ -100,35 +101,36 @@ public final class KvCommands {
 
     /** Reads a range with the RangeStream RPC and merges the chunks. */
     private static RangeResponse readStreamed(
-            EtcdctlClient cluster, CommandContext context, RangeRequest request) {
-        RangeResponse.Builder merged = RangeResponse.newBuilder();
+            EtcdctlClient client, CommandContext context, RangeRequest request) {
+        RangeResponse.Builder mergedResponse = RangeResponse.newBuilder();
         try (ResponseStream<RangeStreamResponse> chunks =
-                cluster.stream(KVGrpc.getRangeStreamMethod(), request, context.timeout())) {
-            for (Optional<RangeStreamResponse> chunk = cluster.next(chunks);
+                client.stream(KVGrpc.getRangeStreamMethod(), request, context.timeout())) {
+            for (Optional<RangeStreamResponse> chunk = client.next(chunks);
                     chunk.isPresent();
-                    chunk = cluster.next(chunks)) {
-                merged.mergeFrom(chunk.get().getRangeResponse());
+                    chunk = client.next(chunks)) {
+                mergedResponse.mergeFrom(chunk.get().getRangeResponse());
             }
         }
-        return merged.build();
+        return mergedResponse.build();
     }
 
     private static void put(Invocation invocation) {
         PutRequest request =
-                KvRequests.put(invocation.arguments(), invocation.flags(), invocation.terminal());
+                KvRequests.buildPutRequest(
+                        invocation.arguments(), invocation.flags(), invocation.terminal());
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connect()) {
-            context.printer().put(cluster.write(KVGrpc.getPutMethod(), request));
+        try (EtcdctlClient client = context.connect()) {
+            context.printer().put(client.write(KVGrpc.getPutMethod(), request));
         }
     }
 
     private static void delete(Invocation invocation) {
         DeleteRangeRequest request =
-                KvRequests.delete(
+                KvRequests.buildDeleteRequest(
                         invocation.arguments(), invocation.flags(), invocation.terminal());
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connect()) {
-            context.printer().delete(cluster.write(KVGrpc.getDeleteRangeMethod(), request));
+        try (EtcdctlClient client = context.connect()) {
+            context.printer().delete(client.write(KVGrpc.getDeleteRangeMethod(), request));
         }
     }
 
@@ -147,8 +149,8 @@ public final class KvCommands {
                         .setRevision(revision)
                         .setPhysical(invocation.flags().getBoolean("physical"))
                         .build();
-        try (EtcdctlClient cluster = CommandContext.create(invocation).connect()) {
-            cluster.write(KVGrpc.getCompactMethod(), request);
+        try (EtcdctlClient client = CommandContext.create(invocation).connect()) {
+            client.write(KVGrpc.getCompactMethod(), request);
         }
         invocation.terminal().println("compacted revision " + revision);
     }

@@ -65,9 +65,9 @@ public final class KvRequests {
         Flag.bool("range", "delete range of keys")
     };
 
-    private static final String PREFIX_AND_FROM_KEY =
+    private static final String PREFIX_AND_FROM_KEY_MESSAGE =
             "`--prefix` and `--from-key` cannot be set at the same time, choose one";
-    private static final String TOO_MANY_ARGUMENTS =
+    private static final String TOO_MANY_ARGUMENTS_MESSAGE =
             "too many arguments, only accept one argument when `--prefix` or `--from-key` is set";
 
     /** Time for the user to cancel an unintended range deletion. */
@@ -90,24 +90,24 @@ public final class KvRequests {
 
     // ---- get
 
-    static RangeRequest get(List<String> arguments, FlagValues flags) {
+    static RangeRequest buildRangeRequest(List<String> arguments, FlagValues flags) {
         if (arguments.isEmpty()) {
             throw ExitException.badArguments(
                     "get command needs one argument as key and an optional argument as range_end");
         }
         boolean prefix = flags.getBoolean("prefix");
         boolean fromKey = flags.getBoolean("from-key");
-        if (prefix && fromKey) throw ExitException.badArguments(PREFIX_AND_FROM_KEY);
+        if (prefix && fromKey) throw ExitException.badArguments(PREFIX_AND_FROM_KEY_MESSAGE);
         if (flags.getBoolean("keys-only") && flags.getBoolean("count-only")) {
             throw ExitException.badArguments(
                     "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
         }
         RangeRequest.Builder request =
                 RangeRequest.newBuilder().setSerializable(isSerializable(flags));
-        ByteString key = KeyRanges.toBytes(arguments.getFirst());
+        ByteString key = KeyRanges.fromLatin1(arguments.getFirst());
         if (arguments.size() > 1) {
-            if (prefix || fromKey) throw ExitException.badArguments(TOO_MANY_ARGUMENTS);
-            request.setRangeEnd(KeyRanges.toBytes(arguments.get(1)));
+            if (prefix || fromKey) throw ExitException.badArguments(TOO_MANY_ARGUMENTS_MESSAGE);
+            request.setRangeEnd(KeyRanges.fromLatin1(arguments.get(1)));
         } else if (prefix || fromKey) {
             request.setRangeEnd(
                     prefix && !key.isEmpty() ? KeyRanges.prefixEnd(key) : KeyRanges.ZERO);
@@ -176,7 +176,7 @@ public final class KvRequests {
 
     // ---- put
 
-    static PutRequest put(List<String> arguments, FlagValues flags, Terminal terminal) {
+    static PutRequest buildPutRequest(List<String> arguments, FlagValues flags, Terminal terminal) {
         String missingValueMessage =
                 "put command needs 1 argument and input from stdin or 2 arguments";
         if (arguments.isEmpty()) throw ExitException.badArguments(missingValueMessage);
@@ -186,13 +186,13 @@ public final class KvRequests {
                     "put command needs only 1 argument when 'ignore-value' is set");
         }
         PutRequest.Builder request =
-                PutRequest.newBuilder().setKey(KeyRanges.toBytes(arguments.getFirst()));
+                PutRequest.newBuilder().setKey(KeyRanges.fromLatin1(arguments.getFirst()));
         if (!ignoreValue) {
             String value = arguments.size() > 1 ? arguments.get(1) : readValueFromStdin(terminal);
             if (arguments.size() == 1 && value.isEmpty()) {
                 throw ExitException.badArguments(missingValueMessage);
             }
-            request.setValue(KeyRanges.toBytes(value));
+            request.setValue(KeyRanges.fromLatin1(value));
         }
         try {
             request.setLease(GoFormat.parseInt(flags.getString("lease"), 16));
@@ -216,19 +216,20 @@ public final class KvRequests {
 
     // ---- delete
 
-    static DeleteRangeRequest delete(List<String> arguments, FlagValues flags, Terminal terminal) {
+    static DeleteRangeRequest buildDeleteRequest(
+            List<String> arguments, FlagValues flags, Terminal terminal) {
         if (arguments.isEmpty() || arguments.size() > 2) {
             throw ExitException.badArguments(
                     "del command needs one argument as key and an optional argument as range_end");
         }
         boolean prefix = flags.getBoolean("prefix");
         boolean fromKey = flags.getBoolean("from-key");
-        if (prefix && fromKey) throw ExitException.badArguments(PREFIX_AND_FROM_KEY);
+        if (prefix && fromKey) throw ExitException.badArguments(PREFIX_AND_FROM_KEY_MESSAGE);
         DeleteRangeRequest.Builder request = DeleteRangeRequest.newBuilder();
-        ByteString key = KeyRanges.toBytes(arguments.getFirst());
+        ByteString key = KeyRanges.fromLatin1(arguments.getFirst());
         if (arguments.size() > 1) {
-            if (prefix || fromKey) throw ExitException.badArguments(TOO_MANY_ARGUMENTS);
-            request.setRangeEnd(KeyRanges.toBytes(arguments.get(1)));
+            if (prefix || fromKey) throw ExitException.badArguments(TOO_MANY_ARGUMENTS_MESSAGE);
+            request.setRangeEnd(KeyRanges.fromLatin1(arguments.get(1)));
             if (!flags.getBoolean("range")) warnAboutRangeDelete(arguments, terminal);
         } else if (prefix || fromKey) {
             request.setRangeEnd(

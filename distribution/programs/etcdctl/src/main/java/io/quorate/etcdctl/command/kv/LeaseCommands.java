@@ -70,9 +70,9 @@ public final class LeaseCommands {
             throw ExitException.badArguments("bad TTL (" + e.getMessage() + ")");
         }
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connect()) {
+        try (EtcdctlClient client = context.connect()) {
             LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(ttl).build();
-            context.printer().grant(cluster.write(LeaseGrpc.getLeaseGrantMethod(), request));
+            context.printer().grant(client.write(LeaseGrpc.getLeaseGrantMethod(), request));
         } catch (RpcException e) {
             throw new ExitException(
                     ExitException.ERROR, "failed to grant lease (" + e.getMessage() + ")");
@@ -82,9 +82,9 @@ public final class LeaseCommands {
     private static void revoke(Invocation invocation) {
         long id = parseId(singleArgument(invocation, "lease revoke command needs 1 argument"));
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connect()) {
+        try (EtcdctlClient client = context.connect()) {
             LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
-            context.printer().revoke(id, cluster.write(LeaseGrpc.getLeaseRevokeMethod(), request));
+            context.printer().revoke(id, client.write(LeaseGrpc.getLeaseRevokeMethod(), request));
         } catch (RpcException e) {
             throw new ExitException(
                     ExitException.ERROR, "failed to revoke lease (" + e.getMessage() + ")");
@@ -95,12 +95,17 @@ public final class LeaseCommands {
         String text =
                 singleArgument(invocation, "lease timetolive command needs lease ID as argument");
         CommandContext context = CommandContext.create(invocation);
-        boolean keys = invocation.flags().getBoolean("keys");
+        boolean includeKeys = invocation.flags().getBoolean("keys");
         LeaseTimeToLiveRequest request =
-                LeaseTimeToLiveRequest.newBuilder().setID(parseId(text)).setKeys(keys).build();
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+                LeaseTimeToLiveRequest.newBuilder()
+                        .setID(parseId(text))
+                        .setKeys(includeKeys)
+                        .build();
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
-                    .timeToLive(cluster.read(LeaseGrpc.getLeaseTimeToLiveMethod(), request), keys);
+                    .timeToLive(
+                            client.read(LeaseGrpc.getLeaseTimeToLiveMethod(), request),
+                            includeKeys);
         } catch (RpcException e) {
             throw new ExitException(ExitException.BAD_CONNECTION, e.getMessage());
         }
@@ -108,10 +113,10 @@ public final class LeaseCommands {
 
     private static void list(Invocation invocation) {
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
                     .leases(
-                            cluster.read(
+                            client.read(
                                     LeaseGrpc.getLeaseLeasesMethod(),
                                     LeaseLeasesRequest.getDefaultInstance()));
         } catch (RpcException e) {
@@ -125,21 +130,21 @@ public final class LeaseCommands {
                         singleArgument(
                                 invocation, "lease keep-alive command needs lease ID as argument"));
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
-            if (invocation.flags().getBoolean("once")) keepAliveOnce(context, cluster, id);
-            else keepAliveUntilExpired(context, cluster, id);
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+            if (invocation.flags().getBoolean("once")) keepAliveOnce(context, client, id);
+            else keepAliveUntilExpired(context, client, id);
         } catch (RpcException e) {
             throw new ExitException(ExitException.BAD_CONNECTION, e.getMessage());
         }
     }
 
-    private static void keepAliveOnce(CommandContext context, EtcdctlClient cluster, long id) {
+    private static void keepAliveOnce(CommandContext context, EtcdctlClient client, long id) {
         LeaseKeepAliveRequest request = LeaseKeepAliveRequest.newBuilder().setID(id).build();
         try (BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream =
-                cluster.open(LeaseGrpc.getLeaseKeepAliveMethod())) {
+                client.openStream(LeaseGrpc.getLeaseKeepAliveMethod())) {
             stream.send(request);
             LeaseKeepAliveResponse response =
-                    cluster.next(stream)
+                    client.next(stream)
                             .orElseThrow(() ->
                                     new RpcException(Status.UNAVAILABLE.withDescription("EOF")));
             if (response.getTTL() <= 0) {
@@ -152,9 +157,9 @@ public final class LeaseCommands {
 
     /** Renews the lease every third of its TTL until it expires or is revoked. */
     private static void keepAliveUntilExpired(
-            CommandContext context, EtcdctlClient cluster, long id) {
+            CommandContext context, EtcdctlClient client, long id) {
         LeaseKeepAlive keepAlive =
-                cluster.client()
+                client.delegate()
                         .leases()
                         .keepAlive(
                                 id,

@@ -143,7 +143,7 @@ public final class TxnCommand {
                                 capture(
                                         RequestOp.newBuilder()
                                                 .setRequestPut(
-                                                        KvRequests.put(
+                                                        KvRequests.buildPutRequest(
                                                                 invocation.arguments(),
                                                                 invocation.flags(),
                                                                 terminal))),
@@ -156,7 +156,7 @@ public final class TxnCommand {
                                 capture(
                                         RequestOp.newBuilder()
                                                 .setRequestRange(
-                                                        KvRequests.get(
+                                                        KvRequests.buildRangeRequest(
                                                                 invocation.arguments(),
                                                                 invocation.flags()))),
                         KvRequests.GET_FLAGS);
@@ -168,7 +168,7 @@ public final class TxnCommand {
                                 capture(
                                         RequestOp.newBuilder()
                                                 .setRequestDeleteRange(
-                                                        KvRequests.delete(
+                                                        KvRequests.buildDeleteRequest(
                                                                 invocation.arguments(),
                                                                 invocation.flags(),
                                                                 terminal))),

@@ -41,14 +41,14 @@ public final class WatchCommand {
     };
 
     private final CommandContext context;
-    private final EtcdctlClient cluster;
+    private final EtcdctlClient client;
     private final Map<String, String> environment;
     private final List<Watch> watches = new CopyOnWriteArrayList<>();
 
     private WatchCommand(
-            CommandContext context, EtcdctlClient cluster, Map<String, String> environment) {
+            CommandContext context, EtcdctlClient client, Map<String, String> environment) {
         this.context = context;
-        this.cluster = cluster;
+        this.client = client;
         this.environment = environment;
     }
 
@@ -77,9 +77,9 @@ public final class WatchCommand {
                 WatchSpec.parse(
                         argsAfterCommand(invocation), invocation.flags(), invocation.environment());
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient cluster = context.connectForWatch()) {
-            new WatchCommand(context, cluster, invocation.environment())
-                    .print(spec, spec.request());
+        try (EtcdctlClient client = context.connectForWatch()) {
+            new WatchCommand(context, client, invocation.environment())
+                    .watchAndPrint(spec, spec.request());
         } catch (InvalidWatchException e) {
             throw ExitException.badArguments(String.valueOf(e.getMessage()));
         }
@@ -87,30 +87,30 @@ public final class WatchCommand {
     }
 
     private static List<String> argsAfterCommand(Invocation invocation) {
-        int command = invocation.commandLine().indexOf("watch");
-        return invocation.commandLine().subList(command + 1, invocation.commandLine().size());
+        int commandIndex = invocation.commandLine().indexOf("watch");
+        return invocation.commandLine().subList(commandIndex + 1, invocation.commandLine().size());
     }
 
     // ---- interactive
 
     private static void runInteractive(Invocation invocation) {
         CommandContext context = CommandContext.create(invocation);
-        // Not closed: the process exits at the end of the input, so the watches need not be
-        // canceled.
-        EtcdctlClient cluster = context.connectForWatch();
-        WatchCommand command = new WatchCommand(context, cluster, invocation.environment());
+        // The client is never closed: the process exits at the end of the input, so the watches
+        // need not be canceled.
+        EtcdctlClient client = context.connectForWatch();
+        WatchCommand command = new WatchCommand(context, client, invocation.environment());
         while (true) command.handleLine(readLine(invocation));
     }
 
     private static String readLine(Invocation invocation) {
         try {
-            return invocation.terminal().readLine().orElseThrow(() -> badInput("EOF"));
+            return invocation.terminal().readLine().orElseThrow(() -> invalidInputError("EOF"));
         } catch (IOException e) {
-            throw badInput(String.valueOf(e.getMessage()));
+            throw invalidInputError(String.valueOf(e.getMessage()));
         }
     }
 
-    private static ExitException badInput(String reason) {
+    private static ExitException invalidInputError(String reason) {
         return new ExitException(
                 ExitException.INVALID_INPUT, "error reading watch request line: " + reason);
     }
@@ -147,8 +147,9 @@ public final class WatchCommand {
             WatchCreateRequest request = spec.request();
             // Create the watch synchronously, so that a progress request on the next line includes
             // it.
-            Optional<Watch> opened = open(request);
-            opened.ifPresent(open -> Thread.ofVirtual().start(() -> printInBackground(spec, open)));
+            Optional<Watch> createdWatch = openWatch(request);
+            createdWatch.ifPresent(
+                    watch -> Thread.ofVirtual().start(() -> printInBackground(spec, watch)));
         } catch (UsageException e) {
             throw ExitException.badArguments(e.getMessage());
         } catch (InvalidWatchException e) {
@@ -158,7 +159,7 @@ public final class WatchCommand {
 
     private void printInBackground(WatchSpec spec, Watch watch) {
         try {
-            print(spec, watch);
+            printResponses(spec, watch);
         } catch (ExitException exit) {
             // A failed child command must exit the whole process, although this is not the main
             // thread.
@@ -169,15 +170,15 @@ public final class WatchCommand {
 
     // ---- printing
 
-    private void print(WatchSpec spec, WatchCreateRequest request) {
-        Optional<Watch> watch = open(request);
-        if (watch.isPresent()) print(spec, watch.get());
+    private void watchAndPrint(WatchSpec spec, WatchCreateRequest request) {
+        Optional<Watch> watch = openWatch(request);
+        if (watch.isPresent()) printResponses(spec, watch.get());
     }
 
     /** Creates a watch. If the server rejects it, prints the error and returns empty. */
-    private Optional<Watch> open(WatchCreateRequest request) {
+    private Optional<Watch> openWatch(WatchCreateRequest request) {
         try {
-            Watch watch = cluster.client().watch(request);
+            Watch watch = client.delegate().watch(request);
             watches.add(watch);
             return Optional.of(watch);
         } catch (WatchCanceledException e) {
@@ -188,12 +189,12 @@ public final class WatchCommand {
         return Optional.empty();
     }
 
-    private void print(WatchSpec spec, Watch watch) {
+    private void printResponses(WatchSpec spec, Watch watch) {
         try (watch) {
             for (Optional<WatchResponse> response = watch.next();
                     response.isPresent();
                     response = watch.next()) {
-                print(spec, response.get());
+                handleResponse(spec, response.get());
             }
         } catch (WatchCanceledException e) {
             printCanceled(e);
@@ -214,7 +215,7 @@ public final class WatchCommand {
         context.terminal().printlnErr("watch was canceled (" + reason + ")");
     }
 
-    private void print(WatchSpec spec, WatchResponse response) {
+    private void handleResponse(WatchSpec spec, WatchResponse response) {
         synchronized (this) {
             if (response.getEventsCount() == 0) {
                 context.terminal()
@@ -225,7 +226,7 @@ public final class WatchCommand {
         }
         if (spec.command().isEmpty()) return;
         for (Event event : response.getEventsList()) {
-            run(spec.command(), response.getHeader().getRevision(), event);
+            runChildCommand(spec.command(), response.getHeader().getRevision(), event);
         }
     }
 
@@ -234,15 +235,13 @@ public final class WatchCommand {
         return response.toBuilder().clearWatchId().clearFragment().build();
     }
 
-    private void run(List<String> command, long revision, Event event) {
+    private void runChildCommand(List<String> command, long revision, Event event) {
         Map<String, String> variables = new HashMap<>();
         variables.put("ETCD_WATCH_REVISION", String.valueOf(revision));
         variables.put("ETCD_WATCH_EVENT_TYPE", GoFormat.quote(event.getType().name()));
+        variables.put("ETCD_WATCH_KEY", GoFormat.quote(KeyRanges.toLatin1(event.getKv().getKey())));
         variables.put(
-                "ETCD_WATCH_KEY", GoFormat.quote(KeyRanges.toByteString(event.getKv().getKey())));
-        variables.put(
-                "ETCD_WATCH_VALUE",
-                GoFormat.quote(KeyRanges.toByteString(event.getKv().getValue())));
+                "ETCD_WATCH_VALUE", GoFormat.quote(KeyRanges.toLatin1(event.getKv().getValue())));
         String failure;
         try {
             int code = ChildProcess.run(command, variables);
@@ -251,10 +250,11 @@ public final class WatchCommand {
         } catch (ExecException e) {
             failure = e.getMessage();
         }
-        List<String> quoted = new ArrayList<>();
-        for (String arg : command) quoted.add(GoFormat.quote(arg));
+        List<String> quotedArgs = new ArrayList<>();
+        for (String arg : command) quotedArgs.add(GoFormat.quote(arg));
         context.terminal()
-                .printlnErr("command [" + String.join(" ", quoted) + "] error (" + failure + ")");
+                .printlnErr(
+                        "command [" + String.join(" ", quotedArgs) + "] error (" + failure + ")");
         throw ExitException.silently(ExitException.ERROR);
     }
 }

@@ -38,12 +38,13 @@ record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
     static WatchSpec parse(List<String> args, FlagValues flags, Map<String, String> environment) {
         String key = environment.getOrDefault("ETCDCTL_WATCH_KEY", "");
         String rangeEnd = environment.getOrDefault("ETCDCTL_WATCH_RANGE_END", "");
-        int separator = args.indexOf(SEPARATOR);
-        if (separator >= 0 && separator == args.size() - 1) {
+        int separatorIndex = args.indexOf(SEPARATOR);
+        if (separatorIndex >= 0 && separatorIndex == args.size() - 1) {
             throw ExitException.badArguments(
                     BAD_ARGUMENT_COUNT + " (found separator --, but no commands)");
         }
-        List<String> command = separator < 0 ? List.of() : args.subList(separator + 1, args.size());
+        List<String> command =
+                separatorIndex < 0 ? List.of() : args.subList(separatorIndex + 1, args.size());
         List<String> keys = flags.arguments().subList(0, flags.arguments().size() - command.size());
         if (!key.isEmpty()) {
             if (!keys.isEmpty()) {
@@ -52,7 +53,9 @@ record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
             }
             keys = rangeEnd.isEmpty() ? List.of(key) : List.of(key, rangeEnd);
         }
-        if (separator < 0 && keys.isEmpty()) throw ExitException.badArguments(BAD_ARGUMENT_COUNT);
+        if (separatorIndex < 0 && keys.isEmpty()) {
+            throw ExitException.badArguments(BAD_ARGUMENT_COUNT);
+        }
         return new WatchSpec(keys, command, flags);
     }
 
@@ -64,13 +67,13 @@ record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
                         .setStartRevision(flags.getLong("rev"))
                         .setPrevKv(flags.getBoolean("prev-kv"))
                         .setProgressNotify(flags.getBoolean("progress-notify"));
-        request.setKey(KeyRanges.toBytes(keys.getFirst()));
+        request.setKey(KeyRanges.fromLatin1(keys.getFirst()));
         if (keys.size() == 2) {
             if (prefix) {
                 throw new InvalidWatchException(
                         "`range_end` and `--prefix` are mutually exclusive");
             }
-            request.setRangeEnd(KeyRanges.toBytes(keys.get(1)));
+            request.setRangeEnd(KeyRanges.fromLatin1(keys.get(1)));
         } else if (prefix) {
             boolean allKeys = request.getKey().isEmpty();
             request.setRangeEnd(allKeys ? KeyRanges.ZERO : KeyRanges.prefixEnd(request.getKey()));

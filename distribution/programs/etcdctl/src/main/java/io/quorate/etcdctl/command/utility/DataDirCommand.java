@@ -22,7 +22,10 @@ public final class DataDirCommand {
 
     private DataDirCommand() {}
 
-    /** Returns the {@code migrate} command. The help does not list it, as etcd's no longer does. */
+    /**
+     * Returns the {@code migrate} command. The help omits it, because etcd's etcdctl no longer
+     * lists it.
+     */
     public static Command migrate() {
         return Command.leaf(
                 "migrate",
@@ -38,10 +41,11 @@ public final class DataDirCommand {
      * Runs an {@code etcdutl} command with the flags of this invocation, and exits with its exit
      * code.
      *
-     * @param required the flags that must be set
+     * @param requiredFlags the flags that must be set
      */
-    public static void delegate(Invocation invocation, List<String> required, String... command) {
-        for (String flag : required) {
+    public static void delegate(
+            Invocation invocation, List<String> requiredFlags, String... command) {
+        for (String flag : requiredFlags) {
             if (!invocation.flags().isSet(flag)) {
                 throw new ExitException(
                         ExitException.ERROR, "required flag(s) \"" + flag + "\" not set");

@@ -47,7 +47,7 @@ public final class MakeMirrorCommand {
     private final ByteString prefix;
     private final ByteString destinationPrefix;
     private final long maxTxnOps;
-    private final AtomicLong total = new AtomicLong();
+    private final AtomicLong mirroredCount = new AtomicLong();
 
     private MakeMirrorCommand(
             EtcdctlClient source,
@@ -56,13 +56,13 @@ public final class MakeMirrorCommand {
             boolean initialSync) {
         this.source = source;
         this.destination = destination;
-        this.prefix = KeyRanges.toBytes(flags.getString("prefix"));
+        this.prefix = KeyRanges.fromLatin1(flags.getString("prefix"));
         boolean keepPrefix =
                 initialSync
                         && !flags.getBoolean("no-dest-prefix")
                         && flags.getString("dest-prefix").isEmpty();
         this.destinationPrefix =
-                keepPrefix ? prefix : KeyRanges.toBytes(flags.getString("dest-prefix"));
+                keepPrefix ? prefix : KeyRanges.fromLatin1(flags.getString("dest-prefix"));
         this.maxTxnOps = flags.getLong("max-txn-ops");
     }
 
@@ -121,8 +121,8 @@ public final class MakeMirrorCommand {
                         "Destination Password: ",
                         invocation.terminal());
         CommandContext context = CommandContext.create(invocation);
-        CommandContext.TlsFiles files =
-                new CommandContext.TlsFiles(
+        CommandContext.TlsOptions tlsOptions =
+                new CommandContext.TlsOptions(
                         flags.getString("dest-cert"),
                         flags.getString("dest-key"),
                         flags.getString("dest-cacert"),
@@ -130,16 +130,18 @@ public final class MakeMirrorCommand {
                         false,
                         "");
         ClientConfig destination =
-                context.configFor(invocation.arguments().getFirst(), files, credentials);
+                context.configFor(invocation.arguments().getFirst(), tlsOptions, credentials);
         if (flags.getBoolean("no-dest-prefix") && !flags.getString("dest-prefix").isEmpty()) {
             throw ExitException.badArguments(
                     "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose"
                             + " one");
         }
-        try (EtcdctlClient from = context.connectWithoutTimeout();
-                EtcdctlClient to = context.connectWithoutTimeout(destination)) {
+        try (EtcdctlClient sourceClient = context.connectWithoutTimeout();
+                EtcdctlClient destinationClient = context.connectWithoutTimeout(destination)) {
             long afterRevision = Math.max(0, flags.getLong("rev") - 1);
-            MakeMirrorCommand mirror = new MakeMirrorCommand(from, to, flags, afterRevision == 0);
+            MakeMirrorCommand mirror =
+                    new MakeMirrorCommand(
+                            sourceClient, destinationClient, flags, afterRevision == 0);
             mirror.startProgressReports(invocation.terminal());
             mirror.run(afterRevision);
         }
@@ -152,7 +154,7 @@ public final class MakeMirrorCommand {
                     try {
                         while (true) {
                             Thread.sleep(REPORT_INTERVAL);
-                            terminal.println(String.valueOf(total.get()));
+                            terminal.println(String.valueOf(mirroredCount.get()));
                             terminal.flush();
                         }
                     } catch (InterruptedException e) {
@@ -174,7 +176,7 @@ public final class MakeMirrorCommand {
                         .setRangeEnd(rangeEnd())
                         .setStartRevision(revision + 1)
                         .build();
-        try (Watch watch = source.client().watch(watchRequest)) {
+        try (Watch watch = source.delegate().watch(watchRequest)) {
             for (Optional<WatchResponse> response = watch.next();
                     response.isPresent();
                     response = watch.next()) {
@@ -197,9 +199,11 @@ public final class MakeMirrorCommand {
 
     /** Copies all keys as of one revision and returns that revision. */
     private long copyAll() {
-        RangeRequest probe = RangeRequest.newBuilder().setKey(rangeStart()).setLimit(1).build();
-        long revision = source.read(KVGrpc.getRangeMethod(), probe).getHeader().getRevision();
-        RangeRequest.Builder batch =
+        RangeRequest revisionRequest =
+                RangeRequest.newBuilder().setKey(rangeStart()).setLimit(1).build();
+        long revision =
+                source.read(KVGrpc.getRangeMethod(), revisionRequest).getHeader().getRevision();
+        RangeRequest.Builder batchRequest =
                 RangeRequest.newBuilder()
                         .setKey(rangeStart())
                         .setRangeEnd(rangeEnd())
@@ -207,7 +211,7 @@ public final class MakeMirrorCommand {
                         .setRevision(revision);
         RangeResponse response;
         do {
-            response = source.read(KVGrpc.getRangeMethod(), batch.build());
+            response = source.read(KVGrpc.getRangeMethod(), batchRequest.build());
             for (KeyValue kv : response.getKvsList()) {
                 destination.write(
                         KVGrpc.getPutMethod(),
@@ -215,8 +219,8 @@ public final class MakeMirrorCommand {
                                 .setKey(destinationKey(kv.getKey()))
                                 .setValue(kv.getValue())
                                 .build());
-                total.incrementAndGet();
-                batch.setKey(kv.getKey().concat(KeyRanges.ZERO));
+                mirroredCount.incrementAndGet();
+                batchRequest.setKey(kv.getKey().concat(KeyRanges.ZERO));
             }
         } while (response.getMore());
         return revision;
@@ -235,16 +239,16 @@ public final class MakeMirrorCommand {
         long revision = 0;
         for (Event event : response.getEventsList()) {
             long eventRevision = event.getKv().getModRevision();
-            boolean full = txn.getSuccessCount() == maxTxnOps;
-            if (revision != 0 && eventRevision > revision || full) commit(txn);
+            boolean isTxnFull = txn.getSuccessCount() == maxTxnOps;
+            if (revision != 0 && eventRevision > revision || isTxnFull) commit(txn);
             revision = eventRevision;
-            txn.addSuccess(operation(event));
-            total.incrementAndGet();
+            txn.addSuccess(toRequestOp(event));
+            mirroredCount.incrementAndGet();
         }
         commit(txn);
     }
 
-    private RequestOp operation(Event event) {
+    private RequestOp toRequestOp(Event event) {
         ByteString key = destinationKey(event.getKv().getKey());
         return switch (event.getType()) {
             case PUT ->

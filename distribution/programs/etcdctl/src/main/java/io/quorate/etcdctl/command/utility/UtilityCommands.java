@@ -73,12 +73,12 @@ public final class UtilityCommands {
                 "options",
                 "Show the global command-line flags",
                 invocation -> {
-                    List<Flag> visible = new ArrayList<>();
-                    for (Flag flag : GlobalFlags.ALL) visible.add(flag.withHidden(false));
+                    List<Flag> visibleFlags = new ArrayList<>();
+                    for (Flag flag : GlobalFlags.ALL) visibleFlags.add(flag.withHidden(false));
                     invocation
                             .terminal()
                             .print("The following options can be passed to any command:\n\n");
-                    invocation.terminal().print(Program.flagUsages(visible));
+                    invocation.terminal().print(Program.flagUsages(visibleFlags));
                 });
     }
 

@@ -34,7 +34,7 @@ final class TxnSyntaxTest {
     void valueTargetParsesBytesAndLeaseTargetParsesHex() {
         Compare value = CompareParser.parse("val(\"k\") != \"\\xff a\"");
         assertEquals(Compare.CompareTarget.VALUE, value.getTarget());
-        assertEquals("\u00ff a", KeyRanges.toByteString(value.getValue()));
+        assertEquals("\u00ff a", KeyRanges.toLatin1(value.getValue()));
         Compare lease = CompareParser.parse("lease(`k`) < \"1f\"");
         assertEquals(0x1f, lease.getLease());
         assertEquals(Compare.CompareResult.LESS, lease.getResult());

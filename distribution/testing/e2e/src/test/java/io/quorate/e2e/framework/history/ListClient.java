@@ -33,8 +33,8 @@ public final class ListClient {
     private final Client client;
     private final Random random;
     private final List<Operation<Txn, Output>> history = new ArrayList<>();
-    private int appended;
-    private int generation;
+    private int appendCount;
+    private int keySetNumber;
 
     public ListClient(int clientId, Client client, Random random) {
         this.clientId = clientId;
@@ -52,15 +52,15 @@ public final class ListClient {
         keys.add(key(first));
         keys.add(key((first + 1) % LISTS));
         long invokedNanos = System.nanoTime();
-        TxnResponse before;
+        TxnResponse readResponse;
         try {
-            before = client.kv().txn(read(keys));
+            readResponse = client.kv().txn(readRequest(keys));
         } catch (StatusRuntimeException readFailed) {
             return;
         }
-        List<List<String>> reads = reads(before);
+        List<List<String>> reads = parseLists(readResponse);
         if (reads.stream().anyMatch(list -> list.size() >= MAX_ELEMENTS)) {
-            generation++;
+            keySetNumber++;
         }
         List<ListAppendModel.Step> steps = new ArrayList<>();
         keys.forEach(key -> steps.add(new ListAppendModel.Read(key)));
@@ -68,14 +68,14 @@ public final class ListClient {
         boolean readOnly = !appendTwo && random.nextInt(3) == 0;
         TxnRequest.Builder write = TxnRequest.newBuilder();
         for (int i = 0; i < (readOnly ? 0 : appendTwo ? 2 : 1); i++) {
-            String element = clientId + "." + ++appended;
+            String element = clientId + "." + ++appendCount;
             steps.add(new ListAppendModel.Append(keys.get(i), element));
             List<String> extended = new ArrayList<>(reads.get(i));
             extended.add(element);
             write.addSuccess(put(keys.get(i), String.join(",", extended)));
         }
         for (int i = 0; i < keys.size(); i++) {
-            write.addCompare(unchanged(keys.get(i), before, i));
+            write.addCompare(compareUnchanged(keys.get(i), readResponse, i));
         }
         Output result = new Output(reads);
         if (!readOnly) {
@@ -92,10 +92,10 @@ public final class ListClient {
     }
 
     private String key(int list) {
-        return "l/" + generation + "/" + list;
+        return "l/" + keySetNumber + "/" + list;
     }
 
-    private static TxnRequest read(List<String> keys) {
+    private static TxnRequest readRequest(List<String> keys) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (String key : keys) {
             RangeRequest range =
@@ -105,7 +105,7 @@ public final class ListClient {
         return txn.build();
     }
 
-    private static List<List<String>> reads(TxnResponse txn) {
+    private static List<List<String>> parseLists(TxnResponse txn) {
         return txn.getResponsesList().stream()
                 .map(response -> response.getResponseRange().getKvsList())
                 .map(kvs ->
@@ -115,8 +115,8 @@ public final class ListClient {
                 .toList();
     }
 
-    private static Compare unchanged(String key, TxnResponse before, int i) {
-        List<KeyValue> kvs = before.getResponses(i).getResponseRange().getKvsList();
+    private static Compare compareUnchanged(String key, TxnResponse readResponse, int i) {
+        List<KeyValue> kvs = readResponse.getResponses(i).getResponseRange().getKvsList();
         return Compare.newBuilder()
                 .setKey(ByteString.copyFromUtf8(key))
                 .setTarget(Compare.CompareTarget.MOD)

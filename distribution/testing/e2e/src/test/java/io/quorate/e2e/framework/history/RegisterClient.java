@@ -110,7 +110,7 @@ public final class RegisterClient {
         ByteString name = ByteString.copyFromUtf8(key);
         return switch (input) {
             case RegisterModel.Read read ->
-                    Output.observed(client.kv().get(key).map(this::text).orElse(null));
+                    Output.observed(client.kv().get(key).map(this::valueOf).orElse(null));
             case RegisterModel.Write(String value) -> {
                 if (value == null) {
                     client.kv().delete(DeleteRangeRequest.newBuilder().setKey(name).build());
@@ -120,11 +120,16 @@ public final class RegisterClient {
                 yield Output.WRITTEN;
             }
             case RegisterModel.CompareAndSwap(String expected, String value) ->
-                    swapResult(client.kv().txn(swap(name, Optional.ofNullable(expected), value)));
+                    swapResult(
+                            client.kv()
+                                    .txn(
+                                            compareAndSwapRequest(
+                                                    name, Optional.ofNullable(expected), value)));
         };
     }
 
-    private static TxnRequest swap(ByteString key, Optional<String> expected, String value) {
+    private static TxnRequest compareAndSwapRequest(
+            ByteString key, Optional<String> expected, String value) {
         Compare.Builder compare =
                 Compare.newBuilder().setKey(key).setResult(Compare.CompareResult.EQUAL);
         if (expected.isPresent()) {
@@ -152,10 +157,10 @@ public final class RegisterClient {
             return Output.WRITTEN;
         }
         List<KeyValue> current = response.getResponses(0).getResponseRange().getKvsList();
-        return Output.observed(current.isEmpty() ? null : text(current.getFirst()));
+        return Output.observed(current.isEmpty() ? null : valueOf(current.getFirst()));
     }
 
-    private String text(KeyValue current) {
+    private String valueOf(KeyValue current) {
         return current.getValue().toStringUtf8();
     }
 }

@@ -26,7 +26,7 @@ import java.util.TreeMap;
  */
 public final class WatchClient implements Runnable {
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
-    private static final Request SPEC = new Request(key -> true, 1, true, true, true);
+    private static final Request WATCH_REQUEST = new Request(key -> true, 1, true, true, true);
 
     private final Watch watch;
     private final String lastKey;
@@ -108,11 +108,11 @@ public final class WatchClient implements Runnable {
     /** Returns the violations of the watch guarantees, given the true history. */
     public List<String> violations(Map<Long, List<Change>> changes) {
         WatchValidator validator = new WatchValidator();
-        long done = 0;
+        long lastRevision = 0;
         for (Map.Entry<Long, List<Change>> revision : changes.entrySet()) {
             validator.recordWrite(revision.getKey(), revision.getValue());
-            done = revision.getKey();
+            lastRevision = revision.getKey();
         }
-        return validator.check(List.of(new Session(SPEC, received)), done);
+        return validator.check(List.of(new Session(WATCH_REQUEST, received)), lastRevision);
     }
 }

@@ -58,14 +58,14 @@ final class AuditDispatcher implements AutoCloseable {
 
     /** Enqueues a record, or drops it if the queue is full. Never blocks. */
     void add(AuditRecord record) {
-        long chars = chars(record);
+        long chars = sizeInChars(record);
         if (queuedChars.addAndGet(chars) <= MAX_QUEUED_CHARS && queue.offer(record)) return;
         queuedChars.addAndGet(-chars);
         recordDropped(1);
     }
 
     /** Returns the total length of the fields whose size a client controls. */
-    private static long chars(AuditRecord record) {
+    private static long sizeInChars(AuditRecord record) {
         long chars = record.method().length() + record.error().length();
         for (AuditRecord.Target target : record.targets()) {
             chars += target.name().length() + target.rangeEnd().length();
@@ -87,7 +87,8 @@ final class AuditDispatcher implements AutoCloseable {
                 queue.drainTo(batch, MAX_BATCH_SIZE - 1);
                 // Requests aborted by the shutdown may be enqueued after the sentinel.
                 ended = batch.removeIf(record -> record == END);
-                queuedChars.addAndGet(-batch.stream().mapToLong(AuditDispatcher::chars).sum());
+                queuedChars.addAndGet(
+                        -batch.stream().mapToLong(AuditDispatcher::sizeInChars).sum());
                 if (!batch.isEmpty()) deliver(batch);
             }
             listener.close();

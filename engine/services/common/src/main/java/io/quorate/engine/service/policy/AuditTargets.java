@@ -20,8 +20,8 @@ public final class AuditTargets {
     private int omitted;
 
     /** Adds a key. */
-    public AuditTargets key(byte[] key) {
-        return keys(key, new byte[0]);
+    public AuditTargets addKey(byte[] key) {
+        return addKeyRange(key, new byte[0]);
     }
 
     /**
@@ -29,7 +29,7 @@ public final class AuditTargets {
      *
      * @param end the exclusive end of the range; empty for a single key
      */
-    public AuditTargets keys(byte[] key, byte[] end) {
+    public AuditTargets addKeyRange(byte[] key, byte[] end) {
         if (omitIfFull()) return this;
         targets.add(new Target("key", escape(key), escape(end)));
         return this;

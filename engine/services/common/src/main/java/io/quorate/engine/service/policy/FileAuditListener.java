@@ -29,13 +29,13 @@ public final class FileAuditListener implements AuditListener {
      *
      * @throws IOException if the file is not writable
      */
-    public FileAuditListener(Path path, RotatingFile.RotationConfig rules, InstantSource clock)
+    public FileAuditListener(Path path, RotatingFile.RotationConfig rotation, InstantSource clock)
             throws IOException {
         this.clock = clock;
         this.file =
                 new RotatingFile(
                         path,
-                        rules,
+                        rotation,
                         clock,
                         task ->
                                 Thread.ofPlatform()

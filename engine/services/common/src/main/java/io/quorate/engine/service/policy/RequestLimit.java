@@ -18,11 +18,7 @@ import java.util.Map;
  * @param maxConcurrent the maximum number of in-flight requests; 0 for unlimited
  */
 public record RequestLimit(
-        Scope parseScope,
-        String name,
-        long requestsPerSecond,
-        long bytesPerSecond,
-        int maxConcurrent) {
+        Scope scope, String name, long requestsPerSecond, long bytesPerSecond, int maxConcurrent) {
     /** The user name that gives each user a separate limit. */
     public static final String EACH_USER = "*";
 
@@ -95,7 +91,7 @@ public record RequestLimit(
 
     /** Returns the label used in messages and metrics, such as {@code user:alice}. */
     String label() {
-        String keyword = parseScope.name().toLowerCase(Locale.ROOT);
-        return parseScope == Scope.ALL ? keyword : keyword + ":" + name;
+        String keyword = scope.name().toLowerCase(Locale.ROOT);
+        return scope == Scope.ALL ? keyword : keyword + ":" + name;
     }
 }

@@ -33,7 +33,7 @@ public final class RequestLimiter {
     public static final Duration MAX_WAIT = Duration.ofMillis(500);
 
     private static final Comparator<RequestLimit> NARROWEST_FIRST =
-            Comparator.comparing(RequestLimit::parseScope)
+            Comparator.comparing(RequestLimit::scope)
                     .thenComparing(limit -> -limit.name().length());
 
     private final List<LimitState> limits;
@@ -89,7 +89,7 @@ public final class RequestLimiter {
         this.sleeper = sleeper;
         this.usersWithOwnLimit =
                 limits.stream()
-                        .filter(limit -> limit.parseScope() == Scope.USER)
+                        .filter(limit -> limit.scope() == Scope.USER)
                         .map(RequestLimit::name)
                         .collect(Collectors.toSet());
         this.limits =
@@ -118,9 +118,9 @@ public final class RequestLimiter {
                     return reject(bucket, permit);
                 }
                 permit.slotsHeld++;
-                long wait = bucket.reserve(request.bytes(), nanoClock.getAsLong(), deadline);
-                if (wait < 0) return reject(bucket, permit);
-                if (wait > 0) sleeper.sleep(wait);
+                long delayNanos = bucket.reserve(request.bytes(), nanoClock.getAsLong(), deadline);
+                if (delayNanos < 0) return reject(bucket, permit);
+                if (delayNanos > 0) sleeper.sleep(delayNanos);
             }
             return Optional.of(permit);
         } catch (InterruptedException e) {
@@ -181,7 +181,7 @@ public final class RequestLimiter {
         }
 
         boolean appliesTo(RequestInfo request) {
-            return switch (limit.parseScope()) {
+            return switch (limit.scope()) {
                 case USER ->
                         isPerUser()
                                 ? !request.user().isEmpty()
@@ -194,7 +194,7 @@ public final class RequestLimiter {
         }
 
         private boolean isPerUser() {
-            return limit.parseScope() == Scope.USER && limit.name().equals(RequestLimit.EACH_USER);
+            return limit.scope() == Scope.USER && limit.name().equals(RequestLimit.EACH_USER);
         }
 
         Bucket bucket(RequestInfo request) {
@@ -247,11 +247,11 @@ public final class RequestLimiter {
          * @return the delay in nanoseconds, or a negative value if it would exceed the deadline
          */
         synchronized long reserve(long byteCount, long now, long deadline) {
-            long wait = waitNanos(now);
-            if (wait > Math.max(0, deadline - now)) return -1;
+            long delayNanos = waitNanos(now);
+            if (delayNanos > Math.max(0, deadline - now)) return -1;
             if (requestRate != null) requestRate.consume(1, now);
             consumeBytes(byteCount, now);
-            return wait;
+            return delayNanos;
         }
 
         synchronized void consumeBytes(long byteCount, long now) {

@@ -32,7 +32,7 @@ class AuditTrailTest {
     @TempDir Path directory;
 
     private static AuditRecord auditRecord(int number) {
-        AuditTargets targets = new AuditTargets().key(("k\"\n" + number).getBytes());
+        AuditTargets targets = new AuditTargets().addKey(("k\"\n" + number).getBytes());
         return new AuditRecord(
                 NOW,
                 "alice",
@@ -93,10 +93,11 @@ class AuditTrailTest {
     @Test
     void fileHasOneLinePerRecordRotatesAndIsOwnerOnly() throws IOException {
         Path file = directory.resolve("new/audit.log");
-        var rules = new RotatingFile.RotationConfig(400, 0, 0, false, false);
-        try (FileAuditListener log = new FileAuditListener(file, rules, InstantSource.fixed(NOW))) {
-            log.record(List.of(auditRecord(1), auditRecord(2)), 0);
-            log.record(List.of(auditRecord(3)), 7);
+        var rotation = new RotatingFile.RotationConfig(400, 0, 0, false, false);
+        try (FileAuditListener auditLog =
+                new FileAuditListener(file, rotation, InstantSource.fixed(NOW))) {
+            auditLog.record(List.of(auditRecord(1), auditRecord(2)), 0);
+            auditLog.record(List.of(auditRecord(3)), 7);
         }
         List<String> lines = Files.readAllLines(file);
         assertEquals(
@@ -114,7 +115,7 @@ class AuditTrailTest {
     @Test
     void longKeysAndLargeTransactionsAreTruncated() {
         AuditTargets targets = new AuditTargets();
-        for (int i = 0; i < 40; i++) targets.keys(new byte[5000], new byte[] {(byte) 0xff});
+        for (int i = 0; i < 40; i++) targets.addKeyRange(new byte[5000], new byte[] {(byte) 0xff});
         assertEquals(32, targets.list().size());
         assertEquals(8, targets.omitted());
         assertEquals(
@@ -160,11 +161,11 @@ class AuditTrailTest {
     @Test
     void deviceFileIsNotRotated() throws IOException {
         Path device = Files.createSymbolicLink(directory.resolve("out"), Path.of("/dev/null"));
-        var rules = new RotatingFile.RotationConfig(10, 0, 0, false, false);
-        try (FileAuditListener log =
-                new FileAuditListener(device, rules, InstantSource.fixed(NOW))) {
-            log.record(List.of(auditRecord(1)), 0);
-            log.record(List.of(auditRecord(2)), 0);
+        var rotation = new RotatingFile.RotationConfig(10, 0, 0, false, false);
+        try (FileAuditListener auditLog =
+                new FileAuditListener(device, rotation, InstantSource.fixed(NOW))) {
+            auditLog.record(List.of(auditRecord(1)), 0);
+            auditLog.record(List.of(auditRecord(2)), 0);
         }
 
         assertTrue(Files.isSymbolicLink(device));

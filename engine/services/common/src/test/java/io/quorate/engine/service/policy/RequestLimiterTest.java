@@ -28,16 +28,16 @@ class RequestLimiterTest {
 
     private final MetricRegistry metrics = new MetricRegistry();
     private long now = -SECOND;
-    private long waited;
+    private long waitedNanos;
 
-    private RequestLimiter limits(String... texts) {
+    private RequestLimiter newLimiter(String... texts) {
         return new RequestLimiter(
                 Stream.of(texts).map(RequestLimit::parse).toList(),
                 metrics,
                 Duration.ofMillis(500),
                 () -> now,
                 nanos -> {
-                    waited += nanos;
+                    waitedNanos += nanos;
                     now += nanos;
                 });
     }
@@ -60,10 +60,10 @@ class RequestLimiterTest {
     }
 
     /** Sends requests sequentially and returns how many were admitted. */
-    private static int countAdmitted(RequestLimiter limits, int count, RequestInfo request) {
+    private static int countAdmitted(RequestLimiter limiter, int count, RequestInfo request) {
         int admitted = 0;
         for (int i = 0; i < count; i++) {
-            Optional<Permit> permit = limits.acquire(request);
+            Optional<Permit> permit = limiter.acquire(request);
             permit.ifPresent(Permit::close);
             if (permit.isPresent()) admitted++;
         }
@@ -72,11 +72,11 @@ class RequestLimiterTest {
 
     @Test
     void requestsAreDelayedToConfiguredRate() {
-        RequestLimiter limits = limits("user:alice calls=100");
-        assertEquals(1000, countAdmitted(limits, 1000, request("alice", "a", 1)));
+        RequestLimiter limiter = newLimiter("user:alice calls=100");
+        assertEquals(1000, countAdmitted(limiter, 1000, request("alice", "a", 1)));
         // The first 100 ms worth of requests is admitted as a burst, and the rest at the configured
         // rate.
-        assertEquals(10, waited / (double) SECOND, 0.2);
+        assertEquals(10, waitedNanos / (double) SECOND, 0.2);
     }
 
     @Test
@@ -90,15 +90,15 @@ class RequestLimiterTest {
                         metrics,
                         Duration.ofMillis(500),
                         () -> now,
-                        nanos -> waited += nanos);
+                        nanos -> waitedNanos += nanos);
         for (int i = 0; i < 10_000; i++) {
             admitted += countAdmitted(limiter, 1, request("noisy", "a", 1));
             now += SECOND / 1000;
         }
         assertEquals(1000, admitted, 70);
-        waited = 0;
+        waitedNanos = 0;
         assertEquals(500, countAdmitted(limiter, 500, request("quiet", "a", 1)));
-        assertEquals(0, waited);
+        assertEquals(0, waitedNanos);
         StringBuilder exposition = new StringBuilder();
         metrics.writeText(exposition);
         String sample =
@@ -108,68 +108,68 @@ class RequestLimiterTest {
 
     @Test
     void largeResponseDelaysLaterRequests() {
-        RequestLimiter limits = limits("prefix:/big/ bytes=1000");
-        Permit permit = limits.acquire(request("", "/big/1", 100)).orElseThrow();
+        RequestLimiter limiter = newLimiter("prefix:/big/ bytes=1000");
+        Permit permit = limiter.acquire(request("", "/big/1", 100)).orElseThrow();
         permit.recordResponse(1300);
         permit.close();
         assertTrue(
-                limits.acquire(request("", "/big/2", 1)).isEmpty(),
+                limiter.acquire(request("", "/big/2", 1)).isEmpty(),
                 "a delay of 1.3 s exceeds the maximum wait");
-        assertTrue(limits.acquire(request("", "/small", 1)).isPresent());
+        assertTrue(limiter.acquire(request("", "/small", 1)).isPresent());
         now += SECOND;
-        assertTrue(limits.acquire(request("", "/big/2", 1)).isPresent());
-        assertEquals(0.3, waited / (double) SECOND, 0.001);
+        assertTrue(limiter.acquire(request("", "/big/2", 1)).isPresent());
+        assertEquals(0.3, waitedNanos / (double) SECOND, 0.001);
     }
 
     @Test
     void concurrencySlotIsHeldUntilPermitIsClosed() {
-        RequestLimiter limits =
+        RequestLimiter limiter =
                 new RequestLimiter(
                         List.of(RequestLimit.parse("role:batch open=2")),
                         metrics,
                         Duration.ZERO,
                         () -> now,
                         nanos -> {});
-        Permit first = limits.acquire(request("job1", "a", 1)).orElseThrow();
-        limits.acquire(request("job2", "a", 1)).orElseThrow();
-        assertTrue(limits.acquire(request("job3", "a", 1)).isEmpty());
-        assertTrue(limits.acquire(request("alice", "a", 1)).isPresent());
+        Permit first = limiter.acquire(request("job1", "a", 1)).orElseThrow();
+        limiter.acquire(request("job2", "a", 1)).orElseThrow();
+        assertTrue(limiter.acquire(request("job3", "a", 1)).isEmpty());
+        assertTrue(limiter.acquire(request("alice", "a", 1)).isPresent());
         first.close();
         first.close();
-        assertTrue(limits.acquire(request("job3", "a", 1)).isPresent());
+        assertTrue(limiter.acquire(request("job3", "a", 1)).isPresent());
         assertTrue(
-                limits.acquire(request("job3", "a", 1)).isEmpty(),
+                limiter.acquire(request("job3", "a", 1)).isEmpty(),
                 "closing a permit twice must release only one slot");
     }
 
     @Test
     void wildcardLimitIsPerUserAndSkipsNamedUsers() {
-        RequestLimiter limits = limits("user:* calls=10", "user:root calls=1000");
-        countAdmitted(limits, 11, request("a", "a", 1));
-        assertTrue(waited > 0);
-        waited = 0;
-        assertEquals(1, countAdmitted(limits, 1, request("b", "a", 1)));
-        assertEquals(90, countAdmitted(limits, 90, request("root", "a", 1)));
-        assertEquals(50, countAdmitted(limits, 50, request("", "a", 1)));
-        assertEquals(0, waited);
+        RequestLimiter limiter = newLimiter("user:* calls=10", "user:root calls=1000");
+        countAdmitted(limiter, 11, request("a", "a", 1));
+        assertTrue(waitedNanos > 0);
+        waitedNanos = 0;
+        assertEquals(1, countAdmitted(limiter, 1, request("b", "a", 1)));
+        assertEquals(90, countAdmitted(limiter, 90, request("root", "a", 1)));
+        assertEquals(50, countAdmitted(limiter, 50, request("", "a", 1)));
+        assertEquals(0, waitedNanos);
     }
 
     /** A request that a narrow limit rejects must not be charged to wider limits. */
     @Test
     void rejectedRequestDoesNotConsumeWiderLimit() {
-        RequestLimiter limits = limits("all calls=1000", "user:a bytes=10");
-        Permit permit = limits.acquire(request("a", "a", 100)).orElseThrow();
+        RequestLimiter limiter = newLimiter("all calls=1000", "user:a bytes=10");
+        Permit permit = limiter.acquire(request("a", "a", 100)).orElseThrow();
         permit.close();
-        assertFalse(limits.acquire(request("a", "a", 1)).isPresent());
-        assertEquals(100, countAdmitted(limits, 100, request("b", "a", 1)));
-        assertEquals(0, waited, "the burst must cover 100 requests after the first");
+        assertFalse(limiter.acquire(request("a", "a", 1)).isPresent());
+        assertEquals(100, countAdmitted(limiter, 100, request("b", "a", 1)));
+        assertEquals(0, waitedNanos, "the burst must cover 100 requests after the first");
     }
 
     @Test
     void delayedRequestDoesNotHoldSharedSlot() {
         List<Integer> admittedMeanwhile = new ArrayList<>();
-        AtomicReference<RequestLimiter> limits = new AtomicReference<>();
-        limits.set(
+        AtomicReference<RequestLimiter> limiter = new AtomicReference<>();
+        limiter.set(
                 new RequestLimiter(
                         List.of(
                                 RequestLimit.parse("all open=1"),
@@ -179,9 +179,10 @@ class RequestLimiterTest {
                         () -> now,
                         nanos ->
                                 admittedMeanwhile.add(
-                                        countAdmitted(limits.get(), 1, request("quiet", "a", 1)))));
+                                        countAdmitted(
+                                                limiter.get(), 1, request("quiet", "a", 1)))));
 
-        assertEquals(2, countAdmitted(limits.get(), 2, request("noisy", "a", 1)));
+        assertEquals(2, countAdmitted(limiter.get(), 2, request("noisy", "a", 1)));
 
         assertEquals(List.of(1), admittedMeanwhile);
     }

@@ -37,8 +37,9 @@ public final class ConsoleExtension implements HttpExtension {
             }
 
             @Override
-            public HttpRequestListener open(HttpRequest request, HttpResponseWriter reply) {
-                return router().open(request, reply);
+            public HttpRequestListener open(
+                    HttpRequest request, HttpResponseWriter responseWriter) {
+                return router().open(request, responseWriter);
             }
 
             private synchronized ConsoleRouter router() {

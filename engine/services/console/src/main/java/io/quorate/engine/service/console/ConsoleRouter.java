@@ -52,7 +52,7 @@ final class ConsoleRouter {
 
     private final StaticAssets assets = new StaticAssets();
     private final SameOriginGuard originGuard;
-    private final HttpHandler v3;
+    private final HttpHandler v3Gateway;
     private final Map<String, QueryHandler> handlers;
     private final QueryDispatcher dispatcher;
 
@@ -60,12 +60,12 @@ final class ConsoleRouter {
         ServerInfo serverInfo = host.serverInfo().get();
         InstantSource clock = InstantSource.system();
         this.originGuard = new SameOriginGuard(serverInfo.hostNames());
-        this.v3 = host.v3Gateway().get();
-        this.handlers = handlers(host, serverInfo, clock);
+        this.v3Gateway = host.v3Gateway().get();
+        this.handlers = createHandlers(host, serverInfo, clock);
         this.dispatcher = new QueryDispatcher(host, clock);
     }
 
-    private static Map<String, QueryHandler> handlers(
+    private static Map<String, QueryHandler> createHandlers(
             ExtensionHost host, ServerInfo serverInfo, InstantSource clock) {
         StateMachine state = host.node().state();
         var cluster = new ClusterStatusCollector(host.node(), serverInfo, clock);
@@ -86,25 +86,25 @@ final class ConsoleRouter {
                 Map.entry("support", new SupportBundleQuery(serverInfo, cluster, metrics, clock)));
     }
 
-    HttpRequestListener open(HttpRequest request, HttpResponseWriter reply) {
-        reply.addHeaders(SameOriginGuard.SECURITY_HEADERS);
+    HttpRequestListener open(HttpRequest request, HttpResponseWriter responseWriter) {
+        responseWriter.addHeaders(SameOriginGuard.SECURITY_HEADERS);
         String path = request.path().substring(ConsoleExtension.PATH.length());
         try {
             originGuard.requireKnownHost(request);
-            if (request.method().equals("GET")) return assets.open(path, request, reply);
+            if (request.method().equals("GET")) return assets.open(path, request, responseWriter);
             originGuard.requireSameOrigin(request);
-            reply.addHeaders(NO_STORE);
+            responseWriter.addHeaders(NO_STORE);
             if (ALLOWED_V3_PATHS.contains(path)) {
-                return v3.open(toGatewayRequest(request, path), reply);
+                return v3Gateway.open(toGatewayRequest(request, path), responseWriter);
             }
             QueryHandler handler =
                     path.startsWith(QUERY_PATH)
                             ? handlers.get(path.substring(QUERY_PATH.length()))
                             : null;
             if (handler == null) throw ConsoleException.notFound();
-            return new QueryCall(dispatcher, handler, request, reply);
+            return new QueryCall(dispatcher, handler, request, responseWriter);
         } catch (ConsoleException rejection) {
-            return HttpRequestListener.discardingBody(() -> rejection.sendTo(reply));
+            return HttpRequestListener.discardingBody(() -> rejection.sendTo(responseWriter));
         }
     }
 

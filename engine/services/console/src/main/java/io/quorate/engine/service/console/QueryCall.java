@@ -24,21 +24,24 @@ final class QueryCall implements HttpRequestListener {
     private final QueryDispatcher dispatcher;
     private final QueryHandler handler;
     private final HttpRequest request;
-    private final HttpResponseWriter reply;
+    private final HttpResponseWriter responseWriter;
     private final ByteArrayOutputStream body = new ByteArrayOutputStream();
 
-    /** A flag rather than an interrupt, which would close the store's file channels. */
+    /**
+     * Cancellation sets this flag instead of interrupting the query thread, because an interrupt
+     * would close the store's file channels.
+     */
     private volatile boolean cancelled;
 
     QueryCall(
             QueryDispatcher dispatcher,
             QueryHandler handler,
             HttpRequest request,
-            HttpResponseWriter reply) {
+            HttpResponseWriter responseWriter) {
         this.dispatcher = dispatcher;
         this.handler = handler;
         this.request = request;
-        this.reply = reply;
+        this.responseWriter = responseWriter;
     }
 
     @Override
@@ -58,12 +61,13 @@ final class QueryCall implements HttpRequestListener {
                         400, "request is too large; use etcdctl for keys of this size");
             }
             QueryArguments arguments = QueryArguments.parse(body.toString(StandardCharsets.UTF_8));
-            reply.send(OK, dispatcher.dispatch(handler, request, arguments, () -> cancelled));
+            responseWriter.send(
+                    OK, dispatcher.dispatch(handler, request, arguments, () -> cancelled));
         } catch (ConsoleException rejection) {
-            rejection.sendTo(reply);
+            rejection.sendTo(responseWriter);
         } catch (RuntimeException e) {
             LOG.log(System.Logger.Level.WARNING, "console query failed", e);
-            new ConsoleException(500, "internal error; see the server log").sendTo(reply);
+            new ConsoleException(500, "internal error; see the server log").sendTo(responseWriter);
         }
     }
 

@@ -95,15 +95,17 @@ final class QueryDispatcher {
     private Caller authenticate(HttpRequest request) {
         String token = request.header("authorization");
         if (!auth().enabled() || token.isEmpty()) return Caller.ANONYMOUS;
-        return host.node().authentication().caller(token).join();
+        return host.node().authentication().resolveCaller(token).join();
     }
 
     private byte[] executeWithLimits(QueryHandler handler, QueryContext context) {
-        Optional<RequestLimiter> limits = host.policies().limits();
-        if (limits.isEmpty()) return JsonEncoder.encode(handler.execute(context));
-        var request = new LimitedQuery(context.viewer(), context.arguments());
+        Optional<RequestLimiter> limiter = host.policies().limits();
+        if (limiter.isEmpty()) return JsonEncoder.encode(handler.execute(context));
+        var request = new LimitedQuery(context.user(), context.arguments());
         try (var permit =
-                limits.get().acquire(request).orElseThrow(EtcdError.TOO_MANY_REQUESTS::exception)) {
+                limiter.get()
+                        .acquire(request)
+                        .orElseThrow(EtcdError.TOO_MANY_REQUESTS::exception)) {
             byte[] response = JsonEncoder.encode(handler.execute(context));
             permit.recordResponse(response.length);
             return response;
@@ -122,7 +124,7 @@ final class QueryDispatcher {
             return;
         }
         AuditTargets targets = new AuditTargets();
-        if (arguments.key().length > 0) targets.key(arguments.key());
+        if (arguments.key().length > 0) targets.addKey(arguments.key());
         ClientInfo client =
                 ClientInfo.of(
                         request.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
@@ -142,16 +144,16 @@ final class QueryDispatcher {
         trail.get().add(record);
     }
 
-    private record LimitedQuery(ConsoleUser viewer, QueryArguments arguments)
+    private record LimitedQuery(ConsoleUser consoleUser, QueryArguments arguments)
             implements RequestLimiter.RequestInfo {
         @Override
         public String user() {
-            return viewer.caller().user();
+            return consoleUser.caller().user();
         }
 
         @Override
         public boolean hasRole(String role) {
-            return viewer.auth().hasRole(user(), role);
+            return consoleUser.auth().hasRole(user(), role);
         }
 
         @Override

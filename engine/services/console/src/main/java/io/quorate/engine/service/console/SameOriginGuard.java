@@ -76,8 +76,8 @@ final class SameOriginGuard {
     }
 
     /**
-     * Browsers send {@code Sec-Fetch-Site} only to secure origins, but {@code Origin} with every
-     * POST.
+     * Falls back to {@code Origin}, which browsers send with every POST, because they send {@code
+     * Sec-Fetch-Site} only to secure origins.
      */
     private static boolean isSameOrigin(HttpRequest request) {
         String site = request.header("sec-fetch-site");

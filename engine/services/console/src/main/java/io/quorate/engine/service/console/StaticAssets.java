@@ -49,17 +49,17 @@ final class StaticAssets {
      * @param path the part of the request path after {@code /console}
      * @throws ConsoleException if the file does not exist
      */
-    HttpRequestListener open(String path, HttpRequest request, HttpResponseWriter reply) {
+    HttpRequestListener open(String path, HttpRequest request, HttpResponseWriter responseWriter) {
         if (path.isEmpty()) {
             return HttpRequestListener.discardingBody(
-                    () -> reply.send(TRAILING_SLASH_REDIRECT, new byte[0]));
+                    () -> responseWriter.send(TRAILING_SLASH_REDIRECT, new byte[0]));
         }
         Asset asset =
                 cache.computeIfAbsent(path.equals("/") ? "/index.html" : path, StaticAssets::load);
         boolean gzip = request.header("accept-encoding").contains("gzip");
-        if (gzip) reply.addHeaders(GZIP);
+        if (gzip) responseWriter.addHeaders(GZIP);
         return HttpRequestListener.discardingBody(
-                () -> reply.send(asset.head, gzip ? asset.compressed : asset.plain));
+                () -> responseWriter.send(asset.head, gzip ? asset.compressed : asset.plain));
     }
 
     private static Asset load(String path) {

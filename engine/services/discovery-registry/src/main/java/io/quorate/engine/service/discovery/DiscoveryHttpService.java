@@ -75,19 +75,22 @@ public final class DiscoveryHttpService implements HttpService {
             response.next();
             return;
         }
-        Response found = result.get();
-        response.status(Status.create(found.status()));
-        response.header(found.json() ? PlainResponses.APPLICATION_JSON : PlainResponses.TEXT_PLAIN);
-        if (found.index() > 0) {
-            response.header(HeaderValues.create("X-Etcd-Index", found.index()));
+        Response serviceResponse = result.get();
+        response.status(Status.create(serviceResponse.status()));
+        response.header(
+                serviceResponse.json()
+                        ? PlainResponses.APPLICATION_JSON
+                        : PlainResponses.TEXT_PLAIN);
+        if (serviceResponse.index() > 0) {
+            response.header(HeaderValues.create("X-Etcd-Index", serviceResponse.index()));
         }
-        PlainResponses.send(request, response, found.body());
+        PlainResponses.send(request, response, serviceResponse.body());
     }
 
     /**
-     * Detects a GET or HEAD that a web page triggered. {@code /new} creates a token for any method,
-     * but origins are not checked for these two, which any page can make a browser send. Only a URL
-     * that the user entered is allowed.
+     * Returns whether a web page triggered this GET or HEAD request. {@code /new} creates a token
+     * for any method, but the origin check skips GET and HEAD, which any page can make a browser
+     * send. From a browser, they are therefore allowed only if the user entered the URL.
      */
     private static boolean isTriggeredByWebPage(ServerRequest request) {
         Method method = request.prologue().method();

@@ -29,8 +29,8 @@ final class DiscoveryService {
     private static final int MAX_VALUE_LENGTH = 4_096;
 
     /**
-     * Members beyond the cluster size may register and are then rejected, but far more indicate an
-     * error.
+     * The maximum number of registrations per token. It exceeds the cluster size, because surplus
+     * members register before they find that the cluster is full.
      */
     private static final int MAX_MEMBERS = 2 * MAX_CLUSTER_SIZE;
 
@@ -84,7 +84,7 @@ final class DiscoveryService {
 
     /** Handles a request. Returns empty if the path does not belong to this service. */
     Optional<Response> handle(Request request) {
-        if (request.path.equals("/new")) return Optional.of(create(request));
+        if (request.path.equals("/new")) return Optional.of(createToken(request));
         if (request.path.equals("/health")) return Optional.of(health());
         Matcher matcher = TOKEN_PATH.matcher(request.path);
         if (!matcher.matches()) return Optional.empty();
@@ -100,7 +100,7 @@ final class DiscoveryService {
     }
 
     /** Creates a token for a cluster of the requested size. */
-    private Response create(Request request) {
+    private Response createToken(Request request) {
         String requestedSize = request.parameter("size");
         int size = DEFAULT_CLUSTER_SIZE;
         if (!requestedSize.isEmpty()) {
@@ -136,13 +136,13 @@ final class DiscoveryService {
         if (request.parameter("wait").equals("true")) {
             return awaitChange(request, token, name, state);
         }
-        if (name.isEmpty()) return directory(token, state);
-        return entry(name, state)
-                .map(found -> node(200, "get", token, found, state.revision()))
+        if (name.isEmpty()) return directoryResponse(token, state);
+        return findEntry(name, state)
+                .map(found -> nodeResponse(200, "get", token, found, state.revision()))
                 .orElseGet(() -> notFound(token + "/" + name, state));
     }
 
-    private static Optional<Entry> entry(String name, TokenState state) {
+    private static Optional<Entry> findEntry(String name, TokenState state) {
         if (name.equals("_config/size")) return state.size();
         return state.members().stream().filter(member -> member.id().equals(name)).findFirst();
     }
@@ -161,7 +161,7 @@ final class DiscoveryService {
             change = firstChange(name, store.read(token), waitIndex);
         }
         // Clients retry after an empty response.
-        return change.map(found -> node(200, "create", token, found, state.revision()))
+        return change.map(found -> nodeResponse(200, "create", token, found, state.revision()))
                 .orElseGet(() -> new Response(200, true, "", state.revision()));
     }
 
@@ -185,38 +185,39 @@ final class DiscoveryService {
         if (!store.put(token, name, value, create)) {
             return error(412, 105, "Key already exists", token + "/" + name, state);
         }
-        TokenState written = store.read(token);
-        return entry(name, written)
-                .map(found -> node(201, "create", token, found, written.revision()))
-                .orElseGet(() -> notFound(token + "/" + name, written));
+        TokenState stateAfterPut = store.read(token);
+        return findEntry(name, stateAfterPut)
+                .map(found -> nodeResponse(201, "create", token, found, stateAfterPut.revision()))
+                .orElseGet(() -> notFound(token + "/" + name, stateAfterPut));
     }
 
     private Response delete(String token, String name) {
         if (name.isEmpty() || name.startsWith("_")) return methodNotAllowed();
         TokenState state = store.read(token);
-        Optional<Entry> found = entry(name, state);
+        Optional<Entry> found = findEntry(name, state);
         if (found.isEmpty()) return notFound(token + "/" + name, state);
         store.delete(token, name);
-        return node(200, "delete", token, found.get(), state.revision());
+        return nodeResponse(200, "delete", token, found.get(), state.revision());
     }
 
     // ---- JSON of the v2 keys API
 
-    private static Response node(int status, String action, String token, Entry entry, long index) {
+    private static Response nodeResponse(
+            int status, String action, String token, Entry entry, long index) {
         JsonWriter json = JsonWriter.plain().beginObject().name("action").value(action);
-        write(json.name("node"), token, entry);
+        writeNode(json.name("node"), token, entry);
         return new Response(
                 status, true, json.endObject() + "\n", Math.max(index, entry.modRevision()));
     }
 
-    private static Response directory(String token, TokenState state) {
+    private static Response directoryResponse(String token, TokenState state) {
         Entry size = state.size().orElseThrow();
         JsonWriter json = JsonWriter.plain().beginObject().name("action").value("get");
         json.name("node").beginObject().name("key").value(key(token)).name("dir").value(true);
         List<Entry> members = state.members();
         if (!members.isEmpty()) {
             json.name("nodes").beginArray();
-            for (Entry member : members) write(json, token, member);
+            for (Entry member : members) writeNode(json, token, member);
             json.endArray();
         }
         json.name("modifiedIndex").value(size.modRevision());
@@ -224,7 +225,7 @@ final class DiscoveryService {
         return new Response(200, true, json.endObject() + "\n", state.revision());
     }
 
-    private static void write(JsonWriter json, String token, Entry entry) {
+    private static void writeNode(JsonWriter json, String token, Entry entry) {
         json.beginObject().name("key").value(key(token + "/" + entry.id()));
         json.name("value").value(entry.value());
         json.name("modifiedIndex").value(entry.modRevision());

@@ -66,16 +66,17 @@ class DiscoveryServiceTest {
     @Tag("DS-11")
     void membersRegisterOnceAndAreListedInOrder() {
         String token = createToken();
-        Response first = send("PUT", token + "/b", "prevExist=false", "value=b=http://b:1");
-        assertEquals(201, first.status());
-        assertEquals(2, first.index());
+        Response firstRegistration =
+                send("PUT", token + "/b", "prevExist=false", "value=b=http://b:1");
+        assertEquals(201, firstRegistration.status());
+        assertEquals(2, firstRegistration.index());
         send("PUT", token + "/a", "prevExist=false", "value=a=http://a:1");
         Response duplicate = send("PUT", token + "/a", "prevExist=false", "value=x=http://x:1");
         assertEquals(412, duplicate.status());
         assertTrue(duplicate.body().startsWith("{\"errorCode\":105,"), duplicate.body());
-        String all = send("GET", token).body();
-        assertTrue(all.matches("(?s).*/b\".*/a\".*"), all);
-        assertFalse(all.contains("_config"), all);
+        String listing = send("GET", token).body();
+        assertTrue(listing.matches("(?s).*/b\".*/a\".*"), listing);
+        assertFalse(listing.contains("_config"), listing);
         assertEquals(200, send("DELETE", token + "/b").status());
         assertEquals(404, send("GET", token + "/b").status());
     }
@@ -97,20 +98,20 @@ class DiscoveryServiceTest {
         assertEquals(200, timedOut.status());
     }
 
-    private long awaitedIndex(String path, String index) {
-        String body = send("GET", path, "wait=true", "recursive=true", index).body();
+    private long awaitedIndex(String path, String waitIndexParameter) {
+        String body = send("GET", path, "wait=true", "recursive=true", waitIndexParameter).body();
         return Long.parseLong(body.replaceAll("(?s).*\"modifiedIndex\":(\\d+).*", "$1"));
     }
 
     @Test
     @Tag("DS-11")
     void unknownTokenReturnsNotFound() {
-        String unknown = "/" + "0".repeat(32);
-        Response response = send("GET", unknown + "/_config/size");
+        String unknownToken = "/" + "0".repeat(32);
+        Response response = send("GET", unknownToken + "/_config/size");
         assertEquals(404, response.status());
         assertTrue(response.body().startsWith("{\"errorCode\":100,"), response.body());
-        assertEquals(404, send("PUT", unknown + "/a", "value=a=http://a:1").status());
-        assertEquals(405, send("PUT", unknown + "/_config/size", "value=3").status());
+        assertEquals(404, send("PUT", unknownToken + "/a", "value=a=http://a:1").status());
+        assertEquals(405, send("PUT", unknownToken + "/_config/size", "value=3").status());
         assertEquals(400, send("PUT", createToken() + "/a", "value=nothing").status());
     }
 
@@ -165,10 +166,10 @@ class DiscoveryServiceTest {
 
         @Override
         public boolean put(String token, String id, String value, boolean create) {
-            List<Entry> all = members.get(token);
-            if (create && all.stream().anyMatch(entry -> entry.id().equals(id))) return false;
+            List<Entry> entries = members.get(token);
+            if (create && entries.stream().anyMatch(entry -> entry.id().equals(id))) return false;
             revision++;
-            all.add(new Entry(id, value, revision, revision));
+            entries.add(new Entry(id, value, revision, revision));
             return true;
         }
 

@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 
 /**
  * Serves {@code /debug/vars} for any HTTP method: the command line, memory statistics, the file
- * descriptor limit and the Raft status as JSON. Memory statistics use those of Go's field names
- * that apply to a JVM.
+ * descriptor limit and the Raft status as JSON. The memory statistics use the field names of Go's
+ * {@code MemStats}, limited to the fields that apply to a JVM.
  */
 final class DebugVarsEndpoint implements HttpService {
     private static final Header CONTENT_TYPE =
@@ -47,29 +47,29 @@ final class DebugVarsEndpoint implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/debug/vars", this::vars);
+        rules.any("/debug/vars", this::handleVars);
     }
 
-    private void vars(ServerRequest request, ServerResponse response) {
+    private void handleVars(ServerRequest request, ServerResponse response) {
         List<String> vars = new ArrayList<>();
         vars.add("\"cmdline\": [" + commandLine + "]");
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os) {
             vars.add("\"file_descriptor_limit\": " + os.getMaxFileDescriptorCount());
         }
-        vars.add("\"memstats\": " + memory());
+        vars.add("\"memstats\": " + memoryStatsJson());
         vars.add("\"raft.status\": " + node.raftStatusJson().join());
         response.header(CONTENT_TYPE);
         PlainResponses.send(request, response, "{\n" + String.join(",\n", vars) + "\n}\n");
     }
 
-    private static String memory() {
+    private static String memoryStatsJson() {
         MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
         MemoryUsage nonHeap = ManagementFactory.getMemoryMXBean().getNonHeapMemoryUsage();
         long collections = 0;
-        long millis = 0;
+        long pauseMillis = 0;
         for (GarbageCollectorMXBean gc : ManagementFactory.getGarbageCollectorMXBeans()) {
             collections += Math.max(0, gc.getCollectionCount());
-            millis += Math.max(0, gc.getCollectionTime());
+            pauseMillis += Math.max(0, gc.getCollectionTime());
         }
         return ("{\"Alloc\":%d,\"Sys\":%d,\"HeapAlloc\":%d,\"HeapSys\":%d,\"HeapInuse\":%d,"
                         + "\"PauseTotalNs\":%d,\"NumGC\":%d,\"EnableGC\":true}")
@@ -79,7 +79,7 @@ final class DebugVarsEndpoint implements HttpService {
                         heap.getUsed(),
                         heap.getCommitted(),
                         heap.getUsed(),
-                        millis * NANOS_PER_MILLI,
+                        pauseMillis * NANOS_PER_MILLI,
                         collections);
     }
 }

@@ -27,8 +27,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 
 /**
- * Serves {@code /health}, {@code /livez}, {@code /readyz} and the individual checks below the
- * latter two.
+ * Serves {@code /health}, {@code /livez} and {@code /readyz}, and each individual check as a
+ * subpath of {@code /livez} or {@code /readyz}.
  *
  * <p>The main check is a range read, which takes the same path as a client's read.
  */
@@ -70,31 +70,34 @@ final class HealthEndpoints implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/health", PlainResponses.getOnly(this::health));
-        addChecks(rules, "livez", checks(Map.entry("serializable_read", this::serializableRead)));
+        rules.any("/health", PlainResponses.getOnly(this::handleHealth));
+        addChecks(
+                rules,
+                "livez",
+                orderedChecks(Map.entry("serializable_read", this::checkSerializableRead)));
         addChecks(
                 rules,
                 "readyz",
-                checks(
-                        Map.entry("data_corruption", this::notCorrupt),
-                        Map.entry("serializable_read", this::serializableRead),
-                        Map.entry("linearizable_read", this::linearizableRead),
-                        Map.entry("non_learner", this::notLearner)));
+                orderedChecks(
+                        Map.entry("data_corruption", this::checkNotCorrupt),
+                        Map.entry("serializable_read", this::checkSerializableRead),
+                        Map.entry("linearizable_read", this::checkLinearizableRead),
+                        Map.entry("non_learner", this::checkNotLearner)));
     }
 
     /** Handles {@code /health}. */
-    private void health(ServerRequest request, ServerResponse response) {
+    private void handleHealth(ServerRequest request, ServerResponse response) {
         String reason =
                 unhealthyReason(
-                        excluded(request),
+                        excludedNames(request),
                         "true".equals(request.query().first("serializable").orElse("")));
         if (reason.isEmpty()) {
             successes.increment();
             response.header(PlainResponses.TEXT_PLAIN);
-            PlainResponses.send(request, response, json("true", ""));
+            PlainResponses.send(request, response, healthJson("true", ""));
         } else {
             failures.increment();
-            String body = json("false", reason);
+            String body = healthJson("false", reason);
             LOG.log(
                     Level.WARNING,
                     "/health error",
@@ -116,39 +119,44 @@ final class HealthEndpoints implements HttpService {
         if (!serializable && node.leader() == 0) {
             return "RAFT NO LEADER";
         }
-        String failure = failure(serializable ? this::serializableRead : this::linearizableRead);
+        String failure =
+                runCheck(serializable ? this::checkSerializableRead : this::checkLinearizableRead);
         return failure.isEmpty() ? "" : "RANGE ERROR:" + failure;
     }
 
-    private static String json(String health, String reason) {
+    private static String healthJson(String health, String reason) {
         return "{\"health\":\"%s\",\"reason\":\"%s\"}"
                 .formatted(health, reason.replace("\\", "\\\\").replace("\"", "\\\""));
     }
 
-    private void addChecks(HttpRules rules, String kind, Map<String, Check> checks) {
+    private void addChecks(HttpRules rules, String checkType, Map<String, Check> checks) {
         rules.any(
-                "/" + kind,
+                "/" + checkType,
                 PlainResponses.getOnly((request, response) ->
-                        run(request, response, kind, without(excluded(request), checks))));
+                        runChecks(
+                                request,
+                                response,
+                                checkType,
+                                withoutExcluded(excludedNames(request), checks))));
         checks.forEach((name, check) ->
                 rules.any(
-                        "/" + kind + "/" + name,
+                        "/" + checkType + "/" + name,
                         PlainResponses.getOnly((request, response) ->
-                                run(request, response, kind, Map.of(name, check)))));
+                                runChecks(request, response, checkType, Map.of(name, check)))));
     }
 
     /** Runs checks. The response lists each result on failure, or if {@code verbose} is set. */
-    private void run(
+    private void runChecks(
             ServerRequest request,
             ServerResponse response,
-            String kind,
+            String checkType,
             Map<String, Check> checks) {
         StringBuilder details = new StringBuilder();
         boolean healthy = true;
         for (Map.Entry<String, Check> check : checks.entrySet()) {
-            String failure = failure(check.getValue());
+            String failure = runCheck(check.getValue());
             healthy &= failure.isEmpty();
-            record(kind, check.getKey(), failure.isEmpty());
+            recordResult(checkType, check.getKey(), failure.isEmpty());
             details.append(
                     failure.isEmpty()
                             ? "[+]" + check.getKey() + " ok\n"
@@ -174,14 +182,15 @@ final class HealthEndpoints implements HttpService {
     }
 
     /** Returns the values of the {@code exclude} query parameter. */
-    private static Set<String> excluded(ServerRequest request) {
+    private static Set<String> excludedNames(ServerRequest request) {
         List<String> names = request.query().all("exclude", List::of);
         Set<String> excluded = new TreeSet<>(names);
         excluded.remove("");
         return excluded;
     }
 
-    private static Map<String, Check> without(Set<String> excluded, Map<String, Check> checks) {
+    private static Map<String, Check> withoutExcluded(
+            Set<String> excluded, Map<String, Check> checks) {
         Map<String, Check> remaining = new LinkedHashMap<>(checks);
         remaining.keySet().removeAll(excluded);
         if (remaining.size() + excluded.size() != checks.size()) {
@@ -194,7 +203,7 @@ final class HealthEndpoints implements HttpService {
         return remaining;
     }
 
-    private void record(String kind, String name, boolean healthy) {
+    private void recordResult(String checkType, String name, boolean healthy) {
         Gauge lastResult =
                 metrics.gauge(
                         "etcd_server_healthcheck",
@@ -202,7 +211,7 @@ final class HealthEndpoints implements HttpService {
                         "name",
                         name,
                         "type",
-                        kind);
+                        checkType);
         lastResult.set(healthy ? 1 : 0);
         metrics.counter(
                         "etcd_server_healthchecks_total",
@@ -212,12 +221,12 @@ final class HealthEndpoints implements HttpService {
                         "status",
                         healthy ? "success" : "error",
                         "type",
-                        kind)
+                        checkType)
                 .increment();
     }
 
     @SafeVarargs
-    private static Map<String, Check> checks(Map.Entry<String, Check>... checks) {
+    private static Map<String, Check> orderedChecks(Map.Entry<String, Check>... checks) {
         Map<String, Check> inOrder = new LinkedHashMap<>();
         for (Map.Entry<String, Check> check : checks) {
             inOrder.put(check.getKey(), check.getValue());
@@ -227,32 +236,32 @@ final class HealthEndpoints implements HttpService {
 
     /** A health check, which returns a failure message or an empty string on success. */
     private interface Check {
-        String failure();
+        String run();
     }
 
-    private static String failure(Check check) {
+    private static String runCheck(Check check) {
         try {
-            return check.failure();
+            return check.run();
         } catch (StorageException.ClosedException e) {
             return EtcdError.STOPPED.message();
         }
     }
 
-    private String notCorrupt() {
+    private String checkNotCorrupt() {
         boolean corrupt = node.alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.CORRUPT);
         return corrupt ? "alarm activated: CORRUPT" : "";
     }
 
-    private String linearizableRead() {
+    private String checkLinearizableRead() {
         try {
             node.readBarrier().join();
         } catch (CompletionException e) {
             return String.valueOf(Objects.requireNonNull(e.getCause()).getMessage());
         }
-        return serializableRead();
+        return checkSerializableRead();
     }
 
-    private String serializableRead() {
+    private String checkSerializableRead() {
         try {
             node.state().range(ANY_KEY);
             return "";
@@ -261,7 +270,7 @@ final class HealthEndpoints implements HttpService {
         }
     }
 
-    private String notLearner() {
+    private String checkNotLearner() {
         boolean learner =
                 node.state().members().stream()
                         .anyMatch(member -> member.id() == node.memberId() && member.learner());

@@ -26,15 +26,15 @@ public final class HttpRoutes {
     /** The default of {@code --host-whitelist}, which allows every host name. */
     public static final Set<String> ANY_HOST = Set.of("*");
 
-    private final HttpService version;
-    private final HttpService health;
+    private final HttpService versionEndpoint;
+    private final HttpService healthEndpoints;
     private final HttpService metricsEndpoint;
-    private final HttpService members;
-    private final HttpService leases;
-    private final HttpService peerProbes;
-    private final HttpService debug;
+    private final HttpService membersEndpoints;
+    private final HttpService leaseEndpoints;
+    private final HttpService peerProbeEndpoints;
+    private final HttpService debugVarsEndpoint;
     private final HostAllowlistFilter hosts;
-    private final CorsFilter cors;
+    private final CorsFilter corsFilter;
 
     /** Creates the routes for a member that accepts any host name. */
     public HttpRoutes(Node node, MetricRegistry metrics, Set<String> corsOrigins) {
@@ -59,15 +59,15 @@ public final class HttpRoutes {
             Set<String> hosts,
             List<String> commandLine) {
         ProcessMetrics.register(metrics);
-        this.version = new VersionEndpoint(node);
-        this.health = new HealthEndpoints(node, metrics);
-        this.members = new MembersEndpoints(node);
-        this.leases = new LeaseEndpoints(node);
-        this.peerProbes = new PeerProbeEndpoints(node, Clock.systemDefaultZone());
+        this.versionEndpoint = new VersionEndpoint(node);
+        this.healthEndpoints = new HealthEndpoints(node, metrics);
+        this.membersEndpoints = new MembersEndpoints(node);
+        this.leaseEndpoints = new LeaseEndpoints(node);
+        this.peerProbeEndpoints = new PeerProbeEndpoints(node, Clock.systemDefaultZone());
         this.metricsEndpoint = new MetricsEndpoint(metrics);
-        this.debug = new DebugVarsEndpoint(node, commandLine);
+        this.debugVarsEndpoint = new DebugVarsEndpoint(node, commandLine);
         this.hosts = new HostAllowlistFilter(hosts);
-        this.cors = new CorsFilter(corsOrigins, hosts);
+        this.corsFilter = new CorsFilter(corsOrigins, hosts);
     }
 
     /**
@@ -77,22 +77,24 @@ public final class HttpRoutes {
     public void addClientRoutes(HttpRouting.Builder routing) {
         routing.addFilter(new ConnectionCloseFilter())
                 .addFilter(hosts)
-                .addFilter(cors)
-                .register(version)
-                .register(health)
+                .addFilter(corsFilter)
+                .register(versionEndpoint)
+                .register(healthEndpoints)
                 .register(metricsEndpoint)
-                .register(debug);
+                .register(debugVarsEndpoint);
         routing.any(PlainResponses::notFound);
     }
 
     /** Adds the routes of a {@code --listen-metrics-urls} listener. */
     public void addMetricsRoutes(HttpRouting.Builder routing) {
-        routing.addFilter(new ConnectionCloseFilter()).register(health).register(metricsEndpoint);
+        routing.addFilter(new ConnectionCloseFilter())
+                .register(healthEndpoints)
+                .register(metricsEndpoint);
         routing.any(PlainResponses::notFound);
     }
 
     /** Rejects browser requests on peer listeners, regardless of {@code --cors}. */
-    private static void rejectOrigins(
+    private static void rejectBrowserRequests(
             FilterChain chain, RoutingRequest request, RoutingResponse response) {
         if (request.headers().contains(HeaderNames.ORIGIN)) {
             PlainResponses.sendError(
@@ -108,11 +110,11 @@ public final class HttpRoutes {
     /** Adds the routes that a peer listener serves in addition to Raft traffic. */
     public void addPeerRoutes(HttpRouting.Builder routing) {
         routing.addFilter(new ConnectionCloseFilter())
-                .addFilter(HttpRoutes::rejectOrigins)
-                .register(version)
-                .register(members)
-                .register(leases)
-                .register(peerProbes);
+                .addFilter(HttpRoutes::rejectBrowserRequests)
+                .register(versionEndpoint)
+                .register(membersEndpoints)
+                .register(leaseEndpoints)
+                .register(peerProbeEndpoints);
         routing.any(PlainResponses::notFound);
     }
 }

@@ -27,7 +27,9 @@ import java.util.function.Function;
  * Raft log, and only the leader tracks lease expiry.
  */
 final class LeaseEndpoints implements HttpService {
-    /** A request contains only lease IDs. */
+    /**
+     * The size limit of a request body, which is small because a request contains only lease IDs.
+     */
     private static final int MAX_REQUEST_BYTES = 64 << 10;
 
     private static final Header PROTOBUF =
@@ -49,14 +51,14 @@ final class LeaseEndpoints implements HttpService {
     }
 
     private static Handler handler(
-            Function<byte[], CompletableFuture<byte[]>> operation, Header type) {
+            Function<byte[], CompletableFuture<byte[]>> operation, Header contentType) {
         return (request, response) -> {
             if (!request.prologue().method().equals(Method.POST)) {
                 PlainResponses.sendError(
                         request, response, Status.METHOD_NOT_ALLOWED_405, "Method Not Allowed");
                 return;
             }
-            byte[] body = body(request);
+            byte[] body = readBody(request);
             if (body.length > MAX_REQUEST_BYTES) {
                 PlainResponses.sendError(
                         request,
@@ -65,7 +67,7 @@ final class LeaseEndpoints implements HttpService {
                         "request body too large");
                 return;
             }
-            respond(request, response, operation, body, type);
+            respond(request, response, operation, body, contentType);
         };
     }
 
@@ -74,10 +76,10 @@ final class LeaseEndpoints implements HttpService {
             ServerResponse response,
             Function<byte[], CompletableFuture<byte[]>> operation,
             byte[] body,
-            Header type) {
+            Header contentType) {
         try {
             byte[] result = operation.apply(body).join();
-            response.header(type);
+            response.header(contentType);
             response.send(result);
         } catch (IllegalArgumentException e) {
             PlainResponses.sendError(
@@ -109,7 +111,7 @@ final class LeaseEndpoints implements HttpService {
     }
 
     /** Reads the body, up to one byte past the size limit. */
-    private static byte[] body(ServerRequest request) {
+    private static byte[] readBody(ServerRequest request) {
         try (InputStream in = request.content().inputStream()) {
             return in.readNBytes(MAX_REQUEST_BYTES + 1);
         } catch (IOException e) {

@@ -28,8 +28,8 @@ import java.util.function.LongFunction;
  * client URLs, because peer URLs may be reachable by non-members.
  */
 final class MembersEndpoints implements HttpService {
-    private static final String PROMOTE = "/members/promote/";
-    private static final String BEARER = "Bearer ";
+    private static final String PROMOTE_PATH = "/members/promote/";
+    private static final String BEARER_PREFIX = "Bearer ";
     private static final Header ALLOW_POST = HeaderValues.createCached(HeaderNames.ALLOW, "POST");
 
     private final Node node;
@@ -40,12 +40,12 @@ final class MembersEndpoints implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/members", PlainResponses.getOnly(this::members));
-        rules.any(PROMOTE + "{id}", this::promote);
+        rules.any("/members", PlainResponses.getOnly(this::listMembers));
+        rules.any(PROMOTE_PATH + "{id}", this::promote);
         rules.post("/members/promotable/{id}", this::checkPromotion);
     }
 
-    private void members(ServerRequest request, ServerResponse response) {
+    private void listMembers(ServerRequest request, ServerResponse response) {
         response.header(ClusterIdHeader.of(node));
         sendMembers(request, response);
     }
@@ -108,14 +108,16 @@ final class MembersEndpoints implements HttpService {
         node.readBarrier().join();
         String token = token(request);
         Caller caller =
-                token.isEmpty() ? Caller.ANONYMOUS : node.authentication().caller(token).join();
+                token.isEmpty()
+                        ? Caller.ANONYMOUS
+                        : node.authentication().resolveCaller(token).join();
         node.state().auth().requireRoot(caller);
     }
 
     /** Returns the token of a request, or an empty string. */
     private static String token(ServerRequest request) {
         String token = request.headers().first(HeaderNames.AUTHORIZATION).orElse("");
-        return token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
+        return token.startsWith(BEARER_PREFIX) ? token.substring(BEARER_PREFIX.length()) : token;
     }
 
     private static void sendError(ServerRequest request, ServerResponse response, EtcdError error) {
@@ -140,7 +142,8 @@ final class MembersEndpoints implements HttpService {
 
     private void sendMembers(ServerRequest request, ServerResponse response) {
         response.header(PlainResponses.APPLICATION_JSON);
-        byte[] list = MemberJson.writeList(node.state().members());
-        PlainResponses.send(request, response, new String(list, StandardCharsets.UTF_8) + "\n");
+        byte[] membersJson = MemberJson.writeList(node.state().members());
+        PlainResponses.send(
+                request, response, new String(membersJson, StandardCharsets.UTF_8) + "\n");
     }
 }

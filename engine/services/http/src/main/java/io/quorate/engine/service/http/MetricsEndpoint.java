@@ -31,10 +31,10 @@ final class MetricsEndpoint implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/metrics", this::metrics);
+        rules.any("/metrics", this::handleMetrics);
     }
 
-    private void metrics(ServerRequest request, ServerResponse response) throws IOException {
+    private void handleMetrics(ServerRequest request, ServerResponse response) throws IOException {
         response.header(CONTENT_TYPE);
         if (request.prologue().method().equals(Method.HEAD)) {
             response.send();

@@ -53,21 +53,21 @@ final class PeerProbeEndpoints implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/raft/probing", this::probing);
-        rules.any("/downgrade/enabled", PlainResponses.getOnly(this::downgrade));
-        rules.any("/members/progress", PlainResponses.getOnly(this::progress));
-        rules.any("/members/hashkv", PlainResponses.getOnly(this::hash));
-        rules.any("/members/hashv2", PlainResponses.getOnly(this::v2Hash));
+        rules.any("/raft/probing", this::handleProbe);
+        rules.any("/downgrade/enabled", PlainResponses.getOnly(this::handleDowngradeEnabled));
+        rules.any("/members/progress", PlainResponses.getOnly(this::handleProgress));
+        rules.any("/members/hashkv", PlainResponses.getOnly(this::handleHashKv));
+        rules.any("/members/hashv2", PlainResponses.getOnly(this::handleHashV2));
     }
 
-    private void probing(ServerRequest request, ServerResponse response) {
+    private void handleProbe(ServerRequest request, ServerResponse response) {
         String now = DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(OffsetDateTime.now(clock));
         response.header(PlainResponses.TEXT_PLAIN);
         PlainResponses.send(request, response, "{\"OK\":true,\"Now\":\"" + now + "\"}\n");
     }
 
     /** Reports this member's replication progress and clock, for the console of another member. */
-    private void progress(ServerRequest request, ServerResponse response) {
+    private void handleProgress(ServerRequest request, ServerResponse response) {
         if (rejectIfOtherCluster(request, response)) return;
         JsonWriter json = JsonWriter.plain().beginObject();
         json.name("term").value(node.term());
@@ -79,7 +79,7 @@ final class PeerProbeEndpoints implements HttpService {
         PlainResponses.send(request, response, json.endObject().toString());
     }
 
-    private void downgrade(ServerRequest request, ServerResponse response) {
+    private void handleDowngradeEnabled(ServerRequest request, ServerResponse response) {
         response.header(ClusterIdHeader.of(node));
         try {
             node.readBarrier().join();
@@ -100,11 +100,11 @@ final class PeerProbeEndpoints implements HttpService {
      * Reports the key-value hash at a revision. Members send the revision as JSON in the body of a
      * GET. It is also accepted as a query parameter, for clients that cannot send such a body.
      */
-    private void hash(ServerRequest request, ServerResponse response) {
+    private void handleHashKv(ServerRequest request, ServerResponse response) {
         if (rejectIfOtherCluster(request, response)) {
             return;
         }
-        Optional<Long> revision = revision(request);
+        Optional<Long> revision = requestedRevision(request);
         if (revision.isEmpty()) {
             PlainResponses.sendError(
                     request, response, Status.BAD_REQUEST_400, "error unmarshalling request");
@@ -114,7 +114,7 @@ final class PeerProbeEndpoints implements HttpService {
             KvHash hash = node.hashKv(revision.get());
             response.header(ClusterIdHeader.of(node));
             response.header(PlainResponses.APPLICATION_JSON);
-            PlainResponses.send(request, response, json(hash));
+            PlainResponses.send(request, response, toJson(hash));
         } catch (EtcdException rejection) {
             String text = rejection.error().message();
             PlainResponses.sendError(
@@ -126,8 +126,8 @@ final class PeerProbeEndpoints implements HttpService {
     }
 
     private boolean rejectIfOtherCluster(ServerRequest request, ServerResponse response) {
-        String cluster = request.headers().first(ClusterIdHeader.NAME).orElse("");
-        if (cluster.isEmpty() || cluster.equals(ClusterIdHeader.of(node).get())) {
+        String clusterId = request.headers().first(ClusterIdHeader.NAME).orElse("");
+        if (clusterId.isEmpty() || clusterId.equals(ClusterIdHeader.of(node).get())) {
             return false;
         }
         PlainResponses.sendError(
@@ -139,7 +139,7 @@ final class PeerProbeEndpoints implements HttpService {
      * Reports the recorded hash of the v2 store at a recent index or, without an index, computes
      * the current hash.
      */
-    private void v2Hash(ServerRequest request, ServerResponse response) {
+    private void handleHashV2(ServerRequest request, ServerResponse response) {
         if (rejectIfOtherCluster(request, response)) {
             return;
         }
@@ -148,12 +148,12 @@ final class PeerProbeEndpoints implements HttpService {
         Optional<V2StoreHash> hash;
         try {
             long index = Long.parseUnsignedLong(indexParameter);
-            OptionalLong recorded = store.hash(index);
+            OptionalLong recordedHash = store.hash(index);
             hash =
                     index == 0
                             ? Optional.of(store.hash())
-                            : recorded.isPresent()
-                                    ? Optional.of(new V2StoreHash(index, recorded.getAsLong()))
+                            : recordedHash.isPresent()
+                                    ? Optional.of(new V2StoreHash(index, recordedHash.getAsLong()))
                                     : Optional.empty();
         } catch (NumberFormatException e) {
             hash = Optional.empty();
@@ -165,15 +165,15 @@ final class PeerProbeEndpoints implements HttpService {
         }
         response.header(ClusterIdHeader.of(node));
         response.header(PlainResponses.APPLICATION_JSON);
-        PlainResponses.send(request, response, json(hash.get()));
+        PlainResponses.send(request, response, toJson(hash.get()));
     }
 
-    private static String json(V2StoreHash hash) {
+    private static String toJson(V2StoreHash hash) {
         return "{\"index\":%s,\"hash\":%s}"
                 .formatted(Long.toUnsignedString(hash.index()), Long.toUnsignedString(hash.hash()));
     }
 
-    private static String json(KvHash hash) {
+    private static String toJson(KvHash hash) {
         return "{\"header\":{\"revision\":%d},\"hash\":%d,\"compact_revision\":%d,\"hash_revision\":%d}"
                 .formatted(
                         hash.revision(),
@@ -186,12 +186,12 @@ final class PeerProbeEndpoints implements HttpService {
      * Returns the requested revision: 0 (the current one) if the request has none, or empty if it
      * is malformed.
      */
-    private static Optional<Long> revision(ServerRequest request) {
+    private static Optional<Long> requestedRevision(ServerRequest request) {
         String json =
                 request.query()
                         .first("revision")
                         .map(text -> "{\"revision\":" + text + "}")
-                        .orElseGet(() -> body(request));
+                        .orElseGet(() -> readBody(request));
         return parseRevision(json);
     }
 
@@ -211,7 +211,7 @@ final class PeerProbeEndpoints implements HttpService {
         }
     }
 
-    private static String body(ServerRequest request) {
+    private static String readBody(ServerRequest request) {
         if (!request.content().hasEntity()) return "";
         try (InputStream in = request.content().inputStream()) {
             return new String(in.readNBytes(MAX_BODY_BYTES), StandardCharsets.UTF_8);

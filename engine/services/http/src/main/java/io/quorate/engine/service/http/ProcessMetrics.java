@@ -20,9 +20,9 @@ import java.util.function.Supplier;
  * read at scrape time. Metrics that the platform does not provide are omitted.
  */
 final class ProcessMetrics {
-    private static final Path STATUS = Path.of("/proc/self/status");
-    private static final Path LIMITS = Path.of("/proc/self/limits");
-    private static final Path NETSTAT = Path.of("/proc/self/net/netstat");
+    private static final Path STATUS_FILE = Path.of("/proc/self/status");
+    private static final Path LIMITS_FILE = Path.of("/proc/self/limits");
+    private static final Path NETSTAT_FILE = Path.of("/proc/self/net/netstat");
     private static final double NANOS_PER_SECOND = 1e9;
     private static final double MILLIS_PER_SECOND = 1e3;
     private static final int KIB = 1024;
@@ -36,51 +36,54 @@ final class ProcessMetrics {
     static void register(MetricRegistry metrics) {
         ProcessMetrics process = new ProcessMetrics(metrics);
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os) {
-            process.system(os);
+            process.registerSystemMetrics(os);
         }
-        if (Files.isReadable(STATUS)) {
-            process.memory();
+        if (Files.isReadable(STATUS_FILE)) {
+            process.registerMemoryMetrics();
         }
-        if (Files.isReadable(NETSTAT)) {
-            process.network();
+        if (Files.isReadable(NETSTAT_FILE)) {
+            process.registerNetworkMetrics();
         }
-        process.jvm();
+        process.registerJvmMetrics();
     }
 
-    private void system(UnixOperatingSystemMXBean os) {
+    private void registerSystemMetrics(UnixOperatingSystemMXBean os) {
         metrics.counter(
                 "process_cpu_seconds_total",
                 "Total user and system CPU time spent in seconds.",
                 () -> os.getProcessCpuTime() / NANOS_PER_SECOND);
-        gauge(
+        registerGauge(
                 "process_open_fds",
                 "Number of open file descriptors.",
                 os::getOpenFileDescriptorCount);
-        gauge(
+        registerGauge(
                 "process_max_fds",
                 "Maximum number of open file descriptors.",
                 os::getMaxFileDescriptorCount);
-        gauge("os_fd_used", "The number of used file descriptors.", os::getOpenFileDescriptorCount);
-        gauge("os_fd_limit", "The file descriptor limit.", os::getMaxFileDescriptorCount);
+        registerGauge(
+                "os_fd_used",
+                "The number of used file descriptors.",
+                os::getOpenFileDescriptorCount);
+        registerGauge("os_fd_limit", "The file descriptor limit.", os::getMaxFileDescriptorCount);
     }
 
-    private void memory() {
-        gauge(
+    private void registerMemoryMetrics() {
+        registerGauge(
                 "process_resident_memory_bytes",
                 "Resident memory size in bytes.",
                 () -> statusBytes("VmRSS:"));
-        gauge(
+        registerGauge(
                 "process_virtual_memory_bytes",
                 "Virtual memory size in bytes.",
                 () -> statusBytes("VmSize:"));
-        gauge(
+        registerGauge(
                 "process_virtual_memory_max_bytes",
                 "Maximum amount of virtual memory available in bytes.",
-                ProcessMetrics::addressSpaceBytes);
+                ProcessMetrics::addressSpaceLimitBytes);
     }
 
     /** Registers the network counters, which cover the process's whole network namespace. */
-    private void network() {
+    private void registerNetworkMetrics() {
         metrics.counter(
                 "process_network_receive_bytes_total",
                 "Number of bytes received by the process over the network.",
@@ -91,16 +94,17 @@ final class ProcessMetrics {
                 () -> networkBytes("OutOctets"));
     }
 
-    private void jvm() {
-        double started = ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS_PER_SECOND;
-        gauge(
+    private void registerJvmMetrics() {
+        double startTimeSeconds =
+                ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS_PER_SECOND;
+        registerGauge(
                 "process_start_time_seconds",
                 "Start time of the process since unix epoch in seconds.",
-                () -> started);
+                () -> startTimeSeconds);
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
-        area("heap", memory::getHeapMemoryUsage);
-        area("nonheap", memory::getNonHeapMemoryUsage);
-        gauge(
+        registerMemoryArea("heap", memory::getHeapMemoryUsage);
+        registerMemoryArea("nonheap", memory::getNonHeapMemoryUsage);
+        registerGauge(
                 "jvm_threads_current",
                 "Current number of platform threads in the JVM.",
                 ManagementFactory.getThreadMXBean()::getThreadCount);
@@ -128,7 +132,7 @@ final class ProcessMetrics {
                 Runtime.version().toString());
     }
 
-    private void area(String area, Supplier<MemoryUsage> usage) {
+    private void registerMemoryArea(String area, Supplier<MemoryUsage> usage) {
         metrics.gauge(
                 "jvm_memory_used_bytes",
                 "Used JVM memory in bytes.",
@@ -143,14 +147,14 @@ final class ProcessMetrics {
                 area);
     }
 
-    private void gauge(String name, String help, DoubleSupplier value) {
+    private void registerGauge(String name, String help, DoubleSupplier value) {
         metrics.gauge(name, help, value);
     }
 
     /** Returns a size from {@code /proc/self/status}, converted from KiB to bytes. */
     private static double statusBytes(String field) {
         try {
-            for (String line : Files.readAllLines(STATUS)) {
+            for (String line : Files.readAllLines(STATUS_FILE)) {
                 if (line.startsWith(field)) {
                     return Double.parseDouble(line.replaceAll("\\D", "")) * KIB;
                 }
@@ -162,13 +166,15 @@ final class ProcessMetrics {
     }
 
     /** Returns the soft limit of the address space, or 2^64 if it is unlimited. */
-    private static double addressSpaceBytes() {
+    private static double addressSpaceLimitBytes() {
         try {
-            for (String line : Files.readAllLines(LIMITS)) {
+            for (String line : Files.readAllLines(LIMITS_FILE)) {
                 if (line.startsWith("Max address space")) {
-                    String soft =
+                    String softLimit =
                             line.substring("Max address space".length()).strip().split(" ")[0];
-                    return soft.equals("unlimited") ? Math.pow(2, 64) : Double.parseDouble(soft);
+                    return softLimit.equals("unlimited")
+                            ? Math.pow(2, 64)
+                            : Double.parseDouble(softLimit);
                 }
             }
         } catch (IOException e) {
@@ -181,7 +187,7 @@ final class ProcessMetrics {
     private static double networkBytes(String name) {
         try {
             String[] names = null;
-            for (String line : Files.readAllLines(NETSTAT)) {
+            for (String line : Files.readAllLines(NETSTAT_FILE)) {
                 if (!line.startsWith("IpExt:")) continue;
                 String[] fields = line.split(" ");
                 if (names == null) {

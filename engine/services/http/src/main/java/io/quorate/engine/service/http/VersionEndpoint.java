@@ -18,11 +18,11 @@ final class VersionEndpoint implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/version", PlainResponses.getOnly(this::version));
+        rules.any("/version", PlainResponses.getOnly(this::handleVersion));
     }
 
-    private void version(ServerRequest request, ServerResponse response) {
-        String cluster = node.state().clusterVersion().orElse("");
+    private void handleVersion(ServerRequest request, ServerResponse response) {
+        String clusterVersion = node.state().clusterVersion().orElse("");
         response.header(PlainResponses.APPLICATION_JSON);
         PlainResponses.send(
                 request,
@@ -30,7 +30,7 @@ final class VersionEndpoint implements HttpService {
                 "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
                         .formatted(
                                 ServerVersion.ETCD,
-                                cluster.isEmpty() ? "not_decided" : cluster,
-                                cluster.isEmpty() ? "unknown" : cluster));
+                                clusterVersion.isEmpty() ? "not_decided" : clusterVersion,
+                                clusterVersion.isEmpty() ? "unknown" : clusterVersion));
     }
 }

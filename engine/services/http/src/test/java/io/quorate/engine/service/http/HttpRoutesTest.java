@@ -42,29 +42,29 @@ import java.util.concurrent.TimeUnit;
 
 /** Tests the HTTP endpoints, comparing complete responses with those of etcd 3.7.3. */
 class HttpRoutesTest {
-    private static final Map<String, String> CORS =
+    private static final Map<String, String> CORS_HEADERS =
             Map.of(
                     "access-control-allow-headers", "accept, content-type, authorization",
                     "access-control-allow-methods", "POST, GET, OPTIONS, PUT, DELETE",
                     "access-control-allow-origin", "*");
-    private static final Map<String, String> PLAIN =
+    private static final Map<String, String> PLAIN_TEXT_HEADERS =
             Map.of("content-type", "text/plain; charset=utf-8");
-    private static final Map<String, String> NO_SNIFF =
+    private static final Map<String, String> NO_SNIFF_HEADERS =
             Map.of(
                     "content-type", "text/plain; charset=utf-8",
                     "x-content-type-options", "nosniff");
-    private static final String HEALTHY = "{\"health\":\"true\",\"reason\":\"\"}";
+    private static final String HEALTHY_BODY = "{\"health\":\"true\",\"reason\":\"\"}";
 
     private final MetricRegistry metrics = new MetricRegistry();
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final HttpClient client = HttpClient.newHttpClient();
     private Node node;
-    private WebServer web;
+    private WebServer webServer;
 
     @AfterEach
     void stop() {
         client.close();
-        web.stop();
+        webServer.stop();
         node.close();
         assertFalse(failure.isDone(), "the member failed");
     }
@@ -74,7 +74,7 @@ class HttpRoutesTest {
     @Tag("HT-19")
     @Tag("SD-77")
     void versionReportsServerClusterAndStorage() throws Exception {
-        serve(single());
+        serveClientRoutes(singleMemberConfig());
         assertResponse(
                 get("/version"),
                 200,
@@ -89,33 +89,36 @@ class HttpRoutesTest {
     @Tag("HT-05")
     @Tag("HT-09")
     void alarmsFailHealthUnlessExcluded() throws Exception {
-        serve(single());
-        raise(6, Alarm.NOSPACE);
+        serveClientRoutes(singleMemberConfig());
+        raiseAlarm(6, Alarm.NOSPACE);
         assertUnhealthy("/health", "ALARM NOSPACE");
         assertUnhealthy("/health?serializable=true", "ALARM NOSPACE");
-        assertResponse(get("/health?exclude=NOSPACE"), 200, PLAIN, HEALTHY);
-        assertResponse(get("/readyz"), 200, NO_SNIFF, "ok\n");
+        assertResponse(get("/health?exclude=NOSPACE"), 200, PLAIN_TEXT_HEADERS, HEALTHY_BODY);
+        assertResponse(get("/readyz"), 200, NO_SNIFF_HEADERS, "ok\n");
 
-        raise(5, Alarm.CORRUPT);
-        raise(7, 7);
+        raiseAlarm(5, Alarm.CORRUPT);
+        raiseAlarm(7, 7);
         assertUnhealthy("/health", "ALARM NOSPACE");
         assertUnhealthy("/health?exclude=NOSPACE&exclude=", "ALARM CORRUPT");
         assertUnhealthy("/health?exclude=NOSPACE&exclude=CORRUPT", "ALARM UNKNOWN");
         assertResponse(
-                get("/health?exclude=NOSPACE&exclude=CORRUPT&exclude=7"), 200, PLAIN, HEALTHY);
+                get("/health?exclude=NOSPACE&exclude=CORRUPT&exclude=7"),
+                200,
+                PLAIN_TEXT_HEADERS,
+                HEALTHY_BODY);
         assertResponse(
                 get("/readyz"),
                 503,
-                NO_SNIFF,
+                NO_SNIFF_HEADERS,
                 "[-]data_corruption failed: alarm activated: CORRUPT\n"
                         + "[+]serializable_read ok\n"
                         + "[+]linearizable_read ok\n"
                         + "[+]non_learner ok\n\n");
-        assertResponse(get("/readyz?exclude=data_corruption"), 200, NO_SNIFF, "ok\n");
-        assertResponse(get("/livez"), 200, NO_SNIFF, "ok\n");
+        assertResponse(get("/readyz?exclude=data_corruption"), 200, NO_SNIFF_HEADERS, "ok\n");
+        assertResponse(get("/livez"), 200, NO_SNIFF_HEADERS, "ok\n");
     }
 
-    private void raise(long member, int type) {
+    private void raiseAlarm(long member, int type) {
         node.propose(new Command.RaiseAlarm(new Alarm(member, type)))
                 .orTimeout(30, TimeUnit.SECONDS)
                 .join();
@@ -123,7 +126,10 @@ class HttpRoutesTest {
 
     private void assertUnhealthy(String path, String reason) throws Exception {
         assertResponse(
-                get(path), 503, NO_SNIFF, "{\"health\":\"false\",\"reason\":\"" + reason + "\"}\n");
+                get(path),
+                503,
+                NO_SNIFF_HEADERS,
+                "{\"health\":\"false\",\"reason\":\"" + reason + "\"}\n");
     }
 
     @Test
@@ -132,12 +138,12 @@ class HttpRoutesTest {
     @Tag("HT-11")
     @Tag("ME-07")
     void stoppedMemberIsNotReady() throws Exception {
-        serve(single());
+        serveClientRoutes(singleMemberConfig());
         node.close();
         assertResponse(
                 get("/readyz?exclude=serializable_read"),
                 503,
-                NO_SNIFF,
+                NO_SNIFF_HEADERS,
                 "[+]data_corruption ok\n"
                         + "[-]linearizable_read failed: etcdserver: server stopped\n"
                         + "[+]non_learner ok\n\n");
@@ -146,12 +152,12 @@ class HttpRoutesTest {
         assertResponse(
                 get("/readyz?exclude=linearizable_read&exclude=serializable_read"),
                 200,
-                NO_SNIFF,
+                NO_SNIFF_HEADERS,
                 "ok\n");
         assertResponse(
                 get("/health"),
                 503,
-                NO_SNIFF,
+                NO_SNIFF_HEADERS,
                 "{\"health\":\"false\",\"reason\":\"RANGE ERROR:etcdserver: server stopped\"}\n");
         assertEquals(0, lastResult("linearizable_read"));
         assertEquals(1, lastResult("non_learner"));
@@ -178,10 +184,11 @@ class HttpRoutesTest {
     @Tag("HT-05")
     @Tag("ME-06")
     void runningMemberIsHealthy() throws Exception {
-        serve(single());
-        assertResponse(get("/health"), 200, PLAIN, HEALTHY);
-        assertResponse(get("/health?exclude=NOSPACE&exclude="), 200, PLAIN, HEALTHY);
-        assertResponse(get("/health?serializable=false"), 200, PLAIN, HEALTHY);
+        serveClientRoutes(singleMemberConfig());
+        assertResponse(get("/health"), 200, PLAIN_TEXT_HEADERS, HEALTHY_BODY);
+        assertResponse(
+                get("/health?exclude=NOSPACE&exclude="), 200, PLAIN_TEXT_HEADERS, HEALTHY_BODY);
+        assertResponse(get("/health?serializable=false"), 200, PLAIN_TEXT_HEADERS, HEALTHY_BODY);
         assertMetric("etcd_server_health_success 3\n");
         assertMetric("etcd_server_health_failures 0\n");
     }
@@ -193,20 +200,22 @@ class HttpRoutesTest {
     @Tag("HT-11")
     @Tag("HT-12")
     void verboseListsIndividualChecks() throws Exception {
-        serve(single());
-        assertResponse(get("/livez"), 200, NO_SNIFF, "ok\n");
-        assertResponse(get("/livez?verbose"), 200, NO_SNIFF, "[+]serializable_read ok\nok\n");
-        assertResponse(get("/livez/serializable_read"), 200, NO_SNIFF, "ok\n");
-        assertResponse(get("/livez?exclude=serializable_read&verbose"), 200, NO_SNIFF, "ok\n");
+        serveClientRoutes(singleMemberConfig());
+        assertResponse(get("/livez"), 200, NO_SNIFF_HEADERS, "ok\n");
+        assertResponse(
+                get("/livez?verbose"), 200, NO_SNIFF_HEADERS, "[+]serializable_read ok\nok\n");
+        assertResponse(get("/livez/serializable_read"), 200, NO_SNIFF_HEADERS, "ok\n");
+        assertResponse(
+                get("/livez?exclude=serializable_read&verbose"), 200, NO_SNIFF_HEADERS, "ok\n");
         assertResponse(
                 get("/readyz?verbose&exclude=data_corruption&exclude=nonsense"),
                 200,
-                NO_SNIFF,
+                NO_SNIFF_HEADERS,
                 "[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\nok\n");
         assertResponse(
                 get("/readyz/linearizable_read?verbose"),
                 200,
-                NO_SNIFF,
+                NO_SNIFF_HEADERS,
                 "[+]linearizable_read ok\nok\n");
     }
 
@@ -214,8 +223,8 @@ class HttpRoutesTest {
     @Tag("HT-01")
     @Tag("HT-07")
     void endpointsAllowOnlyGet() throws Exception {
-        serve(single());
-        Map<String, String> headers = new TreeMap<>(NO_SNIFF);
+        serveClientRoutes(singleMemberConfig());
+        Map<String, String> headers = new TreeMap<>(NO_SNIFF_HEADERS);
         headers.put("allow", "GET");
         for (String path : List.of("/version", "/health", "/livez", "/readyz/non_learner")) {
             for (String method : List.of("POST", "PUT", "DELETE")) {
@@ -230,18 +239,18 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-17")
     void unknownPathReturnsNotFound() throws Exception {
-        serve(single());
+        serveClientRoutes(singleMemberConfig());
         for (String path :
                 List.of("/", "/nope", "/version/", "/health/", "/livez/nope", "/metrics/x")) {
-            assertResponse(get(path), 404, NO_SNIFF, "404 page not found\n");
+            assertResponse(get(path), 404, NO_SNIFF_HEADERS, "404 page not found\n");
         }
-        assertResponse(send("POST", "/nope"), 404, NO_SNIFF, "404 page not found\n");
+        assertResponse(send("POST", "/nope"), 404, NO_SNIFF_HEADERS, "404 page not found\n");
     }
 
     @Test
     @Tag("HT-19")
     void preflightReturnsCorsHeaders() throws Exception {
-        serve(single());
+        serveClientRoutes(singleMemberConfig());
         assertResponse(send("OPTIONS", "/version"), 200, Map.of(), "");
         assertResponse(send("OPTIONS", "/nope"), 200, Map.of(), "");
     }
@@ -249,7 +258,7 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-19")
     void onlyListedOriginsGetCorsHeaders() throws Exception {
-        serve(single(), Set.of("https://good.example"));
+        serveClientRoutes(singleMemberConfig(), Set.of("https://good.example"));
         HttpResponse<String> allowedResponse =
                 client.send(
                         request("/version").header("Origin", "https://good.example").build(),
@@ -258,12 +267,13 @@ class HttpRoutesTest {
                 client.send(
                         request("/version").header("Origin", "https://bad.example").build(),
                         HttpResponse.BodyHandlers.ofString());
-        String allowed = "access-control-allow-origin";
+        String allowOriginHeader = "access-control-allow-origin";
         assertEquals(
-                "https://good.example", allowedResponse.headers().firstValue(allowed).orElse(""));
+                "https://good.example",
+                allowedResponse.headers().firstValue(allowOriginHeader).orElse(""));
         assertTrue(
                 allowedResponse.headers().firstValue("access-control-allow-methods").isPresent());
-        assertTrue(deniedResponse.headers().firstValue(allowed).isEmpty());
+        assertTrue(deniedResponse.headers().firstValue(allowOriginHeader).isEmpty());
         assertTrue(deniedResponse.headers().firstValue("access-control-allow-methods").isEmpty());
         assertEquals(200, deniedResponse.statusCode());
     }
@@ -273,7 +283,7 @@ class HttpRoutesTest {
     @Tag("ME-39")
     @Tag("ME-40")
     void metricsIncludeMemberAndProcess() throws Exception {
-        serve(single());
+        serveClientRoutes(singleMemberConfig());
         HttpResponse<String> response = get("/metrics");
         assertEquals(200, response.statusCode());
         assertEquals(
@@ -292,20 +302,23 @@ class HttpRoutesTest {
                         "process_start_time_seconds",
                         "jvm_threads_current",
                         "jvm_memory_used_bytes{area=\"heap\"}")) {
-            assertTrue(value(response.body(), sample) > 0, sample);
+            assertTrue(sampleValue(response.body(), sample) > 0, sample);
         }
-        double started = value(response.body(), "process_start_time_seconds") * 1000;
+        double startTimeMillis = sampleValue(response.body(), "process_start_time_seconds") * 1000;
         long expected = ProcessHandle.current().info().startInstant().orElseThrow().toEpochMilli();
-        assertEquals(expected, started, 60_000);
+        assertEquals(expected, startTimeMillis, 60_000);
         assertEquals(200, send("POST", "/metrics").statusCode());
         assertEquals("", send("HEAD", "/metrics").body());
     }
 
-    /** Matches etcd 3.7, whose metric names are not valid in OpenMetrics. */
+    /**
+     * An OpenMetrics request gets the Prometheus text format, as in etcd 3.7, because etcd's metric
+     * names are not valid in OpenMetrics.
+     */
     @Test
     @Tag("HT-13")
     void openMetricsRequestGetsTextFormat() throws Exception {
-        serve(single());
+        serveClientRoutes(singleMemberConfig());
         HttpResponse<String> response =
                 client.send(
                         request("/metrics")
@@ -321,30 +334,28 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-14")
     void debugVarsReportCommandLineMemoryAndRaftStatus() throws Exception {
-        serve(single());
+        serveClientRoutes(singleMemberConfig());
         HttpResponse<String> response = get("/debug/vars");
         assertEquals(200, response.statusCode());
         assertEquals(
                 "application/json; charset=utf-8",
                 response.headers().firstValue("content-type").orElse(""));
         String id = Long.toHexString(node.memberId());
-        String raft =
+        String raftStatusPattern =
                 "\"raft.status\":"
-                        + " \\{\"id\":\"%1$s\",\"term\":2,\"vote\":\"%1$s\",\"commit\":\\d+,\"lead\":\"%1$s\","
-                        + "\"raftState\":\"StateLeader\",\"applied\":\\d+,\"progress\":\\{\"%1$s\":"
-                        + "\\{\"match\":\\d+,\"next\":\\d+,\"state\":\"StateReplicate\"\\}\\},\"leadtransferee\":\"0\"\\}\n"
+                        + " \\{\"id\":\"%1$s\",\"term\":2,\"vote\":\"%1$s\",\"commit\":\\d+,\"lead\":\"%1$s\",\"raftState\":\"StateLeader\",\"applied\":\\d+,\"progress\":\\{\"%1$s\":\\{\"match\":\\d+,\"next\":\\d+,\"state\":\"StateReplicate\"\\}\\},\"leadtransferee\":\"0\"\\}\n"
                         + "\\}\n";
-        String all =
+        String bodyPattern =
                 "\\{\n\"cmdline\": \\[\".*\"\\],\n\"file_descriptor_limit\": [1-9]\\d*,\n"
                         + "\"memstats\": \\{\"Alloc\":[1-9]\\d*,.*\\},\n"
-                        + raft.formatted(id);
-        assertTrue(response.body().matches(all), response.body());
+                        + raftStatusPattern.formatted(id);
+        assertTrue(response.body().matches(bodyPattern), response.body());
     }
 
     @Test
     @Tag("HT-20")
     void unlistedHostIsRejected() throws Exception {
-        node = start(single());
+        node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(
                         node,
@@ -357,7 +368,7 @@ class HttpRoutesTest {
         assertEquals("200", statusForHost("db.example"));
         assertEquals("200", statusForHost("db.example:2379"));
         assertEquals("200", statusForHost("[::1]:2379"));
-        assertEquals("421", statusForHost("127.0.0.1:" + web.port()));
+        assertEquals("421", statusForHost("127.0.0.1:" + webServer.port()));
         assertEquals("421", statusForHost("evil.example"));
     }
 
@@ -366,7 +377,7 @@ class HttpRoutesTest {
      * set that header.
      */
     private String statusForHost(String host) throws IOException {
-        try (Socket socket = new Socket("127.0.0.1", web.port())) {
+        try (Socket socket = new Socket("127.0.0.1", webServer.port())) {
             socket.getOutputStream()
                     .write(
                             ("GET /health HTTP/1.1\r\nHost: "
@@ -379,9 +390,9 @@ class HttpRoutesTest {
                     new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
             String status = response.split(" ", 3)[1];
             boolean mentionsFlag = response.contains("--host-whitelist");
-            boolean cors = response.contains("Access-Control-Allow-Origin");
+            boolean hasCorsHeader = response.contains("Access-Control-Allow-Origin");
             assertEquals(status.equals("421"), mentionsFlag, response);
-            assertEquals(status.equals("200"), cors, response);
+            assertEquals(status.equals("200"), hasCorsHeader, response);
             return status;
         }
     }
@@ -389,7 +400,7 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-22")
     void metricsListenerServesOnlyMetricsAndHealth() throws Exception {
-        node = start(single());
+        node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node, metrics, HttpRoutes.NO_ORIGINS).addMetricsRoutes(routing);
         listen(routing);
@@ -399,7 +410,7 @@ class HttpRoutesTest {
         assertEquals(404, get("/version").statusCode());
     }
 
-    private static NodeConfig single() {
+    private static NodeConfig singleMemberConfig() {
         return NodeConfig.single(
                 "default",
                 List.of("http://127.0.0.1:2379"),
@@ -407,12 +418,12 @@ class HttpRoutesTest {
                 "etcd-cluster");
     }
 
-    private void serve(NodeConfig config) {
-        serve(config, HttpRoutes.NO_ORIGINS);
+    private void serveClientRoutes(NodeConfig config) {
+        serveClientRoutes(config, HttpRoutes.NO_ORIGINS);
     }
 
-    private void serve(NodeConfig config, Set<String> corsOrigins) {
-        node = start(config);
+    private void serveClientRoutes(NodeConfig config, Set<String> corsOrigins) {
+        node = startNode(config);
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node, metrics, corsOrigins).addClientRoutes(routing);
         listen(routing);
@@ -427,8 +438,8 @@ class HttpRoutesTest {
     @Tag("PE-10")
     @Tag("PE-16")
     void peerListenerServesOnlyPeerEndpoints() throws Exception {
-        servePeers();
-        String cluster = Long.toHexString(node.clusterId());
+        servePeerRoutes();
+        String clusterId = Long.toHexString(node.clusterId());
         node.propose(put("k", 0)).join();
         HttpResponse<String> hash = getWithBody("/members/hashkv", "{\"revision\":2}");
         assertEquals(
@@ -436,7 +447,7 @@ class HttpRoutesTest {
                         .formatted(Integer.toUnsignedLong(node.hashKv(2).hash())),
                 hash.body());
         assertEquals("application/json", header(hash, "content-type"));
-        assertEquals(cluster, header(hash, "x-etcd-cluster-id"));
+        assertEquals(clusterId, header(hash, "x-etcd-cluster-id"));
         assertEquals(hash.body(), getWithBody("/members/hashkv", "{}").body());
         assertEquals(hash.body(), getWithBody("/members/hashkv", "{\"revision\":0}").body());
         assertEquals(hash.body(), get("/members/hashkv?revision=2").body());
@@ -456,12 +467,12 @@ class HttpRoutesTest {
         assertText(412, "cluster ID mismatch\n", send(otherCluster.GET().build()));
         assertEquals(405, send("POST", "/members/hashkv").statusCode());
 
-        var tree = node.state().v2Store();
+        var v2Store = node.state().v2Store();
         String v2Hash =
                 "{\"index\":%d,\"hash\":%s}"
-                        .formatted(tree.index(), Long.toUnsignedString(tree.hash().hash()));
+                        .formatted(v2Store.index(), Long.toUnsignedString(v2Store.hash().hash()));
         assertEquals(v2Hash, get("/members/hashv2").body());
-        assertEquals(v2Hash, get("/members/hashv2?index=" + tree.index()).body());
+        assertEquals(v2Hash, get("/members/hashv2?index=" + v2Store.index()).body());
         assertText(400, "no hash is recorded for index 99\n", get("/members/hashv2?index=99"));
         assertText(400, "no hash is recorded for index x\n", get("/members/hashv2?index=x"));
         assertEquals(405, send("POST", "/members/hashv2").statusCode());
@@ -476,7 +487,7 @@ class HttpRoutesTest {
         HttpResponse<String> downgrade = get("/downgrade/enabled");
         assertText(200, "false", downgrade);
         assertEquals("text/plain", header(downgrade, "content-type"));
-        assertEquals(cluster, header(downgrade, "x-etcd-cluster-id"));
+        assertEquals(clusterId, header(downgrade, "x-etcd-cluster-id"));
         assertEquals(405, send("POST", "/downgrade/enabled").statusCode());
         node.propose(new Command.Downgrade(new DowngradeInfo(true, "3.6.0"))).join();
         assertText(200, "true", get("/downgrade/enabled"));
@@ -510,14 +521,14 @@ class HttpRoutesTest {
     @Tag("CL-13")
     @Tag("SE-92")
     void promotionRequiresRootTokenWhenAuthIsEnabled() throws Exception {
-        servePeers();
+        servePeerRoutes();
         assertText(404, "membership: ID not found\n", send("POST", "/members/promote/99"));
         assertText(404, "member x not found in cluster\n", send("POST", "/members/promote/x"));
-        String self = Long.toUnsignedString(node.memberId());
+        String memberId = Long.toUnsignedString(node.memberId());
         assertText(
                 412,
                 "membership: can only promote a learner member\n",
-                send("POST", "/members/promote/" + self));
+                send("POST", "/members/promote/" + memberId));
         HttpResponse<String> getResponse = get("/members/promote/99");
         assertEquals(405, getResponse.statusCode());
         assertEquals("POST", header(getResponse, "allow"));
@@ -546,13 +557,13 @@ class HttpRoutesTest {
     }
 
     private String token(String user) {
-        AuthCommand.Authenticate command = node.authentication().authenticate(user);
+        AuthCommand.Authenticate command = node.authentication().newLoginCommand(user);
         return node.authentication()
-                .token(command, (Result.Authenticated) node.propose(command).join());
+                .issueToken(command, (Result.Authenticated) node.propose(command).join());
     }
 
-    private void servePeers() {
-        node = start(single());
+    private void servePeerRoutes() {
+        node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node, metrics, Set.of()).addPeerRoutes(routing);
         listen(routing);
@@ -581,7 +592,7 @@ class HttpRoutesTest {
     @Tag("LE-11")
     @Tag("PE-08")
     void servesForwardedLeaseRenewalsAndTtlQueries() throws Exception {
-        servePeers();
+        servePeerRoutes();
         node.grantLease(7, 100).join();
         HttpResponse<byte[]> renewed = post("/leases", new byte[] {8, 7});
         assertEquals(200, renewed.statusCode());
@@ -589,11 +600,12 @@ class HttpRoutesTest {
                 "application/protobuf", renewed.headers().firstValue("content-type").orElseThrow());
         assertArrayEquals(new byte[] {16, 7, 24, 100}, renewed.body());
         node.propose(put("k", 7)).join();
-        byte[] time = post("/leases/internal", new byte[] {10, 4, 8, 7, 16, 1}).body();
+        byte[] ttlResponse = post("/leases/internal", new byte[] {10, 4, 8, 7, 16, 1}).body();
         // The remaining TTL varies, so check its range before comparing the rest.
-        assertTrue(time[7] > 40 && time[7] <= 100, Arrays.toString(time));
-        time[7] = 100;
-        assertArrayEquals(new byte[] {10, 11, 10, 0, 16, 7, 24, 100, 32, 100, 42, 1, 'k'}, time);
+        assertTrue(ttlResponse[7] > 40 && ttlResponse[7] <= 100, Arrays.toString(ttlResponse));
+        ttlResponse[7] = 100;
+        assertArrayEquals(
+                new byte[] {10, 11, 10, 0, 16, 7, 24, 100, 32, 100, 42, 1, 'k'}, ttlResponse);
         assertBytes(404, "lease not found\n", post("/leases", new byte[] {8, 6}));
         assertBytes(404, "lease not found\n", post("/leases/internal", new byte[] {10, 2, 8, 6}));
         assertBytes(400, "error unmarshalling request\n", post("/leases", new byte[] {8}));
@@ -603,7 +615,7 @@ class HttpRoutesTest {
 
     @Test
     void leaseBatchReturnsTtlsInRequestOrderAndRejectsBadSizes() throws Exception {
-        servePeers();
+        servePeerRoutes();
         node.grantLease(-2, 100).join();
         HexFormat hex = HexFormat.of();
         byte[] ids = hex.parseHex("0000000000000006" + "fffffffffffffffe");
@@ -633,23 +645,23 @@ class HttpRoutesTest {
                 HttpResponse.BodyHandlers.ofByteArray());
     }
 
-    private Node start(NodeConfig config) {
-        MemoryStorageProvider memory = new MemoryStorageProvider();
-        Node started =
+    private Node startNode(NodeConfig config) {
+        MemoryStorageProvider storage = new MemoryStorageProvider();
+        Node startedNode =
                 Node.start(
                         config,
-                        memory.openLog(new InMemoryStorageEnv()),
-                        memory.openState(new InMemoryStorageEnv()),
+                        storage.openLog(new InMemoryStorageEnv()),
+                        storage.openState(new InMemoryStorageEnv()),
                         metrics,
                         failure::complete);
         if (config.initialCluster().size() == 1) {
-            started.ready().orTimeout(30, TimeUnit.SECONDS).join();
+            startedNode.ready().orTimeout(30, TimeUnit.SECONDS).join();
         }
-        return started;
+        return startedNode;
     }
 
     private void listen(HttpRouting.Builder routing) {
-        web =
+        webServer =
                 WebServer.builder()
                         .host("127.0.0.1")
                         .port(0)
@@ -671,7 +683,7 @@ class HttpRoutesTest {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + web.port() + path))
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + webServer.port() + path))
                 .version(HttpClient.Version.HTTP_1_1);
     }
 
@@ -680,7 +692,7 @@ class HttpRoutesTest {
             HttpResponse<String> response, int status, Map<String, String> headers, String body) {
         assertEquals(body, response.body());
         assertEquals(status, response.statusCode());
-        Map<String, String> expected = new TreeMap<>(CORS);
+        Map<String, String> expected = new TreeMap<>(CORS_HEADERS);
         expected.putAll(headers);
         expected.put("content-length", Integer.toString(body.length()));
         Map<String, String> actual = new TreeMap<>();
@@ -696,7 +708,7 @@ class HttpRoutesTest {
         assertTrue(text.toString().contains(sample), () -> sample + " is not in\n" + text);
     }
 
-    private static double value(String exposition, String sample) {
+    private static double sampleValue(String exposition, String sample) {
         return exposition
                 .lines()
                 .filter(line -> line.startsWith(sample + " "))

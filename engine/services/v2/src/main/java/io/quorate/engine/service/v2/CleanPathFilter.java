@@ -20,21 +20,22 @@ final class CleanPathFilter implements ContainerRequestFilter {
     @Override
     public void filter(ContainerRequestContext request) {
         HttpRequest head = RawRequest.of(request).head();
-        String path = PercentEncoding.pathBytes(head.path());
-        String clean = V2Path.clean(path);
-        String canonical = path.endsWith("/") && !clean.equals("/") ? clean + "/" : clean;
-        if (!canonical.equals(path)) {
-            request.abortWith(redirect(canonical, head.query(), head.method()));
+        String path = PercentEncoding.decodePathToBytes(head.path());
+        String cleanPath = V2Path.clean(path);
+        String canonicalPath =
+                path.endsWith("/") && !cleanPath.equals("/") ? cleanPath + "/" : cleanPath;
+        if (!canonicalPath.equals(path)) {
+            request.abortWith(redirect(canonicalPath, head.query(), head.method()));
         }
     }
 
     private static Response redirect(String path, String query, String method) {
         String target = PercentEncoding.encodePath(path);
         String location = query.isEmpty() ? target : target + "?" + query;
-        var moved =
+        var response =
                 Response.status(301).header("Location", PercentEncoding.escapeNonAscii(location));
         if (method.equals("HEAD")) {
-            moved.header("Content-Type", HTML);
+            response.header("Content-Type", HTML);
         } else if (method.equals("GET")) {
             String link =
                     location.replace("&", "&amp;")
@@ -43,8 +44,8 @@ final class CleanPathFilter implements ContainerRequestFilter {
                             .replace("\"", "&#34;")
                             .replace("'", "&#39;");
             String html = "<a href=\"" + link + "\">Moved Permanently</a>.\n\n";
-            moved.type(HTML).entity(html.getBytes(StandardCharsets.ISO_8859_1));
+            response.type(HTML).entity(html.getBytes(StandardCharsets.ISO_8859_1));
         }
-        return moved.build();
+        return response.build();
     }
 }

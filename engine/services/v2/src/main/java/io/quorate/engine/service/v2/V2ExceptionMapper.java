@@ -36,8 +36,8 @@ final class V2ExceptionMapper implements ExceptionMapper<Throwable> {
             case KeyException failure -> KeyResponse.of(failure).toJaxRs(member).build();
             case HttpStatusException failure ->
                     responses.error(failure.status, failure.getMessage());
-            case NotAllowedException other -> notAllowed(other.getResponse().getAllowedMethods());
-            case WebApplicationException other -> plain(404, "404 page not found").build();
+            case NotAllowedException e -> methodNotAllowed(e.getResponse().getAllowedMethods());
+            case WebApplicationException e -> plainTextResponse(404, "404 page not found").build();
             default -> {
                 LOG.log(
                         Level.WARNING,
@@ -48,16 +48,16 @@ final class V2ExceptionMapper implements ExceptionMapper<Throwable> {
         };
     }
 
-    private static Response notAllowed(Set<String> allowed) {
+    private static Response methodNotAllowed(Set<String> allowedMethods) {
         // Jersey serves HEAD wherever it serves GET, but does not list it.
         String methods =
                 Stream.of("HEAD", "GET", "PUT", "POST", "DELETE")
-                        .filter(method -> allowed.contains(method.replace("HEAD", "GET")))
+                        .filter(method -> allowedMethods.contains(method.replace("HEAD", "GET")))
                         .collect(Collectors.joining(","));
-        return plain(405, "Method Not Allowed").header("Allow", methods).build();
+        return plainTextResponse(405, "Method Not Allowed").header("Allow", methods).build();
     }
 
-    private static Response.ResponseBuilder plain(int status, String text) {
+    private static Response.ResponseBuilder plainTextResponse(int status, String text) {
         return Response.status(status)
                 .type("text/plain; charset=utf-8")
                 .header("X-Content-Type-Options", "nosniff")

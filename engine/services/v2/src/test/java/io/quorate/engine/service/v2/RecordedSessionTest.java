@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 
 /** Replays sessions recorded against etcd 3.4 and requires identical responses. */
 class RecordedSessionTest {
-    private static final String REQUEST = "> ";
+    private static final String REQUEST_PREFIX = "> ";
     private static final Pattern FIRST_LETTER = Pattern.compile("(?<= /v2/keys/)\\w");
 
     @ParameterizedTest
@@ -50,37 +50,38 @@ class RecordedSessionTest {
         try (TestMember member =
                 new TestMember(RequestPolicies.NONE, InstantSource.fixed(Instant.now()))) {
             String request = "";
-            for (String line : lines(file)) {
-                if (line.startsWith(REQUEST)) {
-                    request = line.substring(REQUEST.length());
+            for (String line : readLines(file)) {
+                if (line.startsWith(REQUEST_PREFIX)) {
+                    request = line.substring(REQUEST_PREFIX.length());
                 } else if (!line.isEmpty() && !line.startsWith("#")) {
-                    String sent = request;
+                    String sentRequest = request;
                     String actual = format(member.send(rewrite.apply(request)));
-                    checks.add(() -> assertEquals(line, actual, sent));
+                    checks.add(() -> assertEquals(line, actual, sentRequest));
                 }
             }
         }
         assertAll(checks);
     }
 
-    private static List<String> lines(String file) throws IOException {
+    private static List<String> readLines(String file) throws IOException {
         try (InputStream in = RecordedSessionTest.class.getResourceAsStream(file)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
         }
     }
 
-    private static String format(TestMember.Reply reply) {
+    private static String format(TestMember.RecordedResponse reply) {
         String response = Integer.toString(reply.head.status());
         for (String name : List.of("Location", "Allow")) {
             response += reply.header(name).isEmpty() ? "" : " " + name + ": " + reply.header(name);
         }
-        String body = nextOf(reply).replaceAll("\"expiration\":\"[^\"]*\"", "\"expiration\":\"T\"");
+        String body =
+                nextChunk(reply).replaceAll("\"expiration\":\"[^\"]*\"", "\"expiration\":\"T\"");
         return body.isEmpty() ? response : response + " " + body.replace("\n", "\\n");
     }
 
-    private static String nextOf(TestMember.Reply reply) {
+    private static String nextChunk(TestMember.RecordedResponse reply) {
         try {
-            return reply.next();
+            return reply.nextChunk();
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }

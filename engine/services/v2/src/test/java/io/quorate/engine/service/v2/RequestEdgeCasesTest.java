@@ -26,10 +26,11 @@ class RequestEdgeCasesTest {
     /** Each character represents one byte, as read from a connection. */
     @Test
     void redirectKeepsQueryAndEscapesItLikeGo() {
-        TestMember.Reply moved = member.send("GET /v2/keys/.?a=\"\u00c3\u00a9'");
-        assertEquals("/v2/keys?a=\"%c3%a9'", moved.header("Location"));
+        TestMember.RecordedResponse redirect = member.send("GET /v2/keys/.?a=\"\u00c3\u00a9'");
+        assertEquals("/v2/keys?a=\"%c3%a9'", redirect.header("Location"));
         assertEquals(
-                "<a href=\"/v2/keys?a=&#34;\u00e9&#39;\">Moved Permanently</a>.\n\n", moved.body());
+                "<a href=\"/v2/keys?a=&#34;\u00e9&#39;\">Moved Permanently</a>.\n\n",
+                redirect.body());
     }
 
     @Test
@@ -47,8 +48,8 @@ class RequestEdgeCasesTest {
 
     @Test
     void invalidPeerUrlsAreRejectedWithTheReason() {
-        String self = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
-        for (String route : new String[] {"POST /v2/members", self}) {
+        String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
+        for (String route : new String[] {"POST /v2/members", updateSelfRequest}) {
             assertRejected(route + " {\"peerURLs\":[]}", "no valid URLs given");
             assertRejected(route + " {}", "no valid URLs given");
             assertRejected(route + " {\"peerURLs\":[\"127.0.0.1:9\"]}", "cannot contain colon");
@@ -58,9 +59,10 @@ class RequestEdgeCasesTest {
 
     @Test
     void peerUrlsAreTrimmedAndSorted() {
-        String self = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
+        String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
 
-        var reply = member.send(self + " {\"peerURLs\":[\"http://b:1 \",\"http://a:1\"]}");
+        var reply =
+                member.send(updateSelfRequest + " {\"peerURLs\":[\"http://b:1 \",\"http://a:1\"]}");
 
         assertEquals(204, reply.head.status());
         assertTrue(
@@ -88,13 +90,13 @@ class RequestEdgeCasesTest {
     }
 
     private void assertRejected(String request, String reason) {
-        TestMember.Reply reply = member.send(request);
+        TestMember.RecordedResponse reply = member.send(request);
         String body = reply.body();
         assertEquals(400, reply.head.status(), body);
         assertTrue(body.contains(reason), body);
     }
 
-    private TestMember.Reply put(int bytes) {
+    private TestMember.RecordedResponse put(int bytes) {
         return member.send("PUT /v2/keys/a value=" + "v".repeat(bytes));
     }
 }

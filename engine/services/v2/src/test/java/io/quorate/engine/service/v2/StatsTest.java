@@ -10,21 +10,21 @@ import org.junit.jupiter.api.Test;
  * members.
  */
 class StatsTest {
-    private static final String TIME = "\"\\d{4}-\\d\\d-\\d\\dT[0-9:.]+Z\"";
+    private static final String TIME_PATTERN = "\"\\d{4}-\\d\\d-\\d\\dT[0-9:.]+Z\"";
 
     @Test
     @Tag("VM-12")
     void selfStatsReportMemberAndLeader() {
         try (TestMember member = new TestMember()) {
-            String self = member.send("GET /v2/stats/self").body();
+            String selfStats = member.send("GET /v2/stats/self").body();
             assertTrue(
-                    self.matches(
+                    selfStats.matches(
                             "\\{\"name\":\"default\",\"id\":\"b71f75320dc06a6c\",\"state\":\"StateLeader\",\"startTime\":"
-                                    + TIME
+                                    + TIME_PATTERN
                                     + ",\"leaderInfo\":\\{\"leader\":\"b71f75320dc06a6c\",\"uptime\":\"[0-9.µms]+\",\"startTime\":"
-                                    + TIME
+                                    + TIME_PATTERN
                                     + "},\"recvAppendRequestCnt\":0,\"sendAppendRequestCnt\":0}"),
-                    self);
+                    selfStats);
         }
     }
 
@@ -36,11 +36,11 @@ class StatsTest {
             member.send("GET /v2/keys/a");
             member.send("GET /v2/keys/a");
             member.send("GET /v2/keys/b");
-            String store = member.send("GET /v2/stats/store").body();
+            String storeStats = member.send("GET /v2/stats/store").body();
             assertTrue(
-                    store.startsWith(
+                    storeStats.startsWith(
                             "{\"getsSuccess\":2,\"getsFail\":1,\"setsSuccess\":1,\"setsFail\":0,"),
-                    store);
+                    storeStats);
         }
     }
 }

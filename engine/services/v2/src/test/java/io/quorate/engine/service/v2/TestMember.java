@@ -76,7 +76,7 @@ public final class TestMember implements AutoCloseable {
      * @param extraHeaders alternating header names and values, which take precedence over the
      *     defaults
      */
-    public Reply send(String line, String... extraHeaders) {
+    public RecordedResponse send(String line, String... extraHeaders) {
         String[] parts = line.split(" ", 3);
         String[] method = parts[0].split("@", 2);
         byte[] body = (parts.length < 3 ? "" : parts[2]).getBytes(StandardCharsets.UTF_8);
@@ -90,16 +90,16 @@ public final class TestMember implements AutoCloseable {
                             : "application/x-www-form-urlencoded");
         }
         if (method.length == 2) {
-            byte[] login = method[1].getBytes(StandardCharsets.UTF_8);
+            byte[] credentials = method[1].getBytes(StandardCharsets.UTF_8);
             headers.add("authorization");
-            headers.add("Basic " + Base64.getEncoder().encodeToString(login));
+            headers.add("Basic " + Base64.getEncoder().encodeToString(credentials));
         }
-        Reply reply = new Reply();
+        RecordedResponse response = new RecordedResponse();
         var request = new HttpRequest(method[0], parts[1], headers, Attributes.EMPTY);
-        reply.call = api.open(request, reply);
-        reply.call.onBody(body, 0, body.length);
-        reply.call.onRequestEnd();
-        return reply;
+        response.requestListener = api.open(request, response);
+        response.requestListener.onBody(body, 0, body.length);
+        response.requestListener.onRequestEnd();
+        return response;
     }
 
     @Override
@@ -108,9 +108,9 @@ public final class TestMember implements AutoCloseable {
     }
 
     /** Records a response. */
-    public static final class Reply implements HttpResponseWriter {
+    public static final class RecordedResponse implements HttpResponseWriter {
         public final BlockingQueue<String> chunks = new LinkedBlockingQueue<>();
-        public HttpRequestListener call;
+        public HttpRequestListener requestListener;
         public ResponseHead head;
 
         /** Returns the body of a non-streaming response. */
@@ -118,7 +118,7 @@ public final class TestMember implements AutoCloseable {
             return chunks.remove();
         }
 
-        public String next() throws InterruptedException {
+        public String nextChunk() throws InterruptedException {
             return chunks.poll(30, TimeUnit.SECONDS);
         }
 

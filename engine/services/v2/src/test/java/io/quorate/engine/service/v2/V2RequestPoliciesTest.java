@@ -82,7 +82,7 @@ class V2RequestPoliciesTest {
                 new TestMember(new RequestPolicies(Optional.empty(), Optional.of(limits)))) {
             assertEquals(
                     201, member.send("PUT /v2/keys/jobs/1 value=" + "1".repeat(100)).head.status());
-            TestMember.Reply rejected = member.send("PUT /v2/keys/jobs/2 value=1");
+            TestMember.RecordedResponse rejected = member.send("PUT /v2/keys/jobs/2 value=1");
             assertEquals(500, rejected.head.status());
             assertTrue(rejected.body().contains("etcdserver: too many requests"));
             assertEquals(200, member.send("GET /v2/keys/jobs/2?wait=true").head.status());

@@ -118,7 +118,7 @@ public final class V3Services {
             MetricRegistry metrics,
             ScheduledExecutorService timer) {
         Responses responses = new Responses(node);
-        LockQueue queue = new LockQueue(node, authenticator, settings.maxTxnOps());
+        LockQueue lockQueue = new LockQueue(node, authenticator, settings.maxTxnOps());
         return List.of(
                 new KvService(
                                 node,
@@ -148,7 +148,7 @@ public final class V3Services {
                                 new Passwords(settings.bcryptCost()),
                                 responses)
                         .bindService(),
-                new LockService(queue, responses).bindService(),
-                new ElectionService(node, queue, responses).bindService());
+                new LockService(lockQueue, responses).bindService(),
+                new ElectionService(node, lockQueue, responses).bindService());
     }
 }

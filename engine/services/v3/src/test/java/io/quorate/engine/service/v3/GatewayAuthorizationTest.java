@@ -57,15 +57,16 @@ import java.util.regex.Pattern;
  */
 @Timeout(120)
 final class GatewayAuthorizationTest {
-    private static final Pattern ERROR =
+    private static final Pattern ERROR_PATTERN =
             Pattern.compile("\"code\":(\\d+),\"message\":\"([^\"]*)\"");
-    private static final Pattern CANCELED = Pattern.compile("\"cancel_reason\":\"([^\"]*)\"");
+    private static final Pattern CANCEL_REASON_PATTERN =
+            Pattern.compile("\"cancel_reason\":\"([^\"]*)\"");
 
     /**
      * Request bodies for methods that would reject an empty request before checking credentials, or
      * never respond to it.
      */
-    private static final Map<String, String> REQUESTS =
+    private static final Map<String, String> REQUEST_BODIES =
             Map.ofEntries(
                     Map.entry("/v3/kv/range", "{\"key\":\"YQ==\"}"),
                     Map.entry("/v3/kv/put", "{\"key\":\"Yg==\"}"),
@@ -151,25 +152,29 @@ final class GatewayAuthorizationTest {
         Map<String, String> grpcOutcomes = new TreeMap<>();
         Map<String, String> gatewayOutcomes = new TreeMap<>();
         for (Map.Entry<String, String> path : GrpcGateway.paths().entrySet()) {
-            String request = REQUESTS.getOrDefault(path.getKey(), "{}");
-            for (String caller : List.of("", "nonsense.1", token)) {
-                String row = path.getKey() + (caller.equals(token) ? " u" : " " + caller);
-                grpcOutcomes.put(row, callGrpc(methods.get(path.getValue()), request, caller));
-                gatewayOutcomes.put(row, callGateway(path.getKey(), request, caller));
+            String request = REQUEST_BODIES.getOrDefault(path.getKey(), "{}");
+            for (String callerToken : List.of("", "nonsense.1", token)) {
+                String caseName =
+                        path.getKey() + (callerToken.equals(token) ? " u" : " " + callerToken);
+                grpcOutcomes.put(
+                        caseName, callGrpc(methods.get(path.getValue()), request, callerToken));
+                gatewayOutcomes.put(caseName, callGateway(path.getKey(), request, callerToken));
             }
         }
         assertEquals(
                 String.join("\n", lines(grpcOutcomes)), String.join("\n", lines(gatewayOutcomes)));
         // Guard against a vacuous comparison: most calls must be denied.
-        long allowed =
+        long allowedCount =
                 gatewayOutcomes.values().stream().filter(outcome -> outcome.equals("0 ")).count();
         assertTrue(
-                allowed < gatewayOutcomes.size() / 4,
-                allowed + " of " + gatewayOutcomes.size() + " are allowed");
+                allowedCount < gatewayOutcomes.size() / 4,
+                allowedCount + " of " + gatewayOutcomes.size() + " are allowed");
     }
 
-    private static List<String> lines(Map<String, String> table) {
-        return table.entrySet().stream().map(row -> row.getKey() + ": " + row.getValue()).toList();
+    private static List<String> lines(Map<String, String> outcomes) {
+        return outcomes.entrySet().stream()
+                .map(entry -> entry.getKey() + ": " + entry.getValue())
+                .toList();
     }
 
     private String login() throws Exception {
@@ -186,15 +191,15 @@ final class GatewayAuthorizationTest {
      */
     private String callGateway(String path, String request, String token) throws Exception {
         String response = firstChunk(path, request, token);
-        Matcher rejection = ERROR.matcher(response);
+        Matcher rejection = ERROR_PATTERN.matcher(response);
         if (rejection.find()) return rejection.group(1) + " " + rejection.group(2);
-        Matcher canceled = CANCELED.matcher(response);
+        Matcher canceled = CANCEL_REASON_PATTERN.matcher(response);
         return "0 " + (canceled.find() ? canceled.group(1) : "");
     }
 
     private String firstChunk(String path, String body, String token) throws Exception {
         List<String> headers = token.isEmpty() ? List.of() : List.of("authorization", token);
-        FirstChunkReply response = new FirstChunkReply();
+        FirstChunkWriter response = new FirstChunkWriter();
         HttpRequest request = new HttpRequest("POST", path, headers, Attributes.EMPTY);
         HttpRequestListener call = gateway.open(request, response);
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
@@ -208,7 +213,7 @@ final class GatewayAuthorizationTest {
     }
 
     /** Captures the first chunk of a response. */
-    private static final class FirstChunkReply implements HttpResponseWriter {
+    private static final class FirstChunkWriter implements HttpResponseWriter {
         final CompletableFuture<String> text = new CompletableFuture<>();
 
         @Override
@@ -238,19 +243,19 @@ final class GatewayAuthorizationTest {
         }
     }
 
-    private <Q, A> String callGrpc(MethodDescriptor<Q, A> method, String json, String token)
-            throws Exception {
+    private <ReqT, RespT> String callGrpc(
+            MethodDescriptor<ReqT, RespT> method, String json, String token) throws Exception {
         byte[] text = json.getBytes(StandardCharsets.UTF_8);
         JsonValueScanner values = new JsonValueScanner(text, text.length);
         values.next();
-        Q request = method.parseRequest(new ByteArrayInputStream(toProtobuf(method, values)));
+        ReqT request = method.parseRequest(new ByteArrayInputStream(toProtobuf(method, values)));
         Metadata metadata = new Metadata();
         if (!token.isEmpty()) {
             metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
         }
-        ClientCall<Q, A> call = server.channel.newCall(method, CallOptions.DEFAULT);
+        ClientCall<ReqT, RespT> call = server.channel.newCall(method, CallOptions.DEFAULT);
         CompletableFuture<String> outcome = new CompletableFuture<>();
-        call.start(new FirstOutcome<>(outcome), metadata);
+        call.start(new FirstOutcomeListener<>(outcome), metadata);
         call.sendMessage(request);
         call.halfClose();
         call.request(2);
@@ -264,21 +269,21 @@ final class GatewayAuthorizationTest {
     private static byte[] toProtobuf(MethodDescriptor<?, ?> method, JsonValueScanner values)
             throws JsonException {
         var marshaller = (PrototypeMarshaller<?>) method.getRequestMarshaller();
-        Message type = (Message) marshaller.getMessagePrototype();
-        return GatewayJson.of(type.getDescriptorForType()).parse(values);
+        Message prototype = (Message) marshaller.getMessagePrototype();
+        return GatewayJson.of(prototype.getDescriptorForType()).parse(values);
     }
 
-    private static final class FirstOutcome<A> extends ClientCall.Listener<A> {
+    private static final class FirstOutcomeListener<RespT> extends ClientCall.Listener<RespT> {
         private static final Pattern REASON = Pattern.compile("cancel_reason: \"([^\"]*)\"");
 
         private final CompletableFuture<String> outcome;
 
-        FirstOutcome(CompletableFuture<String> outcome) {
+        FirstOutcomeListener(CompletableFuture<String> outcome) {
             this.outcome = outcome;
         }
 
         @Override
-        public void onMessage(A message) {
+        public void onMessage(RespT message) {
             Matcher reason = REASON.matcher(message.toString());
             outcome.complete("0 " + (reason.find() ? reason.group(1) : ""));
         }

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** Serves gRPC services on a free loopback port with the production HTTP/2 stack. */
 public final class NativeGrpcServer implements AutoCloseable {
-    private final AtomicReference<GrpcEndpoint> mount = new AtomicReference<>();
+    private final AtomicReference<GrpcEndpoint> endpoint = new AtomicReference<>();
     private final HttpListener listener;
 
     public NativeGrpcServer(List<ServerServiceDefinition> services) {
@@ -26,7 +26,7 @@ public final class NativeGrpcServer implements AutoCloseable {
                         Optional.empty(),
                         false,
                         config ->
-                                mount.set(
+                                endpoint.set(
                                         GrpcEndpoint.install(
                                                 config,
                                                 services,
@@ -40,8 +40,8 @@ public final class NativeGrpcServer implements AutoCloseable {
 
     @Override
     public void close() {
-        mount.get().stop(Duration.ZERO);
+        endpoint.get().stop(Duration.ZERO);
         listener.close();
-        mount.get().close();
+        endpoint.get().close();
     }
 }

@@ -51,26 +51,27 @@ public final class TestServer implements AutoCloseable {
     }
 
     public TestServer(ServiceSettings settings, RequestPolicies policies) {
-        MemoryStorageProvider memory = new MemoryStorageProvider();
+        MemoryStorageProvider storage = new MemoryStorageProvider();
         node =
                 Node.start(
                         NodeConfig.single(
                                 "default", List.of(CLIENT_URL), List.of(PEER_URL), "etcd-cluster"),
-                        memory.openLog(new InMemoryStorageEnv()),
-                        memory.openState(new InMemoryStorageEnv()),
+                        storage.openLog(new InMemoryStorageEnv()),
+                        storage.openState(new InMemoryStorageEnv()),
                         metrics,
                         failure::complete);
         node.ready().orTimeout(60, TimeUnit.SECONDS).join();
         services = V3Services.create(node, settings, policies, metrics);
-        server = host(services, executor);
-        channel = client(server.getPort());
+        server = startGrpcServer(services, executor);
+        channel = newChannel(server.getPort());
         kv = KVGrpc.newBlockingStub(channel);
         maintenance = MaintenanceGrpc.newBlockingStub(channel);
         cluster = ClusterGrpc.newBlockingStub(channel);
         health = HealthGrpc.newBlockingStub(channel);
     }
 
-    public static Server host(List<ServerServiceDefinition> services, ExecutorService executor) {
+    public static Server startGrpcServer(
+            List<ServerServiceDefinition> services, ExecutorService executor) {
         try {
             return NettyServerBuilder.forAddress(
                             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
@@ -84,7 +85,7 @@ public final class TestServer implements AutoCloseable {
         }
     }
 
-    public static ManagedChannel client(int port) {
+    public static ManagedChannel newChannel(int port) {
         return NettyChannelBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
                 .usePlaintext()

@@ -91,20 +91,21 @@ class V3ServicesTest {
     @Test
     @Tag("GS-02")
     void unknownServicesAndMethodsAreUnimplemented() {
-        MethodDescriptor<StatusRequest, StatusResponse> known = MaintenanceGrpc.getStatusMethod();
+        MethodDescriptor<StatusRequest, StatusResponse> knownMethod =
+                MaintenanceGrpc.getStatusMethod();
         for (String name :
                 List.of(
                         "etcdserverpb.Maintenance/Nonsense",
                         "grpc.reflection.v1.ServerReflection/ServerReflectionInfo")) {
-            MethodDescriptor<StatusRequest, StatusResponse> unknown =
-                    known.toBuilder().setFullMethodName(name).build();
+            MethodDescriptor<StatusRequest, StatusResponse> unknownMethod =
+                    knownMethod.toBuilder().setFullMethodName(name).build();
             StatusRuntimeException rejection =
                     assertThrows(
                             StatusRuntimeException.class,
                             () ->
                                     ClientCalls.blockingUnaryCall(
                                             server.channel,
-                                            unknown,
+                                            unknownMethod,
                                             CallOptions.DEFAULT,
                                             StatusRequest.getDefaultInstance()));
             assertEquals(Status.Code.UNIMPLEMENTED, rejection.getStatus().getCode());
@@ -114,14 +115,20 @@ class V3ServicesTest {
     @Test
     @Tag("GS-15")
     void healthReportsServingForWholeServer() {
-        HealthCheckRequest whole = HealthCheckRequest.getDefaultInstance();
-        HealthCheckRequest other = HealthCheckRequest.newBuilder().setService("KV").build();
+        HealthCheckRequest wholeServerRequest = HealthCheckRequest.getDefaultInstance();
+        HealthCheckRequest unknownServiceRequest =
+                HealthCheckRequest.newBuilder().setService("KV").build();
 
-        assertEquals(ServingStatus.SERVING, server.health.check(whole).getStatus());
-        assertRejected(Status.Code.NOT_FOUND, "unknown service", () -> server.health.check(other));
-        Iterator<HealthCheckResponse> watch = server.health.watch(whole);
+        assertEquals(ServingStatus.SERVING, server.health.check(wholeServerRequest).getStatus());
+        assertRejected(
+                Status.Code.NOT_FOUND,
+                "unknown service",
+                () -> server.health.check(unknownServiceRequest));
+        Iterator<HealthCheckResponse> watch = server.health.watch(wholeServerRequest);
         assertEquals(ServingStatus.SERVING, watch.next().getStatus());
-        assertEquals(ServingStatus.SERVICE_UNKNOWN, server.health.watch(other).next().getStatus());
+        assertEquals(
+                ServingStatus.SERVICE_UNKNOWN,
+                server.health.watch(unknownServiceRequest).next().getStatus());
         assertEquals(
                 Set.of(""),
                 server.health
@@ -198,7 +205,7 @@ class V3ServicesTest {
     @Tag("CL-09")
     @Tag("CL-12")
     void memberListShowsPublishedAttributes() {
-        MemberListResponse local =
+        MemberListResponse serializable =
                 server.cluster.memberList(MemberListRequest.getDefaultInstance());
         MemberListResponse linearizable =
                 server.cluster.memberList(
@@ -212,25 +219,26 @@ class V3ServicesTest {
                                 .addPeerURLs(TestServer.PEER_URL)
                                 .addClientURLs(TestServer.CLIENT_URL)
                                 .build()),
-                local.getMembersList());
-        assertEquals(local, linearizable);
-        assertEquals(server.node.clusterId(), local.getHeader().getClusterId());
-        assertEquals(server.node.memberId(), local.getHeader().getMemberId());
-        assertEquals(server.node.term(), local.getHeader().getRaftTerm());
-        assertEquals(0, local.getHeader().getRevision());
+                serializable.getMembersList());
+        assertEquals(serializable, linearizable);
+        assertEquals(server.node.clusterId(), serializable.getHeader().getClusterId());
+        assertEquals(server.node.memberId(), serializable.getHeader().getMemberId());
+        assertEquals(server.node.term(), serializable.getHeader().getRaftTerm());
+        assertEquals(0, serializable.getHeader().getRevision());
     }
 
     @Test
     @Tag("ME-37")
     void callMetricsStartAtZero() {
-        String put = "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} ";
-        String handled =
+        String putLabels =
+                "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} ";
+        String handledFormat =
                 "grpc_server_handled_total{grpc_code=\"%s\",grpc_method=\"Put\","
                         + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} %d\n";
-        assertMetric("grpc_server_started_total" + put + "0\n");
-        assertMetric("grpc_server_msg_received_total" + put + "0\n");
-        assertMetric("grpc_server_msg_sent_total" + put + "0\n");
-        assertMetric(handled.formatted("OK", 0));
+        assertMetric("grpc_server_started_total" + putLabels + "0\n");
+        assertMetric("grpc_server_msg_received_total" + putLabels + "0\n");
+        assertMetric("grpc_server_msg_sent_total" + putLabels + "0\n");
+        assertMetric(handledFormat.formatted("OK", 0));
         assertMetric(
                 "grpc_server_started_total{grpc_method=\"Watch\","
                         + "grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} 0\n");
@@ -241,12 +249,12 @@ class V3ServicesTest {
                 "etcdserver: key is not provided",
                 () -> server.kv.put(put("", "v")));
 
-        assertMetric("grpc_server_started_total" + put + "2\n");
-        assertMetric("grpc_server_msg_received_total" + put + "2\n");
-        assertMetric("grpc_server_msg_sent_total" + put + "1\n");
-        assertMetric(handled.formatted("OK", 1));
-        assertMetric(handled.formatted("InvalidArgument", 1));
-        assertMetric(handled.formatted("Canceled", 0));
+        assertMetric("grpc_server_started_total" + putLabels + "2\n");
+        assertMetric("grpc_server_msg_received_total" + putLabels + "2\n");
+        assertMetric("grpc_server_msg_sent_total" + putLabels + "1\n");
+        assertMetric(handledFormat.formatted("OK", 1));
+        assertMetric(handledFormat.formatted("InvalidArgument", 1));
+        assertMetric(handledFormat.formatted("Canceled", 0));
         assertFalse(server.metricsText().contains("grpc_server_handling_seconds"));
     }
 

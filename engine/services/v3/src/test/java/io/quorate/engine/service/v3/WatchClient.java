@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 public final class WatchClient implements AutoCloseable {
     private static final long TIMEOUT_SECONDS = 30;
 
-    public final CompletableFuture<Status> ended = new CompletableFuture<>();
+    public final CompletableFuture<Status> closeStatus = new CompletableFuture<>();
     private final BlockingQueue<WatchResponse> received = new LinkedBlockingQueue<>();
     private final ClientCall<WatchRequest, WatchResponse> call;
 
@@ -53,7 +53,7 @@ public final class WatchClient implements AutoCloseable {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        ended.complete(status);
+                        closeStatus.complete(status);
                     }
                 },
                 metadata);
@@ -78,8 +78,8 @@ public final class WatchClient implements AutoCloseable {
         return WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
     }
 
-    public static WatchCreateRequest.Builder range(String key, String awaitStatus) {
-        return key(key).setRangeEnd(ByteString.copyFromUtf8(awaitStatus));
+    public static WatchCreateRequest.Builder range(String key, String rangeEnd) {
+        return key(key).setRangeEnd(ByteString.copyFromUtf8(rangeEnd));
     }
 
     public void cancel(long id) {
@@ -107,7 +107,8 @@ public final class WatchClient implements AutoCloseable {
     public WatchResponse next() {
         try {
             WatchResponse message = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-            assertNotNull(message, () -> "no message received; call status: " + ended.getNow(null));
+            assertNotNull(
+                    message, () -> "no message received; call status: " + closeStatus.getNow(null));
             return message;
         } catch (InterruptedException e) {
             throw new AssertionError(e);
@@ -115,18 +116,18 @@ public final class WatchClient implements AutoCloseable {
     }
 
     /** Returns the next message in a compact form, such as {@code 0 created @1}. */
-    public String read() {
+    public String nextFormatted() {
         return format(next());
     }
 
     public void expect(String... expected) {
         for (String message : expected) {
-            assertEquals(message, read());
+            assertEquals(message, nextFormatted());
         }
     }
 
     public Status awaitStatus() {
-        return ended.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+        return closeStatus.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }
 
     static String format(WatchResponse message) {

@@ -23,7 +23,7 @@ final class AuthWorkload {
     private final RandomGenerator random;
     private boolean stopped;
     private long changes;
-    private int logins;
+    private int loginCount;
 
     AuthWorkload(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -54,10 +54,11 @@ final class AuthWorkload {
             return Caller.ANONYMOUS;
         }
         long revision = node.state().auth().revision();
-        return new Caller(user(client % USERS), random.nextInt(20) == 0 ? revision - 1 : revision);
+        return new Caller(
+                userName(client % USERS), random.nextInt(20) == 0 ? revision - 1 : revision);
     }
 
-    private static String user(int number) {
+    private static String userName(int number) {
         return "u" + number;
     }
 
@@ -71,7 +72,7 @@ final class AuthWorkload {
     private record NextAction(AuthWorkload workload) implements EventScheduler.Action {
         @Override
         public void run() {
-            workload.act();
+            workload.proposeRandomCommand();
         }
 
         @Override
@@ -80,13 +81,14 @@ final class AuthWorkload {
         }
     }
 
-    private void act() {
+    private void proposeRandomCommand() {
         if (stopped) {
             return;
         }
-        List<Machine> up = cluster.machines().stream().filter(Machine::isUp).toList();
-        if (!up.isEmpty()) {
-            NodeIncarnation incarnation = up.get(random.nextInt(up.size())).incarnation();
+        List<Machine> runningMachines = cluster.machines().stream().filter(Machine::isUp).toList();
+        if (!runningMachines.isEmpty()) {
+            NodeIncarnation incarnation =
+                    runningMachines.get(random.nextInt(runningMachines.size())).incarnation();
             cluster.scheduler()
                     .schedule(0, incarnation, new Change(this, incarnation, randomCommand()));
         }
@@ -99,7 +101,7 @@ final class AuthWorkload {
         public void run() {
             Node node = incarnation.node();
             node.propose(command, node.state().auth().root())
-                    .whenComplete((done, thrown) -> {
+                    .whenComplete((result, thrown) -> {
                         if (thrown == null) {
                             workload.changes++;
                         }
@@ -114,7 +116,7 @@ final class AuthWorkload {
 
     /** Favours additions over deletions, so that there is something to delete. */
     private AuthCommand randomCommand() {
-        String user = user(random.nextInt(USERS));
+        String user = userName(random.nextInt(USERS));
         String role = "r" + random.nextInt(2);
         return switch (random.nextInt(26)) {
             case 0, 1, 2 -> new AuthCommand.UserAdd("root", HASH, false);
@@ -127,17 +129,17 @@ final class AuthWorkload {
             case 15 -> new AuthCommand.RoleDelete(role);
             case 16, 17, 18 -> new AuthCommand.UserGrantRole(user, role);
             case 19 -> new AuthCommand.UserRevokeRole(user, role);
-            case 20, 21, 22 -> new AuthCommand.RoleGrantPermission(role, permission());
+            case 20, 21, 22 -> new AuthCommand.RoleGrantPermission(role, randomPermission());
             case 23 ->
                     new AuthCommand.RoleRevokePermission(
                             role, RegisterWorkload.bytes("k"), RegisterWorkload.bytes("l"));
             case 24 -> new AuthCommand.UserChangePassword(user, "bmV3");
-            default -> new AuthCommand.Authenticate(user, "login" + ++logins);
+            default -> new AuthCommand.Authenticate(user, "login" + ++loginCount);
         };
     }
 
     /** Returns a permission that usually covers all keys of the workload. */
-    private Optional<Permission> permission() {
+    private Optional<Permission> randomPermission() {
         int type = random.nextInt(3) == 0 ? random.nextInt(2) : Permission.READWRITE;
         byte[] key = RegisterWorkload.bytes("k");
         return Optional.of(

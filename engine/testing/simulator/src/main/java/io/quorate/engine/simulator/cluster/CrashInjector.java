@@ -36,24 +36,24 @@ public final class CrashInjector {
     private final SimulatedCluster cluster;
     private final CrashPoint target;
     private final Map<Machine, Progress> progress = new HashMap<>();
-    private final Map<Machine, CrashPoint> crashed = new HashMap<>();
+    private final Map<Machine, CrashPoint> crashPointByMachine = new HashMap<>();
     private final Map<CrashPoint, Integer> counts = new HashMap<>();
-    private final List<Reached> reached = new ArrayList<>();
+    private final List<ReachedPoint> reachedPoints = new ArrayList<>();
     private boolean enabled;
     private int targetCrashes;
 
-    private record Reached(NodeIncarnation incarnation, CrashPoint point) {}
+    private record ReachedPoint(NodeIncarnation incarnation, CrashPoint point) {}
 
     /** A membership change in a log, and the last step seen for it. */
     private static final class Change {
         private final Operation operation;
-        private final long subject;
+        private final long subjectId;
         private final long term;
         private @Nullable Step step;
 
-        private Change(Operation operation, long subject, long term) {
+        private Change(Operation operation, long subjectId, long term) {
             this.operation = operation;
-            this.subject = subject;
+            this.subjectId = subjectId;
             this.term = term;
         }
     }
@@ -62,8 +62,8 @@ public final class CrashInjector {
     private static final class Progress {
         private final TreeMap<Long, Change> changes = new TreeMap<>();
         private @Nullable Step startStep;
-        private long appliedSeen;
-        private boolean listsItself;
+        private long lastSeenAppliedIndex;
+        private boolean isInOwnMemberList;
         // 0 while no snapshot is being installed.
         private long snapshotIndex;
         private @Nullable Step snapshotStep;
@@ -90,10 +90,11 @@ public final class CrashInjector {
         return Map.copyOf(counts);
     }
 
-    void started(NodeIncarnation incarnation) {
+    void onStart(NodeIncarnation incarnation) {
         progress.put(incarnation.machine(), new Progress());
-        CrashPoint point = crashed.remove(incarnation.machine());
-        // The crash may have lost the state that it was aimed at.
+        CrashPoint point = crashPointByMachine.remove(incarnation.machine());
+        // The crash may have lost the flushed state that this point targets, in which case the
+        // point is not counted.
         if (point != null
                 && (point.step() != Step.EARLIER_STATE_FLUSHED
                         || precedesOwnAddition(incarnation))) {
@@ -101,7 +102,7 @@ public final class CrashInjector {
         }
     }
 
-    void appended(NodeIncarnation incarnation, LogEntry entry) {
+    void onAppend(NodeIncarnation incarnation, LogEntry entry) {
         if (!enabled) return;
         TreeMap<Long, Change> changes = progressOf(incarnation.machine()).changes;
         changes.tailMap(entry.index()).clear();
@@ -121,13 +122,13 @@ public final class CrashInjector {
         changes.put(entry.index(), new Change(operation, step.id(), entry.term()));
     }
 
-    void sendsSnapshot(NodeIncarnation sender) {
-        reach(sender, Operation.SNAPSHOT, Role.LEADER, Step.SENDING);
+    void onSnapshotSend(NodeIncarnation sender) {
+        markReached(sender, Operation.SNAPSHOT, Role.LEADER, Step.SENDING);
     }
 
-    void receivesSnapshot(NodeIncarnation sender, NodeIncarnation receiver, long index) {
+    void onSnapshotReceive(NodeIncarnation sender, NodeIncarnation receiver, long index) {
         if (receiver.snapshotInstalls > 0 || index <= receiver.node().committedIndex()) return;
-        reach(sender, Operation.SNAPSHOT, Role.LEADER, Step.RECEIVED);
+        markReached(sender, Operation.SNAPSHOT, Role.LEADER, Step.RECEIVED);
         Progress memberProgress = progressOf(receiver.machine());
         memberProgress.snapshotIndex = index;
         memberProgress.snapshotStep = null;
@@ -143,50 +144,59 @@ public final class CrashInjector {
             observeChanges(machine.incarnation(), memberProgress);
             observeSnapshot(machine.incarnation(), memberProgress);
         }
-        for (Reached hit : reached) {
-            if (hit.incarnation.hasCrashed()) continue;
-            boolean targeted = hit.point.equals(target) && targetCrashes++ < TARGET_CRASHES;
+        for (ReachedPoint reachedPoint : reachedPoints) {
+            if (reachedPoint.incarnation.hasCrashed()) continue;
+            boolean targeted =
+                    reachedPoint.point.equals(target) && targetCrashes++ < TARGET_CRASHES;
             if (targeted
                     || cluster.random().nextInt(100) < cluster.settings().crashPointPercent()) {
                 cluster.trace()
                         .add(
                                 cluster.scheduler().now(),
-                                "---- " + hit.incarnation + " crashes at " + hit.point);
-                crashed.put(hit.incarnation.machine(), hit.point);
-                cluster.nemesis().crash(hit.incarnation.machine());
+                                "---- "
+                                        + reachedPoint.incarnation
+                                        + " crashes at "
+                                        + reachedPoint.point);
+                crashPointByMachine.put(reachedPoint.incarnation.machine(), reachedPoint.point);
+                cluster.nemesis().crash(reachedPoint.incarnation.machine());
             }
         }
-        reached.clear();
+        reachedPoints.clear();
     }
 
     private Progress progressOf(Machine machine) {
         return requireNonNull(progress.get(machine));
     }
 
-    private void reach(NodeIncarnation incarnation, Operation operation, Role role, Step step) {
-        if (enabled) reached.add(new Reached(incarnation, new CrashPoint(operation, role, step)));
+    private void markReached(
+            NodeIncarnation incarnation, Operation operation, Role role, Step step) {
+        if (enabled) {
+            reachedPoints.add(new ReachedPoint(incarnation, new CrashPoint(operation, role, step)));
+        }
     }
 
     private void observeStart(NodeIncarnation incarnation, Progress memberProgress) {
         Operation operation =
                 incarnation.machine().isJoiner() ? Operation.JOIN : Operation.BOOTSTRAP;
-        LogImage durable = incarnation.machine().disk().log();
-        if (durable.lastIndex() == 0) {
+        LogImage durableLog = incarnation.machine().disk().log();
+        if (durableLog.lastIndex() == 0) {
             Step step =
-                    !durable.hardState.equals(HardState.EMPTY)
+                    !durableLog.hardState.equals(HardState.EMPTY)
                             ? Step.TERM_STORED
                             : isPublished(incarnation) ? Step.PUBLISHED : Step.IDENTITY_STORED;
-            if (step != memberProgress.startStep) reach(incarnation, operation, Role.SUBJECT, step);
+            if (step != memberProgress.startStep) {
+                markReached(incarnation, operation, Role.SUBJECT, step);
+            }
             memberProgress.startStep = step;
         }
         long applied = incarnation.node().appliedIndex();
         if (operation == Operation.JOIN
-                && !memberProgress.listsItself
-                && applied != memberProgress.appliedSeen) {
-            memberProgress.appliedSeen = applied;
-            memberProgress.listsItself = !precedesOwnAddition(incarnation);
-            if (!memberProgress.listsItself) {
-                reach(incarnation, operation, Role.SUBJECT, Step.EARLIER_STATE_FLUSHED);
+                && !memberProgress.isInOwnMemberList
+                && applied != memberProgress.lastSeenAppliedIndex) {
+            memberProgress.lastSeenAppliedIndex = applied;
+            memberProgress.isInOwnMemberList = !precedesOwnAddition(incarnation);
+            if (!memberProgress.isInOwnMemberList) {
+                markReached(incarnation, operation, Role.SUBJECT, Step.EARLIER_STATE_FLUSHED);
             }
         }
     }
@@ -215,10 +225,10 @@ public final class CrashInjector {
             if (step == change.step) return;
             change.step = step;
             Role role =
-                    change.subject == node.memberId()
+                    change.subjectId == node.memberId()
                             ? Role.SUBJECT
                             : node.leader() == node.memberId() ? Role.LEADER : Role.OTHER;
-            reach(incarnation, change.operation, role, step);
+            markReached(incarnation, change.operation, role, step);
         });
         memberProgress.changes.values().removeIf(change -> change.step == Step.FLUSHED);
     }
@@ -237,13 +247,16 @@ public final class CrashInjector {
         if (index == 0) return;
         Step step = snapshotStep(incarnation, index);
         if (step != null && step != memberProgress.snapshotStep) {
-            reach(incarnation, Operation.SNAPSHOT, Role.SUBJECT, step);
+            markReached(incarnation, Operation.SNAPSHOT, Role.SUBJECT, step);
         }
         memberProgress.snapshotStep = step;
         if (incarnation.snapshotInstalls == 0) memberProgress.snapshotIndex = 0;
     }
 
-    /** Returns null between two steps, and for a snapshot that was dropped. */
+    /**
+     * Returns the current step of a snapshot installation, or null between two steps or if the
+     * snapshot was dropped.
+     */
     private static @Nullable Step snapshotStep(NodeIncarnation incarnation, long index) {
         if (incarnation.log().baseIndex() == index) return Step.LOG_RESET;
         if (incarnation.snapshotInstalls == 0) return null;

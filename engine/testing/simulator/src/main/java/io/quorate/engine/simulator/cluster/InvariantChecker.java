@@ -23,8 +23,8 @@ final class InvariantChecker {
     private final Map<Vote, Long> votes = new HashMap<>();
     private final Map<Long, Vote> lastVotes = new HashMap<>();
     private final Map<Long, NodeIncarnation> leaders = new HashMap<>();
-    private final Map<Position, Content> entries = new HashMap<>();
-    private final Map<Long, StateAt> states = new HashMap<>();
+    private final Map<Position, EntryDigest> entries = new HashMap<>();
+    private final Map<Long, StateDigest> states = new HashMap<>();
     // By index: the term of each committed entry, and the term in which it was committed.
     private long[] entryTerm = new long[1024];
     private long[] commitTerm = new long[1024];
@@ -34,9 +34,9 @@ final class InvariantChecker {
 
     private record Position(long index, long term) {}
 
-    private record Content(int hash, long termBefore) {}
+    private record EntryDigest(int hash, long previousEntryTerm) {}
 
-    private record StateAt(long hash, long term, String member) {}
+    private record StateDigest(long hash, long term, String member) {}
 
     /** Returns the highest index that any member has committed. */
     long committed() {
@@ -61,29 +61,32 @@ final class InvariantChecker {
      * that term.
      */
     private static void checkVoteRequestIsDurable(NodeIncarnation incarnation, long term) {
-        HardState durable = incarnation.machine().disk().log().hardState;
-        if (durable.term() < term) {
+        HardState durableState = incarnation.machine().disk().log().hardState;
+        if (durableState.term() < term) {
             throw new InvariantViolationError(
                     "vote request before fsync: %s, in term %d, with %s on its disk"
-                            .formatted(incarnation, term, durable));
+                            .formatted(incarnation, term, durableState));
         }
     }
 
     /** Checks that a restarted member remembers the last vote that it sent. */
     void onStart(NodeIncarnation incarnation) {
         Vote lastVote = lastVotes.get(incarnation.machine().id());
-        HardState stored = incarnation.log().hardState();
+        HardState storedState = incarnation.log().hardState();
         if (lastVote != null) {
             boolean lostVote =
-                    stored.term() < lastVote.term()
-                            || stored.term() == lastVote.term()
-                                    && stored.vote()
+                    storedState.term() < lastVote.term()
+                            || storedState.term() == lastVote.term()
+                                    && storedState.vote()
                                             != requireNonNull(votes.get(lastVote)).longValue();
             if (lostVote) {
                 throw new InvariantViolationError(
                         "lost vote: %s starts with %s, but has voted for %x in term %d"
                                 .formatted(
-                                        incarnation, stored, votes.get(lastVote), lastVote.term()));
+                                        incarnation,
+                                        storedState,
+                                        votes.get(lastVote),
+                                        lastVote.term()));
             }
         }
     }
@@ -91,11 +94,11 @@ final class InvariantChecker {
     private void recordVote(NodeIncarnation incarnation, long member, long term, long candidate) {
         lastVotes.merge(member, new Vote(member, term), (a, b) -> a.term() > b.term() ? a : b);
 
-        Long first = votes.putIfAbsent(new Vote(member, term), candidate);
-        if (first != null && first != candidate) {
+        Long previousCandidate = votes.putIfAbsent(new Vote(member, term), candidate);
+        if (previousCandidate != null && previousCandidate != candidate) {
             throw new InvariantViolationError(
                     "two votes: %s votes for %x and for %x in term %d"
-                            .formatted(incarnation, first, candidate, term));
+                            .formatted(incarnation, previousCandidate, candidate, term));
         }
     }
 
@@ -112,15 +115,22 @@ final class InvariantChecker {
     }
 
     /** Checks the log matching property for an appended entry. */
-    void onAppend(NodeIncarnation incarnation, LogEntry entry, long termBefore) {
+    void onAppend(NodeIncarnation incarnation, LogEntry entry, long previousEntryTerm) {
         checkSingleConfChange(incarnation, entry);
-        Content content =
-                new Content(31 * Arrays.hashCode(entry.data()) + entry.type(), termBefore);
-        Content first = entries.putIfAbsent(new Position(entry.index(), entry.term()), content);
-        if (first != null && !first.equals(content)) {
+        EntryDigest content =
+                new EntryDigest(
+                        31 * Arrays.hashCode(entry.data()) + entry.type(), previousEntryTerm);
+        EntryDigest previousContent =
+                entries.putIfAbsent(new Position(entry.index(), entry.term()), content);
+        if (previousContent != null && !previousContent.equals(content)) {
             throw new InvariantViolationError(
                     "log matching: %s has an entry %d of term %d that differs from another member's: %s, %s"
-                            .formatted(incarnation, entry.index(), entry.term(), content, first));
+                            .formatted(
+                                    incarnation,
+                                    entry.index(),
+                                    entry.term(),
+                                    content,
+                                    previousContent));
         }
     }
 
@@ -132,11 +142,17 @@ final class InvariantChecker {
         }
         Node node = incarnation.node();
         boolean appendedAsLeader = node != null && incarnation.currentLeaderTerm == entry.term();
-        Long before = incarnation.membershipChanges.floor(entry.index());
-        if (appendedAsLeader && before != null && before > node.appliedIndex()) {
+        Long previousChangeIndex = incarnation.membershipChanges.floor(entry.index());
+        if (appendedAsLeader
+                && previousChangeIndex != null
+                && previousChangeIndex > node.appliedIndex()) {
             throw new InvariantViolationError(
                     "concurrent membership changes: %s, which has applied %d, appends one at %d after one at %d"
-                            .formatted(incarnation, node.appliedIndex(), entry.index(), before));
+                            .formatted(
+                                    incarnation,
+                                    node.appliedIndex(),
+                                    entry.index(),
+                                    previousChangeIndex));
         }
         incarnation.membershipChanges.add(entry.index());
     }
@@ -169,12 +185,12 @@ final class InvariantChecker {
         // Bootstrap entries count as committed before they are written. A follower's log may also
         // still hold stale entries, because a truncating write waits until earlier writes are
         // durable.
-        boolean behind = incarnation.log().wasRolledBack() || incarnation.currentLeaderTerm == 0;
-        long stored = behind ? node.appliedIndex() : commit;
-        long written = Math.min(stored, incarnation.log().lastIndex());
-        if (written > incarnation.checkedIndex && incarnation.snapshotInstalls == 0) {
-            checkCommitted(incarnation, incarnation.checkedIndex, written);
-            incarnation.checkedIndex = written;
+        boolean logMayLag = incarnation.log().wasRolledBack() || incarnation.currentLeaderTerm == 0;
+        long checkableIndex = logMayLag ? node.appliedIndex() : commit;
+        long checkLimit = Math.min(checkableIndex, incarnation.log().lastIndex());
+        if (checkLimit > incarnation.checkedIndex && incarnation.snapshotInstalls == 0) {
+            checkCommitted(incarnation, incarnation.checkedIndex, checkLimit);
+            incarnation.checkedIndex = checkLimit;
         }
         long applied = node.appliedIndex();
         if (applied != incarnation.applied) {
@@ -196,11 +212,11 @@ final class InvariantChecker {
     }
 
     private void checkNewLeader(NodeIncarnation incarnation, long term) {
-        NodeIncarnation first = leaders.putIfAbsent(term, incarnation);
-        if (first != null && first != incarnation) {
+        NodeIncarnation previousLeader = leaders.putIfAbsent(term, incarnation);
+        if (previousLeader != null && previousLeader != incarnation) {
             throw new InvariantViolationError(
                     "election safety: both %s and %s lead term %d"
-                            .formatted(first, incarnation, term));
+                            .formatted(previousLeader, incarnation, term));
         }
         recordVote(incarnation, incarnation.machine().id(), term, incarnation.machine().id());
         LogImage log = incarnation.log().image();
@@ -218,12 +234,12 @@ final class InvariantChecker {
         }
     }
 
-    private void checkCommitted(NodeIncarnation incarnation, long before, long commit) {
+    private void checkCommitted(NodeIncarnation incarnation, long checkedIndex, long commit) {
         LogImage log = incarnation.log().image();
-        for (long index = Math.max(before, log.baseIndex) + 1; index <= commit; index++) {
+        for (long index = Math.max(checkedIndex, log.baseIndex) + 1; index <= commit; index++) {
             long term = log.term(index);
             if (index > committed) {
-                record(index, term, incarnation.term);
+                recordCommit(index, term, incarnation.term);
             } else if (entryTerm[(int) index] != 0 && entryTerm[(int) index] != term) {
                 throw new InvariantViolationError(
                         "a committed entry was replaced: %s commits entry %d of term %d, which was of term %d"
@@ -232,7 +248,7 @@ final class InvariantChecker {
         }
     }
 
-    private void record(long index, long term, long inTerm) {
+    private void recordCommit(long index, long term, long inTerm) {
         if (index >= entryTerm.length) {
             entryTerm = Arrays.copyOf(entryTerm, 2 * (int) index);
             commitTerm = Arrays.copyOf(commitTerm, 2 * (int) index);
@@ -257,19 +273,21 @@ final class InvariantChecker {
                                     incarnation.machine().disk().log().lastIndex()));
         }
         // Members compact incrementally and at different times, and the last step may wait for disk
-        // space.
+        // space, so states are comparable only when nothing is pending.
         var stateMachine = incarnation.node().state();
         if (stateMachine.isCompactionPending() || stateMachine.uncommittedBytes() > 0) {
             return;
         }
         var position = incarnation.store().applied();
-        StateAt state =
-                new StateAt(incarnation.store().hash(), position.term(), incarnation.toString());
-        StateAt first = states.putIfAbsent(position.index(), state);
-        if (first != null && (first.hash != state.hash || first.term != state.term)) {
+        StateDigest state =
+                new StateDigest(
+                        incarnation.store().hash(), position.term(), incarnation.toString());
+        StateDigest previousState = states.putIfAbsent(position.index(), state);
+        if (previousState != null
+                && (previousState.hash != state.hash || previousState.term != state.term)) {
             throw new InvariantViolationError(
                     "state machine safety: at index %d %s and %s differ"
-                            .formatted(position.index(), first, state));
+                            .formatted(position.index(), previousState, state));
         }
     }
 }

@@ -29,7 +29,7 @@ final class LeaseWorkload {
     private final RandomGenerator random;
     private final Map<String, TrackedLease> leasesByKey = new HashMap<>();
     private boolean stopped;
-    private long ids;
+    private long lastLeaseId;
 
     LeaseWorkload(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -68,15 +68,15 @@ final class LeaseWorkload {
     /** A client's view of its lease. */
     private static final class TrackedLease {
         private final long id;
-        private final long seconds;
+        private final long ttlSeconds;
         private long validFrom;
         private long clockJumpsAtRenewal;
         private boolean acknowledged;
         private boolean revoked;
 
-        private TrackedLease(long id, long seconds) {
+        private TrackedLease(long id, long ttlSeconds) {
             this.id = id;
-            this.seconds = seconds;
+            this.ttlSeconds = ttlSeconds;
         }
     }
 
@@ -85,14 +85,15 @@ final class LeaseWorkload {
         if (node == null) {
             return;
         }
-        TrackedLease lease = new TrackedLease(++ids, node.minLeaseTtl() + random.nextInt(15));
+        TrackedLease lease =
+                new TrackedLease(++lastLeaseId, node.minLeaseTtl() + random.nextInt(15));
         long requestTime = cluster.scheduler().now();
         long clockJumps = cluster.totalClockJumps();
         leasesByKey.put(KEY_PREFIX + lease.id, lease);
         onSuccess(
-                node.grantLease(lease.id, lease.seconds),
+                node.grantLease(lease.id, lease.ttlSeconds),
                 () -> {
-                    granted(lease, requestTime, clockJumps);
+                    recordRenewal(lease, requestTime, clockJumps);
                     Node next = randomNode();
                     if (next != null) {
                         byte[] key = RegisterWorkload.bytes(KEY_PREFIX + lease.id);
@@ -100,27 +101,27 @@ final class LeaseWorkload {
                         onSuccess(
                                 next.propose(
                                         new Command.Put(key, value, lease.id, false, false, false)),
-                                () -> scheduleMaintenance(lease));
+                                () -> scheduleRenewOrRevoke(lease));
                     }
                 });
     }
 
-    private void granted(TrackedLease lease, long requestTime, long clockJumps) {
+    private void recordRenewal(TrackedLease lease, long requestTime, long clockJumps) {
         lease.acknowledged = true;
         lease.validFrom = Math.max(lease.validFrom, requestTime);
         lease.clockJumpsAtRenewal = clockJumps;
     }
 
-    private void scheduleMaintenance(TrackedLease lease) {
-        long wait = random.nextLong(lease.seconds * SECOND);
-        cluster.scheduler().schedule(wait, new Maintain(this, lease));
+    private void scheduleRenewOrRevoke(TrackedLease lease) {
+        long delayNanos = random.nextLong(lease.ttlSeconds * SECOND);
+        cluster.scheduler().schedule(delayNanos, new RenewOrRevoke(this, lease));
     }
 
-    private record Maintain(LeaseWorkload workload, TrackedLease lease)
+    private record RenewOrRevoke(LeaseWorkload workload, TrackedLease lease)
             implements EventScheduler.Action {
         @Override
         public void run() {
-            workload.maintain(lease);
+            workload.renewOrRevoke(lease);
         }
 
         @Override
@@ -129,7 +130,7 @@ final class LeaseWorkload {
         }
     }
 
-    private void maintain(TrackedLease lease) {
+    private void renewOrRevoke(TrackedLease lease) {
         Node node = randomNode();
         if (stopped || node == null) {
             return;
@@ -147,38 +148,40 @@ final class LeaseWorkload {
                     .whenComplete((seconds, thrown) -> {
                         requireEtcdError(thrown);
                         if (thrown == null && seconds > 0) {
-                            granted(lease, requestTime, clockJumps);
-                            scheduleMaintenance(lease);
+                            recordRenewal(lease, requestTime, clockJumps);
+                            scheduleRenewOrRevoke(lease);
                         }
                     });
         }
     }
 
     /** Called when a watch reports that a key was deleted. */
-    void keyDeleted(String key) {
+    void onKeyDeleted(String key) {
         TrackedLease lease = leasesByKey.remove(key);
         if (lease == null || lease.revoked || !lease.acknowledged) {
             return;
         }
         double elapsed = (cluster.scheduler().now() - lease.validFrom) * MAX_CLOCK_RATE_RATIO;
-        double jumped = cluster.totalClockJumps() - lease.clockJumpsAtRenewal;
-        if (elapsed + jumped < lease.seconds * SECOND) {
+        double clockJumpNanos = cluster.totalClockJumps() - lease.clockJumpsAtRenewal;
+        if (elapsed + clockJumpNanos < lease.ttlSeconds * SECOND) {
             throw new InvariantViolationError(
                     "lease %d with a TTL of %d s expired %d ms after it was granted or renewed"
                             .formatted(
                                     lease.id,
-                                    lease.seconds,
+                                    lease.ttlSeconds,
                                     (cluster.scheduler().now() - lease.validFrom) / MILLI));
         }
     }
 
     private @Nullable Node randomNode() {
-        List<Machine> up = cluster.machines().stream().filter(Machine::isUp).toList();
-        return up.isEmpty() ? null : up.get(random.nextInt(up.size())).incarnation().node();
+        List<Machine> runningMachines = cluster.machines().stream().filter(Machine::isUp).toList();
+        return runningMachines.isEmpty()
+                ? null
+                : runningMachines.get(random.nextInt(runningMachines.size())).incarnation().node();
     }
 
     private void onSuccess(CompletableFuture<?> response, Runnable action) {
-        response.whenComplete((done, thrown) -> {
+        response.whenComplete((result, thrown) -> {
             requireEtcdError(thrown);
             if (thrown == null) {
                 action.run();

@@ -25,20 +25,24 @@ final class Machine {
     private final SimulatedCluster cluster;
     private final String name;
     private final VirtualDisk disk;
-    private final Optional<ExistingCluster> join;
+    private final Optional<ExistingCluster> clusterToJoin;
     private final long id;
-    private int starts;
+    private int startCount;
     private @Nullable NodeIncarnation incarnation;
     private boolean retired;
 
     /** The last revision that the machine's watch has delivered. Revision 1 has no events. */
     long watchedRevision = 1;
 
-    Machine(SimulatedCluster cluster, String name, long id, Optional<ExistingCluster> join) {
+    Machine(
+            SimulatedCluster cluster,
+            String name,
+            long id,
+            Optional<ExistingCluster> clusterToJoin) {
         this.cluster = cluster;
         this.name = name;
         this.id = id;
-        this.join = join;
+        this.clusterToJoin = clusterToJoin;
         this.disk =
                 new VirtualDisk(
                         cluster.scheduler(),
@@ -81,16 +85,16 @@ final class Machine {
 
     /** Returns whether the member was added to a running cluster. */
     boolean isJoiner() {
-        return join.isPresent();
+        return clusterToJoin.isPresent();
     }
 
     void start() {
-        if (starts == 0 && cluster.settings().crashPointPercent() > 0) {
+        if (startCount == 0 && cluster.settings().crashPointPercent() > 0) {
             cluster.nemesis().delayFirstWrite(this);
         }
-        incarnation = new NodeIncarnation(cluster, this, ++starts);
+        incarnation = new NodeIncarnation(cluster, this, ++startCount);
         cluster.network().onStart(incarnation);
-        cluster.crashes().started(incarnation);
+        cluster.crashes().onStart(incarnation);
     }
 
     /**
@@ -105,13 +109,13 @@ final class Machine {
             NodeRuntime runtime) {
         SimulationSettings settings = cluster.settings();
         List<String> urls = List.of(url(name));
-        boolean first = FirstStartValidator.isPending(log, store.applied());
+        boolean isFirstStart = FirstStartValidator.isFirstStart(log, store.applied());
         NodeConfig config =
                 new NodeConfig(
                         name,
                         List.of("http://client-of-" + name + ":2379"),
                         urls,
-                        first ? settings.initialCluster() : Map.of(name, urls),
+                        isFirstStart ? settings.initialCluster() : Map.of(name, urls),
                         "simulation",
                         settings.snapshotCount(),
                         settings.catchUpEntries(),
@@ -126,26 +130,28 @@ final class Machine {
                         Optional.of(cluster.network()::open),
                         settings.strictReconfigCheck(),
                         2,
-                        first ? checkFirstStart(log, urls) : Optional.empty(),
+                        isFirstStart ? checkFirstStart(log, urls) : Optional.empty(),
                         false,
                         true);
         return Node.start(config, clusterSettings, log, store, metrics, listener, runtime);
     }
 
     private Optional<ExistingCluster> checkFirstStart(RaftLog log, List<String> urls) {
-        var checks = new FirstStartValidator(Optional.ofNullable(log.identity()), this::probe);
-        if (join.isEmpty()) {
-            checks.requireNotBootstrapped(id);
+        var validator =
+                new FirstStartValidator(Optional.ofNullable(log.identity()), this::probePeers);
+        if (clusterToJoin.isEmpty()) {
+            validator.requireNotBootstrapped(id);
             return Optional.empty();
         }
         // The command line lists the members at the time of the first start, and never changes.
-        var configured = join.get().members().stream().map(Member::peerUrls).toList();
-        return Optional.of(checks.clusterToJoin(urls, configured, List::equals));
+        var configuredPeerUrls =
+                clusterToJoin.get().members().stream().map(Member::peerUrls).toList();
+        return Optional.of(validator.clusterToJoin(urls, configuredPeerUrls, List::equals));
     }
 
     /** Returns the member list of the first peer that has one, however far that peer lags. */
-    private Optional<ExistingCluster> probe() {
-        if (starts == 1 && join.isPresent()) return join;
+    private Optional<ExistingCluster> probePeers() {
+        if (startCount == 1 && clusterToJoin.isPresent()) return clusterToJoin;
         return cluster.machines().stream()
                 .filter(Machine::isUp)
                 .map(peer -> peer.incarnation().node())
@@ -159,12 +165,12 @@ final class Machine {
         if (incarnation == null) {
             return;
         }
-        NodeIncarnation crashed = incarnation;
+        NodeIncarnation crashedIncarnation = incarnation;
         incarnation = null;
-        crashed.markCrashed();
+        crashedIncarnation.markCrashed();
         disk.crash();
-        cluster.network().onCrash(crashed);
-        cluster.clients().onCrash(crashed);
+        cluster.network().onCrash(crashedIncarnation);
+        cluster.clients().onCrash(crashedIncarnation);
     }
 
     void retire() {

@@ -19,7 +19,7 @@ public final class Nemesis {
     private final SimulatedCluster cluster;
     private final RandomGenerator random;
     private boolean stopped;
-    private int joined;
+    private int joinerCount;
 
     Nemesis(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -74,9 +74,9 @@ public final class Nemesis {
     }
 
     private void scheduleNext() {
-        long wait = 1 + random.nextLong(2 * cluster.settings().faultNanos());
+        long delayNanos = 1 + random.nextLong(2 * cluster.settings().faultNanos());
         Fault fault = randomFault();
-        cluster.scheduler().schedule(wait, new Injection(this, fault));
+        cluster.scheduler().schedule(delayNanos, new Injection(this, fault));
     }
 
     private Fault randomFault() {
@@ -106,66 +106,70 @@ public final class Nemesis {
         }
     }
 
-    private long duration() {
+    private long randomDuration() {
         return (10 + random.nextInt(random.nextBoolean() ? 500 : 6000)) * MILLI;
     }
 
     /** Returns a duration that is usually long enough to elect a new leader. */
-    private long longDuration() {
+    private long randomLongDuration() {
         return (2500 + random.nextInt(3500)) * MILLI;
     }
 
     private void inject(Fault fault) {
-        List<Machine> up = cluster.machines().stream().filter(Machine::isUp).toList();
-        if (up.isEmpty()) {
+        List<Machine> runningMachines = cluster.machines().stream().filter(Machine::isUp).toList();
+        if (runningMachines.isEmpty()) {
             return;
         }
-        Machine victim = up.get(random.nextInt(up.size()));
+        Machine victim = runningMachines.get(random.nextInt(runningMachines.size()));
         Machine leader = requireNonNullElse(cluster.leader(), victim);
         switch (fault) {
             case CRASH -> crash(victim);
             case CRASH_LEADER -> crash(leader);
             case CRASH_IN_WRITE -> victim.disk().onNextWrite(new PowerFailure(this, victim));
-            case CRASH_ALL -> up.forEach(this::crash);
-            case PAUSE -> victim.incarnation().pause(duration());
-            case PAUSE_LEADER -> leader.incarnation().pause(duration());
+            case CRASH_ALL -> runningMachines.forEach(this::crash);
+            case PAUSE -> victim.incarnation().pause(randomDuration());
+            case PAUSE_LEADER -> leader.incarnation().pause(randomDuration());
             case PAUSE_LEADER_IN_READ_ROUND -> {
-                // The leader should resume to responses that predate a new leader, which needs the
-                // others to be running.
-                if (up.stream().noneMatch(machine -> machine.incarnation().isPaused())) {
-                    leader.incarnation().pauseInNextReadRound(longDuration());
+                // The leader should resume and find responses that predate the election of a new
+                // leader. That election requires that no other member is paused.
+                if (runningMachines.stream()
+                        .noneMatch(machine -> machine.incarnation().isPaused())) {
+                    leader.incarnation().pauseInNextReadRound(randomLongDuration());
                 }
             }
             case PARTITION -> partition();
             case ISOLATE_LEADER -> isolate(leader);
             case ISOLATE_STARVED_LEADER -> {
                 // The leader keeps serving, but barely ticks and so does not notice the partition.
-                leader.incarnation().starveTicks(duration());
+                leader.incarnation().starveTicks(randomDuration());
                 isolate(leader);
             }
             case ONE_WAY_PARTITION ->
-                    cutTemporarily(victim, up.get(random.nextInt(up.size())), false);
+                    cutTemporarily(
+                            victim,
+                            runningMachines.get(random.nextInt(runningMachines.size())),
+                            false);
             case CLOCK_JUMP ->
-                    victim.incarnation().jumpClock(duration() * (1 + random.nextInt(20)));
+                    victim.incarnation().jumpClock(randomDuration() * (1 + random.nextInt(20)));
             case WALL_CLOCK_STEP ->
                     victim.incarnation().stepWallClock(random.nextInt(-86_400, 86_400));
-            case DISK_STALL -> victim.disk().stall(duration());
+            case DISK_STALL -> victim.disk().stall(randomDuration());
             case DISK_FULL -> {
-                victim.disk().fill(duration());
-                cluster.scheduler().schedule(duration(), new Disarm(cluster));
+                victim.disk().fill(randomDuration());
+                cluster.scheduler().schedule(randomDuration(), new Disarm(cluster));
             }
-            case SLOW_LOOPS -> victim.incarnation().slowDown(duration());
+            case SLOW_LOOPS -> victim.incarnation().slowDown(randomDuration());
             case TRANSFER -> leader.incarnation().node().moveLeader(victim.id());
-            case ADD_MEMBER -> add(victim, false);
-            case ADD_LEARNER -> add(victim, true);
-            case PROMOTE -> promote(leader);
-            case REMOVE_MEMBER -> remove(victim);
+            case ADD_MEMBER -> addMember(victim, false);
+            case ADD_LEARNER -> addMember(victim, true);
+            case PROMOTE -> promoteLearner(leader);
+            case REMOVE_MEMBER -> removeMember(victim);
             case CHANGE_MANY -> {
                 for (int i = random.nextInt(4); i >= 0; i--) {
                     if (random.nextBoolean()) {
-                        add(leader, false);
+                        addMember(leader, false);
                     } else {
-                        remove(leader);
+                        removeMember(leader);
                     }
                 }
             }
@@ -194,9 +198,9 @@ public final class Nemesis {
      */
     void delayFirstWrite(Machine machine) {
         switch (random.nextInt(4)) {
-            case 0 -> machine.disk().stall(duration());
+            case 0 -> machine.disk().stall(randomDuration());
             case 1 -> {
-                long nanos = longDuration();
+                long nanos = randomLongDuration();
                 machine.disk().fill(nanos);
                 cluster.scheduler().schedule(2 * nanos, new Disarm(cluster));
             }
@@ -208,7 +212,7 @@ public final class Nemesis {
     private record Disarm(SimulatedCluster cluster) implements EventScheduler.Action {
         @Override
         public void run() {
-            if (!cluster.disarm()) {
+            if (!cluster.disarmAlarms()) {
                 cluster.scheduler().schedule(200 * MILLI, this);
             }
         }
@@ -222,7 +226,7 @@ public final class Nemesis {
     /** Crashes a member and starts it again later. */
     void crash(Machine machine) {
         machine.crash();
-        cluster.scheduler().schedule(duration(), new Restart(machine));
+        cluster.scheduler().schedule(randomDuration(), new Restart(machine));
     }
 
     private record PowerFailure(Nemesis nemesis, Machine machine) implements EventScheduler.Action {
@@ -280,10 +284,10 @@ public final class Nemesis {
         healLater();
     }
 
-    private void cutTemporarily(Machine from, Machine to, boolean both) {
+    private void cutTemporarily(Machine from, Machine to, boolean bidirectional) {
         if (from != to) {
             cluster.network().cut(from.id(), to.id());
-            if (both) {
+            if (bidirectional) {
                 cluster.network().cut(to.id(), from.id());
             }
             healLater();
@@ -291,7 +295,7 @@ public final class Nemesis {
     }
 
     private void healLater() {
-        cluster.scheduler().schedule(duration(), new Heal(cluster));
+        cluster.scheduler().schedule(randomDuration(), new Heal(cluster));
     }
 
     private record Heal(SimulatedCluster cluster) implements EventScheduler.Action {
@@ -306,16 +310,16 @@ public final class Nemesis {
         }
     }
 
-    private void add(Machine machine, boolean learner) {
+    private void addMember(Machine machine, boolean learner) {
         if (cluster.machines().size() >= MAX_MACHINES) {
             return;
         }
-        String name = "j" + ++joined;
+        String name = "j" + ++joinerCount;
         List<String> urls = List.of(Machine.url(name));
-        long id = MemberIds.joiningMember(urls, joined);
+        long id = MemberIds.joiningMemberId(urls, joinerCount);
         Node node = machine.incarnation().node();
         node.reconfigure(new Command.MemberAdd(new Member(id, "", urls, List.of(), learner)));
-        cluster.scheduler().schedule(duration(), new Join(cluster, name, id));
+        cluster.scheduler().schedule(randomDuration(), new Join(cluster, name, id));
     }
 
     /** Starts the new member if the cluster has applied its addition. */
@@ -332,7 +336,7 @@ public final class Nemesis {
         }
     }
 
-    private void promote(Machine leader) {
+    private void promoteLearner(Machine leader) {
         Node node = leader.incarnation().node();
         List<Member> learners = node.state().members().stream().filter(Member::learner).toList();
         // A follower would ask the leader over HTTP, which is not simulated.
@@ -342,7 +346,7 @@ public final class Nemesis {
         }
     }
 
-    private void remove(Machine machine) {
+    private void removeMember(Machine machine) {
         Node node = machine.incarnation().node();
         List<Member> members = node.state().members();
         if (members.size() > 1) {

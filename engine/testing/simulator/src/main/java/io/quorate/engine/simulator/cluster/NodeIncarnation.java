@@ -31,7 +31,7 @@ final class NodeIncarnation implements NodeListener, Workers {
 
     private final SimulatedCluster cluster;
     private final Machine machine;
-    private final int number;
+    private final int incarnationNumber;
     private final RandomGenerator random;
     private final SimulatedLog log;
     private final SimulatedStore store;
@@ -41,7 +41,7 @@ final class NodeIncarnation implements NodeListener, Workers {
     private final double clockRate;
     private final Node node;
     private long clockOffset;
-    private Instant wall;
+    private Instant wallClockBase;
     private long pausedUntil;
     // The duration of the pause, or 0 for none.
     private long pauseAtNextReadRound;
@@ -49,7 +49,8 @@ final class NodeIncarnation implements NodeListener, Workers {
     private long slowUntil;
     private long starvedUntil;
 
-    // The number of snapshots being received. Meanwhile the log may not match the commit index.
+    // The number of snapshots being received. While it is positive, the log may not match the
+    // commit index.
     int snapshotInstalls;
 
     // State of the invariant checker for this incarnation.
@@ -61,10 +62,10 @@ final class NodeIncarnation implements NodeListener, Workers {
     long currentLeaderTerm;
     final TreeSet<Long> membershipChanges = new TreeSet<>();
 
-    NodeIncarnation(SimulatedCluster cluster, Machine machine, int number) {
+    NodeIncarnation(SimulatedCluster cluster, Machine machine, int incarnationNumber) {
         this.cluster = cluster;
         this.machine = machine;
-        this.number = number;
+        this.incarnationNumber = incarnationNumber;
         this.random = cluster.random();
         this.startTime = cluster.scheduler().now();
         this.clockRate = 0.95 + random.nextDouble() / 10;
@@ -72,7 +73,7 @@ final class NodeIncarnation implements NodeListener, Workers {
         this.log = new SimulatedLog(machine.disk(), this, cluster);
         this.store = new SimulatedStore(machine.disk());
         cluster.checker().onStart(this);
-        this.wall =
+        this.wallClockBase =
                 Instant.ofEpochSecond(EPOCH_SECONDS + random.nextInt(7200)).plusNanos(startTime);
         this.node =
                 machine.startNode(
@@ -80,7 +81,8 @@ final class NodeIncarnation implements NodeListener, Workers {
                         store,
                         metrics,
                         this,
-                        new NodeRuntime(this::nanoTime, this::wallClock, this::tick, random, this));
+                        new NodeRuntime(
+                                this::nanoTime, this::wallClock, this::startTicker, random, this));
         this.term = node.term();
         checkStart();
         cluster.watches().open(this);
@@ -95,15 +97,15 @@ final class NodeIncarnation implements NodeListener, Workers {
                         .anyMatch(member -> member.id() == machine.id() && member.learner());
         checkGauges("etcd_server_is_learner", learner ? List.of("") : List.of());
         LogImage image = log.image();
-        long unknown =
+        long uncommittedConfChanges =
                 image.entries.stream()
                         .filter(entry -> entry.index() > node.committedIndex())
                         .filter(entry -> entry.type() != EntryType.NORMAL.ordinal())
                         .count();
-        if (unknown > 1) {
+        if (uncommittedConfChanges > 1) {
             throw new InvariantViolationError(
                     "stale configuration: %s may campaign %d membership changes behind its log"
-                            .formatted(this, unknown));
+                            .formatted(this, uncommittedConfChanges));
         }
     }
 
@@ -121,7 +123,10 @@ final class NodeIncarnation implements NodeListener, Workers {
                         .toList());
     }
 
-    /** Checks that exactly the series of a family that have these labels are 1. */
+    /**
+     * Checks that the series of a metric family with these labels have the value 1, and that no
+     * other series does.
+     */
     private void checkGauges(String family, List<String> labels) {
         StringBuilder text = new StringBuilder();
         try {
@@ -129,20 +134,21 @@ final class NodeIncarnation implements NodeListener, Workers {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        List<String> active =
+        List<String> activeSeries =
                 text.toString()
                         .lines()
                         .filter(line -> line.startsWith(family) && line.endsWith(" 1"))
                         .toList();
         boolean consistent =
-                active.size() == labels.size()
+                activeSeries.size() == labels.size()
                         && labels.stream()
                                 .allMatch(label ->
-                                        active.stream().anyMatch(line -> line.contains(label)));
+                                        activeSeries.stream()
+                                                .anyMatch(line -> line.contains(label)));
         if (!consistent) {
             throw new InvariantViolationError(
                     "stale gauge: %s reports %s for %s, but its state has %s"
-                            .formatted(this, active, family, labels));
+                            .formatted(this, activeSeries, family, labels));
         }
     }
 
@@ -179,17 +185,17 @@ final class NodeIncarnation implements NodeListener, Workers {
 
     void jumpClock(long nanos) {
         clockOffset += nanos;
-        cluster.clockJumped(nanos);
+        cluster.recordClockJump(nanos);
     }
 
     /** Returns the member's wall-clock time. */
     Instant wallClock() {
-        return wall.plusNanos(cluster.scheduler().now() - startTime);
+        return wallClockBase.plusNanos(cluster.scheduler().now() - startTime);
     }
 
     /** Steps the wall clock. No timeout or TTL may be affected. */
     void stepWallClock(long seconds) {
-        wall = wall.plusSeconds(seconds);
+        wallClockBase = wallClockBase.plusSeconds(seconds);
     }
 
     boolean isPaused() {
@@ -248,7 +254,7 @@ final class NodeIncarnation implements NodeListener, Workers {
         starvedUntil = cluster.scheduler().now() + nanos;
     }
 
-    private Ticker.Handle tick(Duration period, Runnable tick) {
+    private Ticker.Handle startTicker(Duration period, Runnable tick) {
         SimulatedTicker ticker =
                 new SimulatedTicker(this, (long) (period.toNanos() / clockRate), tick);
         ticker.scheduleNext();
@@ -310,7 +316,7 @@ final class NodeIncarnation implements NodeListener, Workers {
 
     @Override
     public void executeAfter(long nanos, String name, Runnable task) {
-        cluster.scheduler().schedule(nanos + delay(), this, new Task(this, name, task));
+        cluster.scheduler().schedule(nanos + randomDelay(), this, new Task(this, name, task));
     }
 
     /** Schedules an iteration of each loop that has work. */
@@ -320,7 +326,7 @@ final class NodeIncarnation implements NodeListener, Workers {
         }
     }
 
-    long delay() {
+    long randomDelay() {
         boolean slow = cluster.scheduler().now() < slowUntil;
         return 5 * MICRO + random.nextLong(slow ? 100_000 * MICRO : 60 * MICRO);
     }
@@ -340,7 +346,7 @@ final class NodeIncarnation implements NodeListener, Workers {
             this.loop = loop;
             scheduled = true;
             loop.setWakeup(this::onWorkSubmitted);
-            incarnation.cluster.scheduler().schedule(incarnation.delay(), incarnation, this);
+            incarnation.cluster.scheduler().schedule(incarnation.randomDelay(), incarnation, this);
         }
 
         /**
@@ -366,7 +372,10 @@ final class NodeIncarnation implements NodeListener, Workers {
         private void wake() {
             if (!scheduled && !terminated && loop.hasWork()) {
                 scheduled = true;
-                incarnation.cluster.scheduler().schedule(incarnation.delay(), incarnation, this);
+                incarnation
+                        .cluster
+                        .scheduler()
+                        .schedule(incarnation.randomDelay(), incarnation, this);
             }
         }
 
@@ -435,6 +444,6 @@ final class NodeIncarnation implements NodeListener, Workers {
 
     @Override
     public String toString() {
-        return machine.name() + number;
+        return machine.name() + incarnationNumber;
     }
 }

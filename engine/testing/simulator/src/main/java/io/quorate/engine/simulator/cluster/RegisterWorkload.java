@@ -53,8 +53,8 @@ final class RegisterWorkload {
     private final Map<String, String> lastWritten = new TreeMap<>();
     private final List<Call> pending = new ArrayList<>();
     private boolean stopped;
-    private int values;
-    private int clients;
+    private int valueCount;
+    private int clientCount;
     private long completed;
     private long indeterminate;
     private long rejected;
@@ -71,13 +71,13 @@ final class RegisterWorkload {
     }
 
     private void addClient() {
-        int client = ++clients;
+        int client = ++clientCount;
         scheduleNext(client);
     }
 
     private void scheduleNext(int client) {
-        long wait = 1 + random.nextLong(2 * cluster.settings().thinkNanos());
-        cluster.scheduler().schedule(wait, new NextAction(this, client));
+        long delayNanos = 1 + random.nextLong(2 * cluster.settings().thinkNanos());
+        cluster.scheduler().schedule(delayNanos, new NextAction(this, client));
     }
 
     /** Stops issuing new operations. Pending ones continue. */
@@ -110,7 +110,7 @@ final class RegisterWorkload {
             implements EventScheduler.Action {
         @Override
         public void run() {
-            workload.act(client);
+            workload.issueOperation(client);
         }
 
         @Override
@@ -119,16 +119,17 @@ final class RegisterWorkload {
         }
     }
 
-    private void act(int client) {
+    private void issueOperation(int client) {
         if (stopped) {
             return;
         }
-        List<Machine> up = cluster.machines().stream().filter(Machine::isUp).toList();
-        if (up.isEmpty()) {
+        List<Machine> runningMachines = cluster.machines().stream().filter(Machine::isUp).toList();
+        if (runningMachines.isEmpty()) {
             scheduleNext(client);
             return;
         }
-        NodeIncarnation incarnation = up.get(random.nextInt(up.size())).incarnation();
+        NodeIncarnation incarnation =
+                runningMachines.get(random.nextInt(runningMachines.size())).incarnation();
         String key = "k" + random.nextInt(cluster.settings().keys());
         Call call = new Call(this, client, incarnation, key, randomInput(key));
         cluster.scheduler().schedule(0, incarnation, call);
@@ -145,12 +146,12 @@ final class RegisterWorkload {
         if (roll < 48) {
             return new RegisterModel.Write(null);
         }
-        String old = lastWritten.get(key);
-        String value = "v" + ++values;
+        String previousValue = lastWritten.get(key);
+        String value = "v" + ++valueCount;
         lastWritten.put(key, value);
         return roll < 75
                 ? new RegisterModel.Write(value)
-                : new RegisterModel.CompareAndSwap(old, value);
+                : new RegisterModel.CompareAndSwap(previousValue, value);
     }
 
     /** An operation in flight. */
@@ -228,16 +229,16 @@ final class RegisterWorkload {
                                                             key, NO_RANGE_END, false)
                                                     : put(key, value),
                                             caller)
-                                    .thenApply(done -> RegisterModel.Output.WRITTEN);
+                                    .thenApply(result -> RegisterModel.Output.WRITTEN);
                     case RegisterModel.CompareAndSwap(String expected, String value) ->
                             node.propose(compareAndSwap(key, expected, value), caller)
                                     .thenApply(RegisterWorkload::casOutput);
                 };
         output.whenComplete((response, thrown) -> {
             if (thrown == null) {
-                completed(call, response);
+                onCompleted(call, response);
             } else if (isDefiniteFailure(thrown)) {
-                rejected(call);
+                onRejected(call);
             } else {
                 abandon(call);
             }
@@ -313,26 +314,24 @@ final class RegisterWorkload {
     }
 
     private static @Nullable String value(RangeResult range) {
-        List<KeyValue> found = range.kvs();
-        return found.isEmpty()
-                ? null
-                : new String(found.getFirst().value(), StandardCharsets.UTF_8);
+        List<KeyValue> kvs = range.kvs();
+        return kvs.isEmpty() ? null : new String(kvs.getFirst().value(), StandardCharsets.UTF_8);
     }
 
     static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private void completed(Call call, RegisterModel.Output output) {
-        if (finish(call)) {
+    private void onCompleted(Call call, RegisterModel.Output output) {
+        if (tryFinish(call)) {
             completed++;
             recordOperation(call, output);
             scheduleNext(call.client);
         }
     }
 
-    private void rejected(Call call) {
-        if (finish(call)) {
+    private void onRejected(Call call) {
+        if (tryFinish(call)) {
             rejected++;
             scheduleNext(call.client);
         }
@@ -340,18 +339,18 @@ final class RegisterWorkload {
 
     /** Records an unknown outcome and replaces the client with a new one. */
     private void abandon(Call call) {
-        if (finish(call)) {
+        if (tryFinish(call)) {
             indeterminate++;
             recordOperation(call, null);
             addClient();
         }
     }
 
-    private boolean finish(Call call) {
-        boolean ended = !call.finished;
+    private boolean tryFinish(Call call) {
+        boolean wasPending = !call.finished;
         call.finished = true;
         pending.remove(call);
-        return ended;
+        return wasPending;
     }
 
     private void recordOperation(Call call, RegisterModel.@Nullable Output output) {

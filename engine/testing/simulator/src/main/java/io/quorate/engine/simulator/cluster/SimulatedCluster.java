@@ -50,7 +50,7 @@ public final class SimulatedCluster {
     private final LeaseWorkload leases;
     private final V2Workload v2Workload;
     private final List<Machine> machines = new ArrayList<>();
-    private final Set<Long> retired = new HashSet<>();
+    private final Set<Long> retiredIds = new HashSet<>();
     private long totalClockJumps;
     private boolean finalWriteDone;
     private @Nullable InvariantViolationError firstViolation;
@@ -79,7 +79,7 @@ public final class SimulatedCluster {
         this.leases = new LeaseWorkload(this);
         this.v2Workload = new V2Workload(this);
         for (Map.Entry<String, List<String>> initialMember : settings.initialCluster().entrySet()) {
-            long id = MemberIds.member(initialMember.getValue(), "simulation");
+            long id = MemberIds.memberId(initialMember.getValue(), "simulation");
             machines.add(new Machine(this, initialMember.getKey(), id, Optional.empty()));
         }
     }
@@ -137,7 +137,7 @@ public final class SimulatedCluster {
     }
 
     /** Records that a member's monotonic clock jumped forward. */
-    void clockJumped(long nanos) {
+    void recordClockJump(long nanos) {
         totalClockJumps += nanos;
     }
 
@@ -153,22 +153,22 @@ public final class SimulatedCluster {
 
     /** Returns the running leader with the highest term, or null if there is none. */
     @Nullable Machine leader() {
-        Machine newest = null;
+        Machine newestLeader = null;
         for (Machine machine : machines) {
             if (machine.isUp() && machine.incarnation().node().leader() == machine.id()) {
                 boolean newer =
-                        newest == null
+                        newestLeader == null
                                 || machine.incarnation().node().term()
-                                        > newest.incarnation().node().term();
-                newest = newer ? machine : newest;
+                                        > newestLeader.incarnation().node().term();
+                newestLeader = newer ? machine : newestLeader;
             }
         }
-        return newest;
+        return newestLeader;
     }
 
     /** Starts a machine for an added member, if a running member has applied the addition. */
     void join(String name, long id) {
-        if (machine(id) != null || retired.contains(id)) {
+        if (machine(id) != null || retiredIds.contains(id)) {
             return;
         }
         for (Machine machine : machines) {
@@ -178,10 +178,10 @@ public final class SimulatedCluster {
             Node node = machine.incarnation().node();
             List<Member> members = node.state().members();
             if (members.stream().anyMatch(member -> member.id() == id)) {
-                ExistingCluster running = new ExistingCluster(node.clusterId(), members);
-                Machine added = new Machine(this, name, id, Optional.of(running));
-                machines.add(added);
-                added.start();
+                ExistingCluster existingCluster = new ExistingCluster(node.clusterId(), members);
+                Machine newMachine = new Machine(this, name, id, Optional.of(existingCluster));
+                machines.add(newMachine);
+                newMachine.start();
                 return;
             }
         }
@@ -197,7 +197,7 @@ public final class SimulatedCluster {
         public void run() {
             machine.retire();
             cluster.machines.remove(machine);
-            cluster.retired.add(machine.id());
+            cluster.retiredIds.add(machine.id());
         }
 
         @Override
@@ -218,7 +218,7 @@ public final class SimulatedCluster {
             while (scheduler.eventCount() < events) {
                 step();
             }
-            heal();
+            healAndAwaitRecovery();
             clients.check();
             return new SimulationResult(
                     seed,
@@ -238,7 +238,7 @@ public final class SimulatedCluster {
         }
     }
 
-    private void heal() {
+    private void healAndAwaitRecovery() {
         nemesis.stop();
         crashes.stop();
         authWorkload.stop();
@@ -247,15 +247,15 @@ public final class SimulatedCluster {
         network.stopFaults();
         scheduler.schedule(0, new Recovery(this));
         long deadline = scheduler.now() + RECOVERY_TIMEOUT;
-        long events = scheduler.eventCount() + MAX_RECOVERY_EVENTS;
+        long eventLimit = scheduler.eventCount() + MAX_RECOVERY_EVENTS;
         while (!hasConverged()) {
-            boolean timedOut = scheduler.now() > deadline || scheduler.eventCount() > events;
+            boolean timedOut = scheduler.now() > deadline || scheduler.eventCount() > eventLimit;
             if (timedOut && isStuckAfterSelfRemoval()) {
                 return;
             }
             if (timedOut) {
                 throw new InvariantViolationError(
-                        "no progress after all faults stopped:\n" + states());
+                        "no progress after all faults stopped:\n" + describeMembers());
             }
             step();
         }
@@ -271,8 +271,8 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Records a violation so that {@link #step} throws it. Loops run inline inside other loops,
-     * which may catch any exception.
+     * Records a violation so that {@link #step} throws it. Throwing is not enough, because loops
+     * run inline inside other loops, which may catch any exception.
      */
     InvariantViolationError report(InvariantViolationError violation) {
         firstViolation = firstViolation == null ? violation : firstViolation;
@@ -287,7 +287,7 @@ public final class SimulatedCluster {
         @Override
         public void run() {
             cluster.restartAll();
-            cluster.disarm();
+            cluster.disarmAlarms();
             cluster.attemptFinalWrite();
             cluster.scheduler.schedule(SECOND, this);
         }
@@ -299,7 +299,7 @@ public final class SimulatedCluster {
     }
 
     /** Disarms the alarms known to the leader. Returns whether there were none. */
-    boolean disarm() {
+    boolean disarmAlarms() {
         Machine leader = leader();
         if (leader == null) {
             return false;
@@ -324,7 +324,7 @@ public final class SimulatedCluster {
         node.propose(
                         RegisterWorkload.put(RegisterWorkload.bytes("the-end"), "reached"),
                         node.state().auth().root())
-                .whenComplete((done, thrown) -> finalWriteDone |= thrown == null);
+                .whenComplete((result, thrown) -> finalWriteDone |= thrown == null);
         incarnation.wake();
     }
 
@@ -353,7 +353,7 @@ public final class SimulatedCluster {
                             .filter(member -> !member.learner())
                             .toList();
             if (voters.size() == 2
-                    && voters.stream().anyMatch(voter -> retired.contains(voter.id()))) {
+                    && voters.stream().anyMatch(voter -> retiredIds.contains(voter.id()))) {
                 return true;
             }
         }
@@ -407,7 +407,7 @@ public final class SimulatedCluster {
         return null;
     }
 
-    private String states() {
+    private String describeMembers() {
         StringBuilder text = new StringBuilder();
         for (Machine machine : machines) {
             text.append(machine.name());

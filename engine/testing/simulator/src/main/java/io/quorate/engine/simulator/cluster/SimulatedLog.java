@@ -24,23 +24,23 @@ final class SimulatedLog implements RaftLog {
     private final VirtualDisk disk;
     private final NodeIncarnation incarnation;
     private final SimulatedCluster cluster;
-    private LogImage live;
+    private LogImage liveImage;
     private boolean rolledBack;
 
     SimulatedLog(VirtualDisk disk, NodeIncarnation incarnation, SimulatedCluster cluster) {
         this.disk = disk;
         this.incarnation = incarnation;
         this.cluster = cluster;
-        this.live = new LogImage(disk.log());
+        this.liveImage = new LogImage(disk.log());
     }
 
     LogImage image() {
-        return live;
+        return liveImage;
     }
 
     /** Discards all writes that are not durable. */
     void rollBack() {
-        live = new LogImage(disk.log());
+        liveImage = new LogImage(disk.log());
         rolledBack = true;
     }
 
@@ -51,7 +51,7 @@ final class SimulatedLog implements RaftLog {
 
     @Override
     public @Nullable LogIdentity identity() {
-        return live.identity;
+        return liveImage.identity;
     }
 
     @Override
@@ -62,32 +62,32 @@ final class SimulatedLog implements RaftLog {
 
     @Override
     public long baseIndex() {
-        return live.baseIndex;
+        return liveImage.baseIndex;
     }
 
     @Override
     public long baseTerm() {
-        return live.baseTerm;
+        return liveImage.baseTerm;
     }
 
     @Override
     public long lastIndex() {
-        return live.lastIndex();
+        return liveImage.lastIndex();
     }
 
     @Override
     public long durableIndex() {
-        return Math.min(disk.log().lastIndex(), live.lastIndex());
+        return Math.min(disk.log().lastIndex(), liveImage.lastIndex());
     }
 
     @Override
     public HardState hardState() {
-        return live.hardState;
+        return liveImage.hardState;
     }
 
     @Override
     public long term(long index) {
-        return live.term(index);
+        return liveImage.term(index);
     }
 
     @Override
@@ -95,27 +95,27 @@ final class SimulatedLog implements RaftLog {
         if (!entries.isEmpty()) {
             long first = entries.getFirst().index();
             // Happens after a rollback on a full disk, before the member has learned of it.
-            if (first > live.lastIndex() + 1) {
+            if (first > liveImage.lastIndex() + 1) {
                 throw new IllegalArgumentException(
-                        "entry " + first + " leaves a gap after " + live.lastIndex());
+                        "entry " + first + " leaves a gap after " + liveImage.lastIndex());
             }
-            long committed = Math.min(live.hardState.commit(), live.lastIndex());
-            if (first <= Math.max(live.baseIndex, committed)) {
+            long committed = Math.min(liveImage.hardState.commit(), liveImage.lastIndex());
+            if (first <= Math.max(liveImage.baseIndex, committed)) {
                 throw new InvariantViolationError(
                         "%s overwrites entry %d in a log with entries (%d, %d] and commit index %d"
                                 .formatted(
                                         incarnation,
                                         first,
-                                        live.baseIndex,
-                                        live.lastIndex(),
+                                        liveImage.baseIndex,
+                                        liveImage.lastIndex(),
                                         committed));
             }
         }
         CompletableFuture<Void> durable =
                 perform(new LogImage.Append(List.copyOf(entries), hardState));
         for (LogEntry entry : entries) {
-            cluster.checker().onAppend(incarnation, entry, live.term(entry.index() - 1));
-            cluster.crashes().appended(incarnation, entry);
+            cluster.checker().onAppend(incarnation, entry, liveImage.term(entry.index() - 1));
+            cluster.crashes().onAppend(incarnation, entry);
         }
         return durable;
     }
@@ -124,14 +124,15 @@ final class SimulatedLog implements RaftLog {
     public List<LogEntry> read(long from, long toExclusive, long maxBytes) {
         List<LogEntry> result = new ArrayList<>();
         long bytes = 0;
-        // As if the entries were large: a message or a replayed batch can then end at any index.
+        // Limit the count to simulate large entries, so that a message or a replayed batch can end
+        // at any index.
         int limit = cluster.settings().maxReadEntries();
         long end =
                 limit == 0
                         ? toExclusive
                         : Math.min(toExclusive, from + 1 + cluster.random().nextInt(limit));
         for (long index = from; index < end; index++) {
-            LogEntry entry = live.entry(index);
+            LogEntry entry = liveImage.entry(index);
             bytes += entry.data().length;
             if (bytes > maxBytes && !result.isEmpty()) {
                 break;
@@ -143,7 +144,7 @@ final class SimulatedLog implements RaftLog {
 
     @Override
     public void compact(long index) {
-        if (index > live.baseIndex) {
+        if (index > liveImage.baseIndex) {
             perform(new LogImage.Compact(index));
         }
     }
@@ -156,7 +157,7 @@ final class SimulatedLog implements RaftLog {
 
     @Override
     public long sizeOnDisk() {
-        return 64L * live.entries.size();
+        return 64L * liveImage.entries.size();
     }
 
     @Override
@@ -165,12 +166,12 @@ final class SimulatedLog implements RaftLog {
     }
 
     private CompletableFuture<Void> perform(LogImage.Op op) {
-        live.apply(op);
+        liveImage.apply(op);
         return disk.write(op);
     }
 
     /** The writes that are not yet durable. */
-    static final class Pending {
+    static final class PendingWrites {
         private final Deque<Write> writes = new ArrayDeque<>();
 
         private record Write(LogImage.Op op, CompletableFuture<Void> durable) {}
@@ -187,21 +188,21 @@ final class SimulatedLog implements RaftLog {
 
         /** Discards all writes and returns their futures, which the caller fails. */
         List<CompletableFuture<Void>> discardAll() {
-            List<CompletableFuture<Void>> failed = writes.stream().map(Write::durable).toList();
+            List<CompletableFuture<Void>> futures = writes.stream().map(Write::durable).toList();
             writes.clear();
-            return failed;
+            return futures;
         }
 
         /** Persists the oldest writes and returns their futures, which the caller completes. */
         List<CompletableFuture<Void>> persist(int count, LogImage log, StableStorage storage) {
-            List<CompletableFuture<Void>> done = new ArrayList<>(count);
+            List<CompletableFuture<Void>> futures = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
                 Write write = writes.remove();
                 log.apply(write.op);
                 storage.write(write.op);
-                done.add(write.durable);
+                futures.add(write.durable);
             }
-            return done;
+            return futures;
         }
 
         /**

@@ -36,10 +36,10 @@ final class SimulatedNetwork {
 
     private final SimulatedCluster cluster;
     private final Map<Long, Endpoint> endpoints = new HashMap<>();
-    private final Set<Link> cuts = new HashSet<>();
-    private long cutsChanged;
+    private final Set<Link> cutLinks = new HashSet<>();
+    private long lastPartitionChangeTime;
     private boolean faultsStopped;
-    private Predicate<Message> dropped = message -> false;
+    private Predicate<Message> dropFilter = message -> false;
 
     SimulatedNetwork(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -56,18 +56,18 @@ final class SimulatedNetwork {
 
     /** Cuts the link in one direction. */
     void cut(long from, long to) {
-        cuts.add(new Link(from, to));
-        cutsChanged = cluster.scheduler().now();
+        cutLinks.add(new Link(from, to));
+        lastPartitionChangeTime = cluster.scheduler().now();
     }
 
     /** Drops the matching messages from now on, while their links appear connected. */
-    void drop(Predicate<Message> messages) {
-        dropped = messages;
+    void drop(Predicate<Message> filter) {
+        dropFilter = filter;
     }
 
     void heal() {
-        cuts.clear();
-        cutsChanged = cluster.scheduler().now();
+        cutLinks.clear();
+        lastPartitionChangeTime = cluster.scheduler().now();
     }
 
     /** Heals all partitions. From now on every message arrives once, with low latency. */
@@ -87,21 +87,21 @@ final class SimulatedNetwork {
     void onCrash(NodeIncarnation incarnation) {
         Endpoint endpoint = endpoints.remove(incarnation.machine().id());
         if (endpoint != null) {
-            for (Transfer transfer : List.copyOf(endpoint.incoming)) {
+            for (SnapshotTransfer transfer : List.copyOf(endpoint.incomingTransfers)) {
                 transfer.fail("the receiver crashed");
             }
         }
     }
 
     private boolean isReachable(long from, long to) {
-        return endpoints.containsKey(to) && !cuts.contains(new Link(from, to));
+        return endpoints.containsKey(to) && !cutLinks.contains(new Link(from, to));
     }
 
     private boolean chance(int percent) {
         return !faultsStopped && cluster.random().nextInt(100) < percent;
     }
 
-    private long latency() {
+    private long randomLatency() {
         SimulationSettings settings = cluster.settings();
         boolean straggler = chance(settings.stragglerPercent());
         long limit = straggler ? 2000 * MILLI : faultsStopped ? MILLI : settings.latencyNanos();
@@ -111,9 +111,9 @@ final class SimulatedNetwork {
     private final class Endpoint implements Transport {
         private final Peer self;
         private final PeerHandler handler;
-        private final Map<Long, Long> peers = new HashMap<>();
+        private final Map<Long, Long> peerAddedTimes = new HashMap<>();
         private final Map<Long, Long> lastArrivals = new HashMap<>();
-        private final List<Transfer> incoming = new ArrayList<>();
+        private final List<SnapshotTransfer> incomingTransfers = new ArrayList<>();
 
         @SuppressWarnings("NullAway.Init") // Set by onStart.
         private NodeIncarnation incarnation;
@@ -134,35 +134,36 @@ final class SimulatedNetwork {
                         new InvariantViolationError(
                                 "phantom peer: " + this + " dials its own URL"));
             }
-            peers.put(peer.memberId(), cluster.scheduler().now());
+            peerAddedTimes.put(peer.memberId(), cluster.scheduler().now());
         }
 
         @Override
         public void removePeer(long memberId) {
-            peers.remove(memberId);
+            peerAddedTimes.remove(memberId);
         }
 
         @Override
         public void send(long to, byte[] message) {
-            if (!peers.containsKey(to)) {
+            if (!peerAddedTimes.containsKey(to)) {
                 return;
             }
-            Message sent = RaftMessageCodec.decode(message);
+            Message decodedMessage = RaftMessageCodec.decode(message);
             try {
-                cluster.checker().onSend(incarnation, sent);
+                cluster.checker().onSend(incarnation, decodedMessage);
             } catch (InvariantViolationError violation) {
                 throw cluster.report(violation);
             }
-            if (sent.type() == MessageType.HEARTBEAT && sent.context().length > 0) {
+            if (decodedMessage.type() == MessageType.HEARTBEAT
+                    && decodedMessage.context().length > 0) {
                 incarnation.onReadHeartbeat();
             }
-            if (dropped.test(sent) || chance(cluster.settings().lossPercent())) {
+            if (dropFilter.test(decodedMessage) || chance(cluster.settings().lossPercent())) {
                 return;
             }
             deliverLater(to, message);
             // A real transport delivers at most once. Raft tolerates duplicates, except of
             // forwarded proposals, which would be appended twice.
-            boolean proposal = sent.type() == MessageType.PROP;
+            boolean proposal = decodedMessage.type() == MessageType.PROP;
             if (!proposal && chance(cluster.settings().duplicatePercent())) {
                 deliverLater(to, message);
             }
@@ -170,9 +171,10 @@ final class SimulatedNetwork {
 
         private void deliverLater(long to, byte[] message) {
             long now = cluster.scheduler().now();
-            long arrival = now + latency();
-            // Small reads fill the window with hundreds of appends. Reordered, they are rejected
-            // and resent over and over, which no transport over TCP causes.
+            long arrival = now + randomLatency();
+            // Deliver in order when log reads are limited: they fill the in-flight window with
+            // hundreds of small appends, which would be rejected and resent endlessly if reordered.
+            // A TCP transport never reorders them.
             if (cluster.settings().maxReadEntries() > 0) {
                 arrival = lastArrivals.merge(to, arrival, Math::max);
             }
@@ -196,7 +198,7 @@ final class SimulatedNetwork {
             } else {
                 cluster.scheduler()
                         .schedule(
-                                latency(),
+                                randomLatency(),
                                 incarnation(),
                                 new Rejected(this, target.self.memberId(), rejection.get()));
             }
@@ -204,21 +206,21 @@ final class SimulatedNetwork {
 
         @Override
         public CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body) {
-            Transfer transfer = new Transfer(this, to, header, body);
-            cluster.crashes().sendsSnapshot(incarnation);
-            cluster.scheduler().schedule(latency(), transfer);
-            return transfer.sent;
+            SnapshotTransfer transfer = new SnapshotTransfer(this, to, header, body);
+            cluster.crashes().onSnapshotSend(incarnation);
+            cluster.scheduler().schedule(randomLatency(), transfer);
+            return transfer.completion;
         }
 
         @Override
         public OptionalLong connectedSince(long memberId) {
-            Long addedAt = peers.get(memberId);
+            Long addedAt = peerAddedTimes.get(memberId);
             if (addedAt == null
                     || !isReachable(self.memberId(), memberId)
                     || !isReachable(memberId, self.memberId())) {
                 return OptionalLong.empty();
             }
-            long since = Math.max(addedAt, cutsChanged);
+            long since = Math.max(addedAt, lastPartitionChangeTime);
             return OptionalLong.of(incarnation().nanoTime() - (cluster.scheduler().now() - since));
         }
 
@@ -234,7 +236,7 @@ final class SimulatedNetwork {
 
         @Override
         public String toString() {
-            // Its machine may have been removed since.
+            // Derive the name from the URL, because the endpoint's machine may have been removed.
             return self.urls().getFirst().replaceAll("^http://|:\\d+$", "");
         }
     }
@@ -282,32 +284,33 @@ final class SimulatedNetwork {
         }
     }
 
-    private record Rejected(Endpoint endpoint, long by, RejectionReason rejection)
+    private record Rejected(Endpoint endpoint, long rejectingMemberId, RejectionReason rejection)
             implements EventScheduler.Action {
         @Override
         public void run() {
-            endpoint.handler.onRejected(by, rejection, "rejected by " + by);
+            endpoint.handler.onRejected(
+                    rejectingMemberId, rejection, "rejected by " + rejectingMemberId);
         }
 
         @Override
         public String toString() {
-            return "%s: rejected by %x: %s".formatted(endpoint, by, rejection);
+            return "%s: rejected by %x: %s".formatted(endpoint, rejectingMemberId, rejection);
         }
     }
 
     /**
      * A snapshot transfer in three steps: it is serialized, it arrives, and the sender is notified.
      */
-    private final class Transfer implements EventScheduler.Action {
+    private final class SnapshotTransfer implements EventScheduler.Action {
         private final Endpoint from;
         private final long to;
         private final byte[] header;
         private final SnapshotBody body;
-        private final CompletableFuture<Void> sent = new CompletableFuture<>();
+        private final CompletableFuture<Void> completion = new CompletableFuture<>();
         private byte @Nullable [] bytes;
         private boolean finished;
 
-        private Transfer(Endpoint from, long to, byte[] header, SnapshotBody body) {
+        private SnapshotTransfer(Endpoint from, long to, byte[] header, SnapshotBody body) {
             this.from = from;
             this.to = to;
             this.header = header;
@@ -324,10 +327,10 @@ final class SimulatedNetwork {
                 fail("partitioned");
             } else if (bytes == null) {
                 bytes = serializeBody();
-                cluster.scheduler().schedule(4 * latency(), this);
+                cluster.scheduler().schedule(4 * randomLatency(), this);
             } else {
                 Endpoint target = requireNonNull(endpoints.get(to));
-                target.incoming.add(this);
+                target.incomingTransfers.add(this);
                 cluster.scheduler()
                         .schedule(0, target.incarnation(), new SnapshotArrival(this, target));
             }
@@ -345,7 +348,7 @@ final class SimulatedNetwork {
 
         private void arrive(Endpoint target) {
             long index = RaftMessageCodec.decode(header).requireSnapshot().index();
-            cluster.crashes().receivesSnapshot(from.incarnation(), target.incarnation(), index);
+            cluster.crashes().onSnapshotReceive(from.incarnation(), target.incarnation(), index);
             target.incarnation().snapshotInstalls++;
             try {
                 target.handler
@@ -353,9 +356,9 @@ final class SimulatedNetwork {
                                 from.self.memberId(),
                                 header,
                                 new ByteArrayInputStream(requireNonNull(bytes)))
-                        .whenComplete((done, thrown) -> {
+                        .whenComplete((result, thrown) -> {
                             target.incarnation().snapshotInstalls--;
-                            target.incoming.remove(this);
+                            target.incomingTransfers.remove(this);
                             if (thrown == null) {
                                 end(null);
                             } else {
@@ -364,7 +367,7 @@ final class SimulatedNetwork {
                         });
             } catch (IOException e) {
                 target.incarnation().snapshotInstalls--;
-                target.incoming.remove(this);
+                target.incomingTransfers.remove(this);
                 fail(String.valueOf(e.getMessage()));
             }
         }
@@ -378,7 +381,10 @@ final class SimulatedNetwork {
                 finished = true;
                 body.close();
                 cluster.scheduler()
-                        .schedule(latency(), from.incarnation(), new SnapshotSent(this, thrown));
+                        .schedule(
+                                randomLatency(),
+                                from.incarnation(),
+                                new SnapshotSent(this, thrown));
             }
         }
 
@@ -388,7 +394,7 @@ final class SimulatedNetwork {
         }
     }
 
-    private record SnapshotArrival(Transfer transfer, Endpoint target)
+    private record SnapshotArrival(SnapshotTransfer transfer, Endpoint target)
             implements EventScheduler.Action {
         @Override
         public void run() {
@@ -405,14 +411,14 @@ final class SimulatedNetwork {
         }
     }
 
-    private record SnapshotSent(Transfer transfer, @Nullable TransportException thrown)
+    private record SnapshotSent(SnapshotTransfer transfer, @Nullable TransportException thrown)
             implements EventScheduler.Action {
         @Override
         public void run() {
             if (thrown == null) {
-                transfer.sent.complete(null);
+                transfer.completion.complete(null);
             } else {
-                transfer.sent.completeExceptionally(thrown);
+                transfer.completion.completeExceptionally(thrown);
             }
         }
 

@@ -32,28 +32,28 @@ final class SimulatedStore implements StateStore {
      *
      * @param hash a hash of all records, independent of the order of the writes
      */
-    record Root(LogPosition applied, ByteTree<byte[]>[] spaces, long hash) {
-        static final Root EMPTY = new Root(LogPosition.NONE, spaces(0), 0);
+    record Root(LogPosition applied, ByteTree<byte[]>[] emptyKeyspaces, long hash) {
+        static final Root EMPTY = new Root(LogPosition.NONE, emptyKeyspaces(0), 0);
 
         @SuppressWarnings({"unchecked", "rawtypes"})
-        private static ByteTree<byte[]>[] spaces(int length) {
-            ByteTree<byte[]>[] spaces = new ByteTree[length];
-            Arrays.fill(spaces, ByteTree.<byte[]>empty());
-            return spaces;
+        private static ByteTree<byte[]>[] emptyKeyspaces(int length) {
+            ByteTree<byte[]>[] keyspaces = new ByteTree[length];
+            Arrays.fill(keyspaces, ByteTree.<byte[]>empty());
+            return keyspaces;
         }
 
-        private ByteTree<byte[]> space(int id) {
-            return id < spaces.length ? spaces[id] : ByteTree.empty();
+        private ByteTree<byte[]> keyspace(int id) {
+            return id < emptyKeyspaces.length ? emptyKeyspaces[id] : ByteTree.empty();
         }
 
         private Root with(WriteBatch batch, LogPosition position) {
             Editor editor = new Editor(this);
             for (WriteBatch.Op op : batch.ops()) {
                 switch (op) {
-                    case WriteBatch.Put(var space, var key, var value) ->
-                            editor.put(space, key, value);
-                    case WriteBatch.Delete(var space, var key) -> editor.delete(space, key);
-                    case WriteBatch.Clear(var space) -> editor.clear(space);
+                    case WriteBatch.Put(var keyspace, var key, var value) ->
+                            editor.put(keyspace, key, value);
+                    case WriteBatch.Delete(var keyspace, var key) -> editor.delete(keyspace, key);
+                    case WriteBatch.Clear(var keyspace) -> editor.clear(keyspace);
                 }
             }
             return editor.build(position);
@@ -61,58 +61,58 @@ final class SimulatedStore implements StateStore {
     }
 
     private static final class Editor {
-        private ByteTree<byte[]>[] spaces;
+        private ByteTree<byte[]>[] keyspaces;
         private ByteTree.Editor<byte[]>[] editors;
         private long hash;
 
         @SuppressWarnings({"unchecked", "rawtypes"})
         private Editor(Root from) {
-            spaces = from.spaces;
-            editors = new ByteTree.Editor[spaces.length];
+            keyspaces = from.emptyKeyspaces;
+            editors = new ByteTree.Editor[keyspaces.length];
             hash = from.hash;
         }
 
         private ByteTree.Editor<byte[]> editor(int id) {
-            if (id >= spaces.length) {
-                ByteTree<byte[]>[] larger = Root.spaces(id + 1);
-                System.arraycopy(spaces, 0, larger, 0, spaces.length);
-                spaces = larger;
+            if (id >= keyspaces.length) {
+                ByteTree<byte[]>[] grownKeyspaces = Root.emptyKeyspaces(id + 1);
+                System.arraycopy(keyspaces, 0, grownKeyspaces, 0, keyspaces.length);
+                keyspaces = grownKeyspaces;
                 editors = Arrays.copyOf(editors, id + 1);
             }
             if (editors[id] == null) {
-                editors[id] = spaces[id].edit();
+                editors[id] = keyspaces[id].edit();
             }
             return editors[id];
         }
 
-        private void put(Keyspace space, byte[] key, byte[] value) {
-            byte[] old = editor(space.id()).put(key, value);
-            if (old != null) {
-                hash -= hash(space.id(), key, old);
+        private void put(Keyspace keyspace, byte[] key, byte[] value) {
+            byte[] oldValue = editor(keyspace.id()).put(key, value);
+            if (oldValue != null) {
+                hash -= hash(keyspace.id(), key, oldValue);
             }
-            hash += hash(space.id(), key, value);
+            hash += hash(keyspace.id(), key, value);
         }
 
-        private void delete(Keyspace space, byte[] key) {
-            byte[] old = editor(space.id()).remove(key);
-            if (old != null) {
-                hash -= hash(space.id(), key, old);
+        private void delete(Keyspace keyspace, byte[] key) {
+            byte[] oldValue = editor(keyspace.id()).remove(key);
+            if (oldValue != null) {
+                hash -= hash(keyspace.id(), key, oldValue);
             }
         }
 
-        private void clear(Keyspace space) {
-            ByteTree.RangeIterator<byte[]> walk =
-                    editor(space.id()).build().iterator(null, null, false);
-            while (walk.next()) {
-                hash -= hash(space.id(), walk.key(), walk.value());
+        private void clear(Keyspace keyspace) {
+            ByteTree.RangeIterator<byte[]> iterator =
+                    editor(keyspace.id()).build().iterator(null, null, false);
+            while (iterator.next()) {
+                hash -= hash(keyspace.id(), iterator.key(), iterator.value());
             }
-            spaces = spaces.clone();
-            spaces[space.id()] = ByteTree.empty();
-            editors[space.id()] = null;
+            keyspaces = keyspaces.clone();
+            keyspaces[keyspace.id()] = ByteTree.empty();
+            editors[keyspace.id()] = null;
         }
 
         private Root build(LogPosition position) {
-            ByteTree<byte[]>[] result = spaces.clone();
+            ByteTree<byte[]>[] result = keyspaces.clone();
             for (int id = 0; id < result.length; id++) {
                 if (editors[id] != null) {
                     result[id] = editors[id].build();
@@ -125,8 +125,8 @@ final class SimulatedStore implements StateStore {
          * Hashes one record. The bits are mixed thoroughly so that sums over similar records do not
          * cancel out.
          */
-        private static long hash(int space, byte[] key, byte[] value) {
-            long hash = (31L * space + Arrays.hashCode(key)) << 32 ^ Arrays.hashCode(value);
+        private static long hash(int keyspace, byte[] key, byte[] value) {
+            long hash = (31L * keyspace + Arrays.hashCode(key)) << 32 ^ Arrays.hashCode(value);
             hash = (hash ^ hash >>> 33) * 0xff51afd7ed558ccdL;
             hash = (hash ^ hash >>> 33) * 0xc4ceb9fe1a85ec53L;
             return hash ^ hash >>> 33;
@@ -208,8 +208,8 @@ final class SimulatedStore implements StateStore {
         }
 
         @Override
-        public void put(Keyspace space, byte[] key, byte[] value) {
-            editor.put(space, key, value);
+        public void put(Keyspace keyspace, byte[] key, byte[] value) {
+            editor.put(keyspace, key, value);
         }
 
         @Override
@@ -239,7 +239,7 @@ final class SimulatedStore implements StateStore {
             this.root = root;
         }
 
-        private Root open() {
+        private Root requireOpen() {
             if (root == null) {
                 throw new StorageException.ClosedException("view of a simulated state");
             }
@@ -248,37 +248,37 @@ final class SimulatedStore implements StateStore {
 
         @Override
         public LogPosition applied() {
-            return open().applied;
+            return requireOpen().applied;
         }
 
         @Override
-        public byte @Nullable [] get(Keyspace space, byte[] key) {
-            return open().space(space.id()).get(key);
+        public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
+            return requireOpen().keyspace(keyspace.id()).get(key);
         }
 
         @Override
         public Cursor cursor(
-                Keyspace space,
+                Keyspace keyspace,
                 byte @Nullable [] from,
                 byte @Nullable [] toExclusive,
                 boolean descending) {
-            ByteTree.RangeIterator<byte[]> walk =
-                    open().space(space.id()).iterator(from, toExclusive, descending);
+            ByteTree.RangeIterator<byte[]> iterator =
+                    requireOpen().keyspace(keyspace.id()).iterator(from, toExclusive, descending);
             return new Cursor() {
                 @Override
                 public boolean next() {
-                    open();
-                    return walk.next();
+                    requireOpen();
+                    return iterator.next();
                 }
 
                 @Override
                 public byte[] key() {
-                    return walk.key();
+                    return iterator.key();
                 }
 
                 @Override
                 public byte[] value() {
-                    return walk.value();
+                    return iterator.value();
                 }
 
                 @Override

@@ -62,11 +62,11 @@ public record SimulationSettings(
     private static final int[] INLINE_RUN_PERCENT = {0, 20, 80, 100, 100};
 
     static SimulationSettings draw(Scenario scenario, RandomGenerator random) {
-        SimulationSettings general = draw(random);
+        SimulationSettings generalSettings = draw(random);
         return switch (scenario) {
-            case GENERAL -> general;
-            case MEMBERSHIP -> general.withMembershipCrashes(random);
-            case RELIABLE -> general.withReliableNetwork();
+            case GENERAL -> generalSettings;
+            case MEMBERSHIP -> generalSettings.withMembershipCrashes(random);
+            case RELIABLE -> generalSettings.withReliableNetwork();
         };
     }
 
@@ -82,11 +82,11 @@ public record SimulationSettings(
                     });
         }
         // New members catch up either from snapshots or from the whole log.
-        long retained = random.nextBoolean() ? catchUpEntries : Integer.MAX_VALUE;
+        long retainedEntries = random.nextBoolean() ? catchUpEntries : Integer.MAX_VALUE;
         return new SimulationSettings(
                 initialCluster,
                 snapshotCount,
-                retained,
+                retainedEntries,
                 preVote,
                 strictReconfigCheck,
                 clients,

@@ -44,7 +44,7 @@ final class V2Workload {
     private record NextAction(V2Workload workload) implements EventScheduler.Action {
         @Override
         public void run() {
-            workload.act();
+            workload.proposeRandomCommand();
         }
 
         @Override
@@ -53,13 +53,14 @@ final class V2Workload {
         }
     }
 
-    private void act() {
+    private void proposeRandomCommand() {
         if (stopped) {
             return;
         }
-        List<Machine> up = cluster.machines().stream().filter(Machine::isUp).toList();
-        if (!up.isEmpty()) {
-            NodeIncarnation incarnation = up.get(random.nextInt(up.size())).incarnation();
+        List<Machine> runningMachines = cluster.machines().stream().filter(Machine::isUp).toList();
+        if (!runningMachines.isEmpty()) {
+            NodeIncarnation incarnation =
+                    runningMachines.get(random.nextInt(runningMachines.size())).incarnation();
             cluster.scheduler()
                     .schedule(0, incarnation, new Change(incarnation, randomCommand(incarnation)));
         }
@@ -87,12 +88,12 @@ final class V2Workload {
         String path = V2Store.KEYS_ROOT + "/" + random.nextInt(3);
         path += random.nextBoolean() ? "/" + random.nextInt(3) : "";
         String value = "v" + random.nextInt(3);
-        var expected = new V2Command.Precondition("v" + random.nextInt(3), 0);
+        var precondition = new V2Command.Precondition("v" + random.nextInt(3), 0);
         return switch (random.nextInt(8)) {
             case 0 -> new V2Command.Create(path, value, false, true, expires, now);
             case 1 -> new V2Command.Set(path, "", true, expires, false, now);
             case 2 -> new V2Command.Update(path, "", expires, true, now);
-            case 3 -> new V2Command.CompareAndSwap(path, expected, value, expires, false, now);
+            case 3 -> new V2Command.CompareAndSwap(path, precondition, value, expires, false, now);
             case 4 -> new V2Command.Delete(path, true, random.nextBoolean(), now);
             default -> new V2Command.Set(path, value, false, expires, false, now);
         };

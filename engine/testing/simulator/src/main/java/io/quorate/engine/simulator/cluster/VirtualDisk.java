@@ -30,12 +30,12 @@ final class VirtualDisk {
     private final StableStorage storage;
     private final int commitsPerFlush;
     private LogImage log = new LogImage();
-    private final SimulatedLog.Pending pending = new SimulatedLog.Pending();
+    private final SimulatedLog.PendingWrites pendingWrites = new SimulatedLog.PendingWrites();
     // The durable state, followed by the unflushed states in commit order. The last is the current
     // one.
     private final Deque<SimulatedStore.Root> states = new ArrayDeque<>();
     private @Nullable NodeIncarnation incarnation;
-    private int writesInSync;
+    private int writesBeingSynced;
     private long syncGeneration;
     private long stalledUntil;
     private long fullUntil;
@@ -76,7 +76,7 @@ final class VirtualDisk {
 
     /** Tests whether every write to the log is durable. */
     boolean isSynced() {
-        return pending.size() == 0;
+        return pendingWrites.size() == 0;
     }
 
     /** Delays all syncs for the given time. */
@@ -110,8 +110,8 @@ final class VirtualDisk {
 
     /** Simulates a power failure. */
     void crash() {
-        log = pending.crash(log, storage);
-        writesInSync = 0;
+        log = pendingWrites.crash(log, storage);
+        writesBeingSynced = 0;
         syncGeneration++;
         for (int lost = random.nextInt(states.size()); lost > 0; lost--) {
             states.removeLast();
@@ -130,59 +130,61 @@ final class VirtualDisk {
     }
 
     CompletableFuture<Void> write(LogImage.Op op) {
-        CompletableFuture<Void> durable = pending.add(op);
+        CompletableFuture<Void> durable = pendingWrites.add(op);
         if (afterNextWrite != null) {
             scheduler.schedule(random.nextLong(MILLI), afterNextWrite);
             afterNextWrite = null;
         }
-        sync();
+        startSyncIfIdle();
         return durable;
     }
 
-    private void sync() {
-        if (writesInSync == 0 && pending.size() > 0) {
-            writesInSync = pending.size();
-            scheduler.schedule(latency(), new Synced(this, syncGeneration));
+    private void startSyncIfIdle() {
+        if (writesBeingSynced == 0 && pendingWrites.size() > 0) {
+            writesBeingSynced = pendingWrites.size();
+            scheduler.schedule(randomLatency(), new SyncFinished(this, syncGeneration));
         }
     }
 
-    private void synced() {
+    private void onSyncFinished() {
         if (isFull()) {
-            writesInSync = 0;
+            writesBeingSynced = 0;
             syncGeneration++;
             // An append made before the member learns of the failure goes to the rolled-back log.
-            List<CompletableFuture<Void>> failed = pending.discardAll();
+            List<CompletableFuture<Void>> failedWrites = pendingWrites.discardAll();
             requireNonNull(incarnation).log().rollBack();
-            scheduler.schedule(latency(), incarnation, new WritesFailed(name, failed));
+            scheduler.schedule(randomLatency(), incarnation, new WritesFailed(name, failedWrites));
         } else {
             completeSync();
         }
     }
 
     private void completeSync() {
-        List<CompletableFuture<Void>> done = pending.persist(writesInSync, log, storage);
-        writesInSync = 0;
+        List<CompletableFuture<Void>> persistedWrites =
+                pendingWrites.persist(writesBeingSynced, log, storage);
+        writesBeingSynced = 0;
         syncGeneration++;
-        scheduler.schedule(0, incarnation, new Completed(name, done));
-        sync();
+        scheduler.schedule(0, incarnation, new WritesCompleted(name, persistedWrites));
+        startSyncIfIdle();
     }
 
     /** Makes all pending writes durable immediately, even if the disk is full. */
     void flush() {
-        writesInSync = pending.size();
+        writesBeingSynced = pendingWrites.size();
         completeSync();
     }
 
-    private long latency() {
+    private long randomLatency() {
         long stalled = Math.max(0, stalledUntil - scheduler.now());
         return stalled + 50 * MICRO + random.nextLong(2 * MILLI);
     }
 
-    private record Synced(VirtualDisk disk, long syncGeneration) implements EventScheduler.Action {
+    private record SyncFinished(VirtualDisk disk, long syncGeneration)
+            implements EventScheduler.Action {
         @Override
         public void run() {
             if (syncGeneration == disk.syncGeneration) {
-                disk.synced();
+                disk.onSyncFinished();
             }
         }
 
@@ -192,7 +194,7 @@ final class VirtualDisk {
         }
     }
 
-    private record Completed(String name, List<CompletableFuture<Void>> durable)
+    private record WritesCompleted(String name, List<CompletableFuture<Void>> durable)
             implements EventScheduler.Action {
         @Override
         public void run() {
@@ -232,7 +234,8 @@ final class VirtualDisk {
 
     CompletableFuture<Void> flushState() {
         CompletableFuture<Void> durable = new CompletableFuture<>();
-        scheduler.schedule(5 * latency(), incarnation, new StateFlushed(this, state(), durable));
+        scheduler.schedule(
+                5 * randomLatency(), incarnation, new StateFlushed(this, state(), durable));
         return durable;
     }
 

@@ -16,7 +16,7 @@ import java.util.Map;
  * revision once and in order, with the same events as all other watches.
  */
 final class WatchWorkload {
-    private static final byte[] ALL = {0};
+    private static final byte[] ALL_KEYS = {0};
 
     private final SimulatedCluster cluster;
     private final Map<Long, String> eventsByRevision = new HashMap<>();
@@ -48,14 +48,16 @@ final class WatchWorkload {
             this.incarnation = incarnation;
         }
 
-        private void create(long from) {
-            stream.create(0, WatchQuery.range(ALL, ALL, from));
+        private void create(long startRevision) {
+            stream.create(0, WatchQuery.range(ALL_KEYS, ALL_KEYS, startRevision));
         }
 
         private void wake() {
             if (!scheduled) {
                 scheduled = true;
-                workload.cluster.scheduler().schedule(1 + incarnation.delay(), incarnation, this);
+                workload.cluster
+                        .scheduler()
+                        .schedule(1 + incarnation.randomDelay(), incarnation, this);
             }
         }
 
@@ -81,19 +83,22 @@ final class WatchWorkload {
                             text.setLength(0);
                         }
                         revision = event.revision();
-                        text.append(text(event));
+                        text.append(formatEvent(event));
                         workload.reportIfDelete(event);
                     }
                     workload.checkRevision(machine, revision, text.toString());
                 }
-                case WatchMessage.Compacted(long id, long first) -> {
-                    if (first <= machine.watchedRevision + 1) {
+                case WatchMessage.Compacted(long id, long compactRevision) -> {
+                    if (compactRevision <= machine.watchedRevision + 1) {
                         throw new InvariantViolationError(
                                 "the watch on %s at revision %d was canceled by a compaction at %d"
-                                        .formatted(incarnation, machine.watchedRevision, first));
+                                        .formatted(
+                                                incarnation,
+                                                machine.watchedRevision,
+                                                compactRevision));
                     }
-                    machine.watchedRevision = first - 1;
-                    create(first);
+                    machine.watchedRevision = compactRevision - 1;
+                    create(compactRevision);
                 }
                 case WatchMessage.Created created -> {}
                 case WatchMessage.Closed closed -> {}
@@ -119,22 +124,22 @@ final class WatchWorkload {
                             .formatted(machine, revision, machine.watchedRevision));
         }
         machine.watchedRevision = revision;
-        String first = eventsByRevision.putIfAbsent(revision, text);
-        if (first != null && !first.equals(text)) {
+        String expectedText = eventsByRevision.putIfAbsent(revision, text);
+        if (expectedText != null && !expectedText.equals(text)) {
             throw new InvariantViolationError(
                     "watches differ at revision %d: %s at %s, before %s"
-                            .formatted(revision, text, machine, first));
+                            .formatted(revision, text, machine, expectedText));
         }
     }
 
     private void reportIfDelete(WatchEvent event) {
         if (event.isDelete()) {
-            cluster.leases().keyDeleted(new String(event.key(), StandardCharsets.UTF_8));
+            cluster.leases().onKeyDeleted(new String(event.key(), StandardCharsets.UTF_8));
         }
     }
 
-    private static String text(WatchEvent event) {
-        KeyValue kv = event.decoded();
+    private static String formatEvent(WatchEvent event) {
+        KeyValue kv = event.decodedKeyValue();
         return "%s %s=%s created %d version %d lease %d; "
                 .formatted(
                         event.isDelete() ? "DELETE" : "PUT",

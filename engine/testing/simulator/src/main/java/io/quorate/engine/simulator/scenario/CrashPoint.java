@@ -101,7 +101,8 @@ public record CrashPoint(Operation operation, Role role, Step step) {
                 Step.TERM_STORED,
                 Step.STATE_REPLACED,
                 Step.LOG_RESET);
-        // A member starts only after its addition is committed, and learns both facts at once.
+        // A member starts only after its addition is committed, so it learns that the entry is
+        // committed as soon as it receives it.
         all.remove(new CrashPoint(Operation.ADD, Role.SUBJECT, Step.APPENDED));
         all.remove(new CrashPoint(Operation.ADD, Role.SUBJECT, Step.DURABLE));
         return all;

@@ -48,7 +48,7 @@ public final class LogImage {
             case Initialize(LogIdentity value) -> identity = value;
             case Append(List<LogEntry> batch, HardState next) -> {
                 if (!batch.isEmpty()) {
-                    int from = slot(batch.getFirst().index());
+                    int from = offsetOf(batch.getFirst().index());
                     entries.subList(from, entries.size()).clear();
                     entries.addAll(batch);
                 }
@@ -57,7 +57,7 @@ public final class LogImage {
             case Compact(long index) -> {
                 if (index > baseIndex) {
                     long term = term(index);
-                    entries.subList(0, slot(index) + 1).clear();
+                    entries.subList(0, offsetOf(index) + 1).clear();
                     baseIndex = index;
                     baseTerm = term;
                 }
@@ -103,7 +103,7 @@ public final class LogImage {
     }
 
     public LogEntry entry(long index) {
-        return entries.get(slot(index));
+        return entries.get(offsetOf(index));
     }
 
     public long term(long index) {
@@ -115,7 +115,7 @@ public final class LogImage {
         return index <= baseIndex || index <= lastIndex() && term(index) == term;
     }
 
-    private int slot(long index) {
+    private int offsetOf(long index) {
         return (int) (index - baseIndex - 1);
     }
 }

@@ -18,8 +18,8 @@ public final class MemoryStableStorage implements StableStorage {
     }
 
     @Override
-    public LogImage crash(List<LogImage.Op> writing) {
-        writing.subList(0, random.nextInt(writing.size() + 1)).forEach(log::apply);
+    public LogImage crash(List<LogImage.Op> inProgress) {
+        inProgress.subList(0, random.nextInt(inProgress.size() + 1)).forEach(log::apply);
         return new LogImage(log);
     }
 }

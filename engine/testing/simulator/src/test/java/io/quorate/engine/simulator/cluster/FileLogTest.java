@@ -29,7 +29,7 @@ import java.util.random.RandomGenerator;
  */
 class FileLogTest {
     private static final int SEEDS = Integer.getInteger("simulator.fileSeeds", 3);
-    private static final long FIRST =
+    private static final long FIRST_SEED =
             Long.getLong("simulator.seed", new Random().nextLong() >>> 16);
     private static final long EVENTS = Long.getLong("simulator.events", 6_000);
 
@@ -39,7 +39,7 @@ class FileLogTest {
     private static int interruptedWrites;
 
     @BeforeAll
-    static void silence() {
+    static void disableLogging() {
         LOGGER.setLevel(Level.OFF);
     }
 
@@ -49,7 +49,7 @@ class FileLogTest {
     @Tag("T22")
     void invariantsHoldWithTornFileWrites() {
         // Not every seed crashes during a write.
-        for (long seed = FIRST; seed < FIRST + SEEDS || interruptedWrites < 3; seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS || interruptedWrites < 3; seed++) {
             try {
                 new SimulatedCluster(
                                 Scenario.GENERAL,

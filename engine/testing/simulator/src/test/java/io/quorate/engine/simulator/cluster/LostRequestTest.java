@@ -18,8 +18,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * A new cluster serves without waiting for the request timeout of 7 s. All times are simulated, and
- * the number of the repetition is the seed.
+ * Verifies that a new cluster serves requests without waiting for the request timeout of 7 s. All
+ * times are simulated, and the repetition number is the seed.
  */
 class LostRequestTest {
     private static final int SEEDS = 10;
@@ -32,15 +32,16 @@ class LostRequestTest {
     private SimulatedCluster cluster;
 
     @BeforeAll
-    static void silence() {
+    static void disableLogging() {
         LOGGER.setLevel(Level.OFF);
     }
 
     @RepeatedTest(SEEDS)
     void requestsWaitForTheConnectionToTheLeader(RepetitionInfo repetition) {
-        start(repetition);
+        startCluster(repetition);
         Machine follower = cluster.machines().getFirst();
-        // It started first, so its own connections are still in their reconnect backoff.
+        // The follower started first, so its outbound connections are still in their reconnect
+        // backoff.
         cluster.machines().forEach(peer -> cluster.network().cut(follower.id(), peer.id()));
         Node node = follower.incarnation().node();
         await(MAX_ELECTION_MILLIS, () -> node.leader() != 0);
@@ -50,8 +51,8 @@ class LostRequestTest {
                         node.propose(RegisterWorkload.put(RegisterWorkload.bytes("key"), "value")),
                         node.readBarrier());
         follower.incarnation().wake();
-        long connected = cluster.scheduler().now() + 50 * MILLI;
-        await(MAX_ELECTION_MILLIS, () -> cluster.scheduler().now() >= connected);
+        long reconnectTime = cluster.scheduler().now() + 50 * MILLI;
+        await(MAX_ELECTION_MILLIS, () -> cluster.scheduler().now() >= reconnectTime);
         cluster.network().heal();
         await(250, () -> requests.stream().allMatch(CompletableFuture::isDone));
         requests.forEach(CompletableFuture::join);
@@ -59,11 +60,11 @@ class LostRequestTest {
 
     @RepeatedTest(SEEDS)
     void publicationIsRepeatedWhenTheNetworkDropsIt(RepetitionInfo repetition) {
-        start(repetition);
+        startCluster(repetition);
         cluster.network().drop(message -> message.type() == MessageType.PROP);
         await(MAX_ELECTION_MILLIS, () -> cluster.leader() != null);
-        long restored = cluster.scheduler().now() + 300 * MILLI;
-        await(MAX_ELECTION_MILLIS, () -> cluster.scheduler().now() >= restored);
+        long restoreTime = cluster.scheduler().now() + 300 * MILLI;
+        await(MAX_ELECTION_MILLIS, () -> cluster.scheduler().now() >= restoreTime);
         assertFalse(allReady());
         cluster.network().drop(message -> false);
         await(1_300, this::allReady);
@@ -71,17 +72,20 @@ class LostRequestTest {
 
     @RepeatedTest(SEEDS)
     void publicationIsRepeatedWhenANewLeaderOverwritesIt(RepetitionInfo repetition) {
-        start(repetition);
+        startCluster(repetition);
         await(MAX_ELECTION_MILLIS, () -> cluster.leader() != null);
-        Machine first = cluster.leader();
+        Machine firstLeader = cluster.leader();
         cluster.network()
-                .drop(message -> message.from() == first.id() || message.to() == first.id());
-        await(MAX_ELECTION_MILLIS, () -> cluster.leader() != null && cluster.leader() != first);
+                .drop(message ->
+                        message.from() == firstLeader.id() || message.to() == firstLeader.id());
+        await(
+                MAX_ELECTION_MILLIS,
+                () -> cluster.leader() != null && cluster.leader() != firstLeader);
         cluster.network().drop(message -> false);
         await(1_300, this::allReady);
     }
 
-    private void start(RepetitionInfo repetition) {
+    private void startCluster(RepetitionInfo repetition) {
         cluster = new SimulatedCluster(Scenario.RELIABLE, repetition.getCurrentRepetition());
         cluster.machines().forEach(Machine::start);
     }

@@ -84,9 +84,9 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
 
     // Guarded by this.
     private boolean started;
-    private boolean running;
+    private boolean callbacksRunning;
     private boolean closeDelivered;
-    private boolean ready;
+    private boolean readyPending;
     private boolean headersSeen;
     private @Nullable Metadata headers;
     private Metadata trailers = new Metadata();
@@ -144,15 +144,16 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         }
         String encoding = options.getCompressor();
         if (encoding != null) {
-            Compressor found = CompressorRegistry.getDefaultInstance().lookupCompressor(encoding);
-            if (found == null) {
+            Compressor registeredCompressor =
+                    CompressorRegistry.getDefaultInstance().lookupCompressor(encoding);
+            if (registeredCompressor == null) {
                 close(
                         Status.INTERNAL.withDescription("unknown compressor " + encoding),
                         new Metadata(),
                         false);
                 return;
             }
-            compressor = found;
+            compressor = registeredCompressor;
         }
         String authority =
                 options.getAuthority() == null ? connection.authority() : options.getAuthority();
@@ -166,7 +167,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
                         compressor.getMessageEncoding(),
                         metadata);
         synchronized (this) {
-            ready = !singleRequest;
+            readyPending = !singleRequest;
         }
         if (!connection.start(this, block)) {
             close(connection.unavailableStatus(), new Metadata(), false);
@@ -269,9 +270,9 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
 
     @Override
     public void cancel(@Nullable String message, @Nullable Throwable cause) {
-        Status cancelled = Status.CANCELLED.withCause(cause);
+        Status cancelledStatus = Status.CANCELLED.withCause(cause);
         close(
-                message == null ? cancelled : cancelled.withDescription(message),
+                message == null ? cancelledStatus : cancelledStatus.withDescription(message),
                 new Metadata(),
                 false);
         // Flushes asynchronously, because the calling thread may not be allowed to block.
@@ -303,7 +304,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
     @Override
     public void onWritable() {
         synchronized (this) {
-            ready = true;
+            readyPending = true;
         }
         // The writer's lock is held here, so callbacks must be scheduled from another thread.
         connection.executor().execute(this::scheduleCallbacks);
@@ -314,42 +315,44 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         // The request has been sent. The call ends with the response.
     }
 
-    void onHeaders(ReceivedHeaders received, boolean endStream) {
-        if (received.isTooLarge()) {
+    void onHeaders(ReceivedHeaders receivedHeaders, boolean endStream) {
+        if (receivedHeaders.isTooLarge()) {
             abort(Status.INTERNAL.withDescription("response headers exceed the size limit"));
             return;
         }
-        if (received.isMalformedResponse()) {
+        if (receivedHeaders.isMalformedResponse()) {
             abort(Status.INTERNAL.withDescription("malformed response headers"));
             return;
         }
-        if (received.status().startsWith("1") && !endStream) {
+        if (receivedHeaders.status().startsWith("1") && !endStream) {
             return;
         }
         Metadata metadata;
         try {
-            metadata = GrpcHeaders.toMetadata(received);
+            metadata = GrpcHeaders.toMetadata(receivedHeaders);
         } catch (IllegalArgumentException e) {
             abort(Status.INTERNAL.withDescription("malformed header: " + e.getMessage()));
             return;
         }
         if (endStream) {
-            onTrailers(received, metadata);
+            onTrailers(receivedHeaders, metadata);
         } else {
-            onResponseHeaders(received, metadata);
+            onResponseHeaders(receivedHeaders, metadata);
         }
     }
 
-    private void onResponseHeaders(ReceivedHeaders received, Metadata metadata) {
-        if (!received.status().equals("200") || !received.hasGrpcContentType()) {
-            abort(GrpcHeaders.fromHttpStatus(received.status(), received.first("content-type")));
+    private void onResponseHeaders(ReceivedHeaders receivedHeaders, Metadata metadata) {
+        if (!receivedHeaders.status().equals("200") || !receivedHeaders.hasGrpcContentType()) {
+            abort(
+                    GrpcHeaders.fromHttpStatus(
+                            receivedHeaders.status(), receivedHeaders.firstValue("content-type")));
             return;
         }
-        String encoding = received.first(GrpcHeaders.ENCODING);
+        String encoding = receivedHeaders.firstValue(GrpcHeaders.ENCODING);
         if (!encoding.isEmpty() && !encoding.equals("identity")) {
-            Decompressor found =
+            Decompressor registeredDecompressor =
                     DecompressorRegistry.getDefaultInstance().lookupDecompressor(encoding);
-            if (found == null) {
+            if (registeredDecompressor == null) {
                 abort(
                         Status.INTERNAL.withDescription(
                                 "grpc: Decompressor is not installed for grpc-encoding \""
@@ -357,7 +360,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
                                         + '"'));
                 return;
             }
-            decompressor = found;
+            decompressor = registeredDecompressor;
         }
         synchronized (this) {
             if (headersSeen) {
@@ -369,16 +372,17 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         scheduleCallbacks();
     }
 
-    private void onTrailers(ReceivedHeaders received, Metadata metadata) {
+    private void onTrailers(ReceivedHeaders receivedHeaders, Metadata metadata) {
         deframer.onEndStream();
         Status finalStatus;
-        if (!received.first(GrpcHeaders.STATUS).isEmpty()) {
-            finalStatus = GrpcHeaders.parseStatus(received);
-        } else if (received.status().isEmpty() || received.status().equals("200")) {
-            finalStatus = GrpcHeaders.parseStatus(received);
+        if (!receivedHeaders.firstValue(GrpcHeaders.STATUS).isEmpty()) {
+            finalStatus = GrpcHeaders.parseStatus(receivedHeaders);
+        } else if (receivedHeaders.status().isEmpty() || receivedHeaders.status().equals("200")) {
+            finalStatus = GrpcHeaders.parseStatus(receivedHeaders);
         } else {
             finalStatus =
-                    GrpcHeaders.fromHttpStatus(received.status(), received.first("content-type"));
+                    GrpcHeaders.fromHttpStatus(
+                            receivedHeaders.status(), receivedHeaders.firstValue("content-type"));
         }
         if (finalStatus.isOk() && deframer.isTruncated()) {
             finalStatus =
@@ -448,10 +452,10 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
 
     private void scheduleCallbacks() {
         synchronized (this) {
-            if (running || peekEvent() == Event.IDLE) {
+            if (callbacksRunning || peekEvent() == Event.IDLE) {
                 return;
             }
-            running = true;
+            callbacksRunning = true;
         }
         executor.execute(this);
     }
@@ -467,9 +471,9 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
     private synchronized Event takeEvent() {
         Event event = peekEvent();
         switch (event) {
-            case READY -> ready = false;
+            case READY -> readyPending = false;
             case CLOSE -> closeDelivered = true;
-            case IDLE -> running = false;
+            case IDLE -> callbacksRunning = false;
             case HEADERS, MESSAGE -> {}
         }
         return event;
@@ -488,7 +492,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         if (status != null) {
             return !closedByServer || deframer.isExhausted() ? Event.CLOSE : Event.IDLE;
         }
-        return ready ? Event.READY : Event.IDLE;
+        return readyPending ? Event.READY : Event.IDLE;
     }
 
     private void dispatch(Event event) {

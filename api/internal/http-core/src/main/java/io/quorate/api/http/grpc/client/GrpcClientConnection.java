@@ -216,7 +216,7 @@ public final class GrpcClientConnection extends Channel {
     }
 
     /** Returns the number of active calls, including those waiting for a stream. */
-    public int openCalls() {
+    public int activeCallCount() {
         return calls.size();
     }
 
@@ -298,7 +298,7 @@ public final class GrpcClientConnection extends Channel {
         int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
         GrpcClientCall<?, ?> call = streams.get(stream);
         if (call != null) {
-            // Otherwise the call has been cancelled, which the server may not know yet.
+            // A null call has been cancelled, which the server may not know yet.
             boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
             call.onData(payload, start, end - start, length, endStream);
         }
@@ -409,9 +409,9 @@ public final class GrpcClientConnection extends Channel {
     }
 
     private List<OutboundStream> openStreams() {
-        List<OutboundStream> open = new ArrayList<>(streams.size());
-        streams.values().forEach(call -> open.add(call.outboundStream()));
-        return open;
+        List<OutboundStream> outboundStreams = new ArrayList<>(streams.size());
+        streams.values().forEach(call -> outboundStreams.add(call.outboundStream()));
+        return outboundStreams;
     }
 
     private void onPing(int flags, int stream, byte[] payload, int offset, int length)
@@ -441,7 +441,7 @@ public final class GrpcClientConnection extends Channel {
                         + Http2ErrorCode.name(code)
                         + ' '
                         + new String(payload, offset + 8, length - 8, StandardCharsets.UTF_8);
-        goAway(description);
+        startDraining(description);
         for (GrpcClientCall<?, ?> call : calls) {
             int id = call.outboundStream().id;
             if (id == 0 || id > lastStreamId) {
@@ -451,7 +451,7 @@ public final class GrpcClientConnection extends Channel {
         closeIfDrained();
     }
 
-    private void goAway(String description) {
+    private void startDraining(String description) {
         draining = true;
         writer.disableNewStreams();
         if (goingAway.compareAndSet(false, true)) {
@@ -567,7 +567,7 @@ public final class GrpcClientConnection extends Channel {
      * active one.
      */
     public void shutdown() {
-        goAway("the client is shutting down");
+        startDraining("the client is shutting down");
         closeIfDrained();
     }
 

@@ -3,9 +3,9 @@ package io.quorate.api.http.grpc.client;
 import io.grpc.Status;
 
 /**
- * The cause in the status of a call that the server has certainly not processed: the request was
- * never sent, the server refused it with REFUSED_STREAM, or a GOAWAY named an earlier stream as the
- * last one. Such a call is safe to retry on another connection, even if it is a write.
+ * The status cause of a call that the server has certainly not processed: the request was never
+ * sent, the server refused it with REFUSED_STREAM, or its stream ID is above the last stream ID of
+ * a GOAWAY. Such a call is safe to retry on another connection, even if it is a write.
  */
 public final class NotProcessedException extends Exception {
     private static final long serialVersionUID = 1;

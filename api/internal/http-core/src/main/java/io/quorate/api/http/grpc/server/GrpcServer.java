@@ -29,7 +29,7 @@ public final class GrpcServer {
     private final Executor executor;
     private final ScheduledExecutorService timer;
     private final Deadline.Ticker ticker;
-    private final TrafficListener traffic;
+    private final TrafficListener trafficListener;
     private final Set<GrpcServerConnection> connections = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
     private volatile boolean stopping;
@@ -51,13 +51,13 @@ public final class GrpcServer {
             Executor executor,
             ScheduledExecutorService timer,
             Deadline.Ticker ticker,
-            TrafficListener traffic) {
+            TrafficListener trafficListener) {
         this.methods = new MethodRegistry(services);
         this.settings = settings;
         this.executor = executor;
         this.timer = timer;
         this.ticker = ticker;
-        this.traffic = traffic;
+        this.trafficListener = trafficListener;
     }
 
     /** Opens a connection that serves only gRPC. */
@@ -143,8 +143,8 @@ public final class GrpcServer {
         return ticker;
     }
 
-    TrafficListener traffic() {
-        return traffic;
+    TrafficListener trafficListener() {
+        return trafficListener;
     }
 
     DecompressorRegistry decompressors() {

@@ -80,18 +80,18 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private boolean compressMessages = true;
 
     // Guarded by this.
-    private boolean running;
+    private boolean callbacksRunning;
     private boolean started;
     private boolean startable;
-    private boolean ready;
+    private boolean readyPending;
     private boolean halfClosed;
     private boolean closed;
     // Set if the call was closed on the handler's behalf. The handler's other threads cannot know
     // this and may still respond.
     private boolean aborted;
-    private boolean finished;
+    private boolean responseSent;
     private boolean cancelled;
-    private boolean terminated;
+    private boolean finalEventDelivered;
     private Status failure = Status.OK;
 
     GrpcServerCall(
@@ -172,7 +172,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         connection.writer().discard(outboundStream);
         deframer.discard();
         synchronized (this) {
-            if (finished || cancelled) {
+            if (responseSent || cancelled) {
                 return;
             }
             cancelled = true;
@@ -189,7 +189,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
      */
     void onDeadline() {
         synchronized (this) {
-            if (finished || cancelled) {
+            if (responseSent || cancelled) {
                 return;
             }
         }
@@ -216,7 +216,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     @Override
     public void onWritable() {
         synchronized (this) {
-            ready = true;
+            readyPending = true;
         }
         scheduleCallbacks();
     }
@@ -224,7 +224,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     @Override
     public void onFinished() {
         synchronized (this) {
-            finished = true;
+            responseSent = true;
         }
         connection.onStreamClosed(outboundStream.id);
         scheduleCallbacks();
@@ -240,10 +240,10 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     private void scheduleCallbacks() {
         synchronized (this) {
-            if (running || peekEvent() == Event.IDLE) {
+            if (callbacksRunning || peekEvent() == Event.IDLE) {
                 return;
             }
-            running = true;
+            callbacksRunning = true;
         }
         connection.dispatch(this, isDeferrable());
     }
@@ -252,13 +252,13 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     @Override
     public void run() {
-        Context previous = context.attach();
+        Context previousContext = context.attach();
         try {
             for (Event event = takeEvent(); event != Event.IDLE; event = takeEvent()) {
                 dispatch(event);
             }
         } finally {
-            context.detach(previous);
+            context.detach(previousContext);
             connection.writer().taskFinished();
         }
         connection.writer().flush();
@@ -268,24 +268,24 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         Event event = peekEvent();
         switch (event) {
             case START -> started = true;
-            case FAIL, CANCEL, COMPLETE -> terminated = true;
-            case READY -> ready = false;
+            case FAIL, CANCEL, COMPLETE -> finalEventDelivered = true;
+            case READY -> readyPending = false;
             case HALF_CLOSE -> halfClosed = true;
             case MESSAGE -> {}
-            case IDLE -> running = false;
+            case IDLE -> callbacksRunning = false;
         }
         return event;
     }
 
     private Event peekEvent() {
-        if (terminated || !startable) {
+        if (finalEventDelivered || !startable) {
             return Event.IDLE;
         }
         if (cancelled) {
             return Event.CANCEL;
         }
         if (closed) {
-            return finished ? Event.COMPLETE : Event.IDLE;
+            return responseSent ? Event.COMPLETE : Event.IDLE;
         }
         if (!failure.isOk()) {
             return Event.FAIL;
@@ -293,7 +293,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         if (!started) {
             return Event.START;
         }
-        if (ready) {
+        if (readyPending) {
             return Event.READY;
         }
         if (deframer.hasMessage()) {
@@ -349,10 +349,11 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                     .withDescription("malformed header: " + e.getMessage())
                     .asException();
         }
-        String encoding = headers.first(GrpcHeaders.ENCODING);
+        String encoding = headers.firstValue(GrpcHeaders.ENCODING);
         if (!encoding.isEmpty() && !encoding.equals("identity")) {
-            Decompressor found = connection.server().decompressors().lookupDecompressor(encoding);
-            if (found == null) {
+            Decompressor registeredDecompressor =
+                    connection.server().decompressors().lookupDecompressor(encoding);
+            if (registeredDecompressor == null) {
                 throw Status.UNIMPLEMENTED
                         .withDescription(
                                 "grpc: Decompressor is not installed for grpc-encoding \""
@@ -360,13 +361,13 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                                         + '"')
                         .asException();
             }
-            decompressor = found;
+            decompressor = registeredDecompressor;
         }
         deframer.resetDemand();
         listener = definition.getServerCallHandler().startCall(this, metadata);
         // As in grpc-java, onReady follows the start so that a streaming handler can begin sending.
         synchronized (this) {
-            ready = !method.getType().serverSendsOneMessage();
+            readyPending = !method.getType().serverSendsOneMessage();
         }
     }
 
@@ -536,18 +537,18 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         if (responseHeaders != null || responseHeadersSent) {
             throw new IllegalStateException("headers already sent");
         }
-        Compressor requested = connection.server().compressors().lookupCompressor(name);
-        if (requested == null) {
+        Compressor requestedCompressor = connection.server().compressors().lookupCompressor(name);
+        if (requestedCompressor == null) {
             throw new IllegalArgumentException("unknown compressor " + name);
         }
         if (clientAcceptsEncoding(name)) {
-            compressor = requested;
+            compressor = requestedCompressor;
         }
     }
 
     private boolean clientAcceptsEncoding(String encoding) {
-        for (String accepted : headers.first(GrpcHeaders.ACCEPT_ENCODING).split(",")) {
-            if (accepted.strip().equals(encoding)) {
+        for (String acceptedEncoding : headers.firstValue(GrpcHeaders.ACCEPT_ENCODING).split(",")) {
+            if (acceptedEncoding.strip().equals(encoding)) {
                 return true;
             }
         }

@@ -64,8 +64,8 @@ public final class GrpcServerConnection {
     private static final int MIN_STREAM_COST_BYTES = 1024;
 
     /**
-     * Changing the initial window size visits every open stream. This many streams count as one
-     * control frame.
+     * Changing the initial window size visits every open stream, so the flood guard counts one
+     * extra control frame for each group of this many streams.
      */
     private static final int STREAMS_PER_CONTROL_FRAME = 256;
 
@@ -99,10 +99,10 @@ public final class GrpcServerConnection {
     private final FloodGuard controlFrameGuard;
     private final ReassemblyBudget budget;
     private final AtomicLong bufferedBytes = new AtomicLong();
-    private final AtomicLong streamCosts = new AtomicLong();
+    private final AtomicLong streamCostBytes = new AtomicLong();
     private final RecentStreams recentStreams = new RecentStreams();
     private final ConcurrentHashMap<Integer, ServerStream> calls = new ConcurrentHashMap<>();
-    private final ConcurrentLinkedQueue<Runnable> deferred = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<Runnable> deferredTasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean sinkClosed = new AtomicBoolean();
     private final KeepAliveManager keepAlive;
     private final KeepAliveManager.Connection keepAliveAdapter =
@@ -158,7 +158,7 @@ public final class GrpcServerConnection {
                 new Http2Writer(
                         sink,
                         server.executor(),
-                        bytes -> server.traffic().sent((int) bytes),
+                        bytes -> server.trafficListener().sent((int) bytes),
                         settings.streamQueueBytes(),
                         settings.outboundBufferBytes(),
                         this::abort,
@@ -169,11 +169,13 @@ public final class GrpcServerConnection {
                 new HeaderBlockAssembler(
                         settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
         Deadline.Ticker ticker = server.ticker();
-        long interval = settings.floodInterval().toNanos();
+        long floodIntervalNanos = settings.floodInterval().toNanos();
         this.keepAliveEnforcer = new KeepAliveEnforcer(settings, ticker);
-        this.resetGuard = new FloodGuard("resets", settings.maxResets(), interval, ticker);
+        this.resetGuard =
+                new FloodGuard("resets", settings.maxResets(), floodIntervalNanos, ticker);
         this.controlFrameGuard =
-                new FloodGuard("control frames", settings.maxControlFrames(), interval, ticker);
+                new FloodGuard(
+                        "control frames", settings.maxControlFrames(), floodIntervalNanos, ticker);
         this.budget =
                 new ReassemblyBudget(
                         Math.max(settings.maxMessageBytes(), settings.inboundBufferBytes() / 4));
@@ -222,7 +224,7 @@ public final class GrpcServerConnection {
             return false;
         }
         lastReadNanos = server.ticker().nanoTime();
-        server.traffic().received(length);
+        server.trafficListener().received(length);
         try {
             frameReader.receive(bytes, offset, length);
         } catch (Http2ConnectionException e) {
@@ -283,7 +285,7 @@ public final class GrpcServerConnection {
         int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
         boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
         boolean maySend = recentStreams.state(stream) == RecentStreams.State.MAY_SEND;
-        if (endStream) recentStreams.ended(stream);
+        if (endStream) recentStreams.recordEnded(stream);
         ServerStream call = calls.get(stream);
         if (call == null) {
             // The stream has been closed or reset, which the client may not know yet.
@@ -295,11 +297,11 @@ public final class GrpcServerConnection {
             return;
         }
         if (call.outboundStream().remoteClosed) {
-            streamError(call, Http2ErrorCode.STREAM_CLOSED);
+            resetStream(call, Http2ErrorCode.STREAM_CLOSED);
             return;
         }
         if (!call.requestHeaders().acceptContent(end - start, endStream)) {
-            streamError(call, Http2ErrorCode.PROTOCOL_ERROR);
+            resetStream(call, Http2ErrorCode.PROTOCOL_ERROR);
             return;
         }
         if (start == end && !endStream) {
@@ -381,15 +383,15 @@ public final class GrpcServerConnection {
             return;
         }
         lastStreamId = stream;
-        recentStreams.opened(stream);
-        if (endStream) recentStreams.ended(stream);
+        recentStreams.recordOpened(stream);
+        if (endStream) recentStreams.recordEnded(stream);
         onRequest(stream, endStream, headers);
     }
 
     private void onTrailers(int stream, boolean endStream, ReceivedHeaders trailers)
             throws Http2ConnectionException {
         RecentStreams.State state = recentStreams.state(stream);
-        if (endStream) recentStreams.ended(stream);
+        if (endStream) recentStreams.recordEnded(stream);
         ServerStream call = calls.get(stream);
         if (call == null) {
             switch (state) {
@@ -400,11 +402,11 @@ public final class GrpcServerConnection {
                                 Http2ErrorCode.STREAM_CLOSED, "HEADERS on closed stream " + stream);
             }
         } else if (call.outboundStream().remoteClosed) {
-            streamError(call, Http2ErrorCode.STREAM_CLOSED);
+            resetStream(call, Http2ErrorCode.STREAM_CLOSED);
         } else if (!endStream
                 || trailers.isMalformedTrailers()
                 || !call.requestHeaders().acceptContent(0, true)) {
-            streamError(call, Http2ErrorCode.PROTOCOL_ERROR);
+            resetStream(call, Http2ErrorCode.PROTOCOL_ERROR);
         } else {
             call.onRequestEnd();
         }
@@ -457,7 +459,7 @@ public final class GrpcServerConnection {
                             415,
                             Status.INTERNAL.withDescription(
                                     "invalid gRPC request content-type \""
-                                            + truncate(headers.first("content-type"))
+                                            + truncate(headers.firstValue("content-type"))
                                             + '"')));
             return;
         }
@@ -480,24 +482,27 @@ public final class GrpcServerConnection {
      */
     private boolean isAtCapacity(ReceivedHeaders headers) {
         return calls.size() >= settings.maxConcurrentStreams()
-                || bufferedBytes.get() + streamCosts.get() + cost(headers)
+                || bufferedBytes.get() + streamCostBytes.get() + streamCost(headers)
                         > settings.inboundBufferBytes();
     }
 
-    /** Uses the decoded size: a few bytes of HPACK can expand to a list of the maximum size. */
-    private static int cost(ReceivedHeaders headers) {
+    /**
+     * Returns the bytes that a stream is charged against the inbound limit. The decoded header size
+     * is used, because a few bytes of HPACK can expand to a list of the maximum size.
+     */
+    private static int streamCost(ReceivedHeaders headers) {
         return Math.max(MIN_STREAM_COST_BYTES, headers.listBytes());
     }
 
     private void register(ServerStream call) {
-        streamCosts.addAndGet(cost(call.requestHeaders()));
+        streamCostBytes.addAndGet(streamCost(call.requestHeaders()));
         calls.put(call.outboundStream().id, call);
     }
 
-    /** Returns the stream, or null if it was not open. */
+    /** Removes and returns a stream, or returns null if it was not open. */
     private @Nullable ServerStream unregister(int stream) {
         ServerStream call = calls.remove(stream);
-        if (call != null) streamCosts.addAndGet(-cost(call.requestHeaders()));
+        if (call != null) streamCostBytes.addAndGet(-streamCost(call.requestHeaders()));
         return call;
     }
 
@@ -525,7 +530,7 @@ public final class GrpcServerConnection {
         }
         OptionalLong timeout;
         try {
-            timeout = GrpcTimeout.parse(headers.first("grpc-timeout"));
+            timeout = GrpcTimeout.parse(headers.firstValue("grpc-timeout"));
         } catch (IllegalArgumentException e) {
             sendImmediateResponse(
                     stream,
@@ -554,8 +559,8 @@ public final class GrpcServerConnection {
         register(call);
         if (timeout.isPresent()) {
             context.addListener(
-                    cancelled -> {
-                        if (cancelled.cancellationCause() instanceof TimeoutException) {
+                    cancelledContext -> {
+                        if (cancelledContext.cancellationCause() instanceof TimeoutException) {
                             call.onDeadline();
                         }
                     },
@@ -610,7 +615,7 @@ public final class GrpcServerConnection {
                     Http2ErrorCode.FRAME_SIZE_ERROR, "malformed RST_STREAM");
         }
         requireNonIdleStream(stream, "RST_STREAM");
-        recentStreams.ended(stream);
+        recentStreams.recordEnded(stream);
         ServerStream call = unregister(stream);
         if (call == null) {
             controlFrameGuard.recordEvent();
@@ -645,7 +650,7 @@ public final class GrpcServerConnection {
             case Http2Frames.SETTING_INITIAL_WINDOW_SIZE -> {
                 Http2FrameValidator.checkInitialWindowSize(value);
                 controlFrameGuard.recordEvents(1 + calls.size() / STREAMS_PER_CONTROL_FRAME);
-                writer.setInitialWindowSize(value, this::streams);
+                writer.setInitialWindowSize(value, this::outboundStreams);
             }
             case Http2Frames.SETTING_MAX_FRAME_SIZE -> {
                 Http2FrameValidator.checkMaxFrameSize(value);
@@ -663,10 +668,10 @@ public final class GrpcServerConnection {
         }
     }
 
-    private List<OutboundStream> streams() {
-        List<OutboundStream> open = new ArrayList<>(calls.size());
-        calls.values().forEach(call -> open.add(call.outboundStream()));
-        return open;
+    private List<OutboundStream> outboundStreams() {
+        List<OutboundStream> outboundStreams = new ArrayList<>(calls.size());
+        calls.values().forEach(call -> outboundStreams.add(call.outboundStream()));
+        return outboundStreams;
     }
 
     private void onPing(int flags, int stream, byte[] payload, int offset, int length)
@@ -721,9 +726,9 @@ public final class GrpcServerConnection {
             return;
         }
         if (increment == 0) {
-            streamError(call, Http2ErrorCode.PROTOCOL_ERROR);
+            resetStream(call, Http2ErrorCode.PROTOCOL_ERROR);
         } else if (!writer.streamWindowUpdate(call.outboundStream(), increment)) {
-            streamError(call, Http2ErrorCode.FLOW_CONTROL_ERROR);
+            resetStream(call, Http2ErrorCode.FLOW_CONTROL_ERROR);
         }
     }
 
@@ -738,7 +743,7 @@ public final class GrpcServerConnection {
      * Resets a stream because of a client error. This also counts toward the reset limit, because a
      * client can provoke it at will.
      */
-    private void streamError(ServerStream call, Http2ErrorCode code)
+    private void resetStream(ServerStream call, Http2ErrorCode code)
             throws Http2ConnectionException {
         resetGuard.recordEvent();
         unregister(call.outboundStream().id);
@@ -775,11 +780,11 @@ public final class GrpcServerConnection {
         return attributes;
     }
 
-    MessageDeframer newDeframer(int stream, int requested) {
+    MessageDeframer newDeframer(int stream, int initialDemand) {
         return new MessageDeframer(
                 settings.streamWindowBytes(),
                 settings.maxMessageBytes(),
-                requested,
+                initialDemand,
                 bufferedBytes,
                 budget,
                 increment -> {
@@ -803,8 +808,8 @@ public final class GrpcServerConnection {
      */
     void dispatch(Runnable task, boolean deferrable) {
         if (deferrable && writer.isOverloaded()) {
-            deferred.add(task);
-            if (writer.isOverloaded() || !deferred.remove(task)) {
+            deferredTasks.add(task);
+            if (writer.isOverloaded() || !deferredTasks.remove(task)) {
                 return;
             }
         }
@@ -812,7 +817,7 @@ public final class GrpcServerConnection {
     }
 
     private void startDeferred() {
-        for (var task = deferred.poll(); task != null; task = deferred.poll()) {
+        for (var task = deferredTasks.poll(); task != null; task = deferredTasks.poll()) {
             execute(task);
         }
     }
@@ -941,7 +946,7 @@ public final class GrpcServerConnection {
     }
 
     /** Returns the number of active calls. */
-    public int openCalls() {
+    public int activeCallCount() {
         return calls.size();
     }
 

@@ -42,10 +42,10 @@ final class KeepAliveEnforcer {
      *
      * @throws Http2ConnectionException ENHANCE_YOUR_CALM on the third strike
      */
-    void onPing(boolean callsOpen) throws Http2ConnectionException {
+    void onPing(boolean hasActiveCalls) throws Http2ConnectionException {
         long now = ticker.nanoTime();
         long requiredIntervalNanos =
-                callsOpen || permitWithoutCalls ? minIntervalNanos : MIN_IDLE_INTERVAL_NANOS;
+                hasActiveCalls || permitWithoutCalls ? minIntervalNanos : MIN_IDLE_INTERVAL_NANOS;
         if (!pingSeen || now - lastValidPingNanos >= requiredIntervalNanos) {
             pingSeen = true;
             lastValidPingNanos = now;

@@ -57,7 +57,7 @@ final class PlainHttpStream
     private int unacknowledgedBytes;
     private boolean requestEnded;
     private boolean endDelivered;
-    private boolean running;
+    private boolean callbacksRunning;
     private boolean terminated;
     private boolean cancelled;
 
@@ -131,10 +131,10 @@ final class PlainHttpStream
 
     private void scheduleCallbacks() {
         synchronized (this) {
-            if (running || !hasPendingEvents()) {
+            if (callbacksRunning || !hasPendingEvents()) {
                 return;
             }
-            running = true;
+            callbacksRunning = true;
         }
         connection.dispatch(this, !connection.writer().hasResponded(outboundStream));
     }
@@ -164,8 +164,8 @@ final class PlainHttpStream
      * Returns the next chunk of the body, {@link #EMPTY} at its end, or null if nothing is pending.
      */
     private synchronized byte @Nullable [] nextChunk() {
-        running = hasPendingEvents();
-        if (!running) {
+        callbacksRunning = hasPendingEvents();
+        if (!callbacksRunning) {
             return null;
         }
         if (body.isEmpty()) {
@@ -208,17 +208,17 @@ final class PlainHttpStream
     @Override
     public void cancel() {
         connection.writer().discard(outboundStream);
-        HttpRequestListener current;
+        HttpRequestListener currentListener;
         synchronized (this) {
             if (terminated) {
                 return;
             }
             terminate();
             cancelled = true;
-            current = listener;
+            currentListener = listener;
         }
-        if (current != null) {
-            current.onCancel();
+        if (currentListener != null) {
+            currentListener.onCancel();
         }
     }
 
@@ -301,9 +301,9 @@ final class PlainHttpStream
 
     @Override
     public void onWritable() {
-        HttpRequestListener current = listener;
-        if (current != null) {
-            connection.server().executor().execute(current::onWritable);
+        HttpRequestListener currentListener = listener;
+        if (currentListener != null) {
+            connection.server().executor().execute(currentListener::onWritable);
         }
     }
 

@@ -109,7 +109,7 @@ public final class Http2FrameReader {
     }
 
     private static int frameBytes(byte[] bytes, int position) throws Http2ConnectionException {
-        int length = Http2Frames.getLength(bytes, position);
+        int length = Http2Frames.getPayloadLength(bytes, position);
         if (length > Http2Frames.DEFAULT_MAX_FRAME_BYTES) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.FRAME_SIZE_ERROR,

@@ -82,7 +82,7 @@ public final class Http2Frames {
         return (long) getInt(source, offset) << 32 | getInt(source, offset + 4) & 0xffff_ffffL;
     }
 
-    static int getLength(byte[] source, int offset) {
+    static int getPayloadLength(byte[] source, int offset) {
         return (source[offset] & 255) << 16
                 | (source[offset + 1] & 255) << 8
                 | source[offset + 2] & 255;

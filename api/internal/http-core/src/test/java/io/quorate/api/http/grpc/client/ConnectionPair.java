@@ -164,8 +164,8 @@ public final class ConnectionPair {
         }
 
         @Override
-        public void onHeaders(Metadata received) {
-            headers = received;
+        public void onHeaders(Metadata metadata) {
+            headers = metadata;
         }
 
         @Override
@@ -174,12 +174,12 @@ public final class ConnectionPair {
         }
 
         @Override
-        public void onClose(Status finalStatus, Metadata received) {
+        public void onClose(Status finalStatus, Metadata metadata) {
             if (status != null) {
                 throw new AssertionError("closed twice: " + status + ", " + finalStatus);
             }
             status = finalStatus;
-            trailers = received;
+            trailers = metadata;
         }
 
         @Override

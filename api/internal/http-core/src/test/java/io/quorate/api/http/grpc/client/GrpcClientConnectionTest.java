@@ -54,8 +54,10 @@ final class GrpcClientConnectionTest {
         return pair(GrpcServerSettings.DEFAULTS, GrpcClientSettings.DEFAULTS);
     }
 
-    private ConnectionPair pair(GrpcServerSettings server, GrpcClientSettings client) {
-        return new ConnectionPair(seed, server, client, service.definition(), failingService());
+    private ConnectionPair pair(
+            GrpcServerSettings serverSettings, GrpcClientSettings clientSettings) {
+        return new ConnectionPair(
+                seed, serverSettings, clientSettings, service.definition(), failingService());
     }
 
     private static ServerServiceDefinition failingService() {
@@ -99,14 +101,15 @@ final class GrpcClientConnectionTest {
         assertTrue(call.status.isOk(), () -> call.status.toString());
         assertArrayEquals(bytes(100), call.messages.getFirst());
         assertEquals(List.of("established"), pair.events);
-        assertEquals(0, pair.clientConnection.openCalls());
+        assertEquals(0, pair.clientConnection.activeCallCount());
     }
 
     @Test
     void emptyAndLargeMessagesRoundTrip() {
         var settings = GrpcServerSettings.DEFAULTS.withMaxMessageBytes(8 << 20);
-        var client = GrpcClientSettings.DEFAULTS.withMaxMessageBytes(Integer.MAX_VALUE, 8 << 20);
-        var pair = pair(settings, client);
+        var clientSettings =
+                GrpcClientSettings.DEFAULTS.withMaxMessageBytes(Integer.MAX_VALUE, 8 << 20);
+        var pair = pair(settings, clientSettings);
         for (int size : new int[] {0, 1, 65_535, 65_536, 300_000, 5 << 20}) {
             var call = pair.call(ECHO);
             // A second message would block on flow control, and this thread also transfers the
@@ -249,9 +252,9 @@ final class GrpcClientConnectionTest {
 
     @Test
     void slowReaderBlocksOnlyItsOwnStream() {
-        var client = GrpcClientSettings.DEFAULTS.withWindows(65_535, 65_535);
-        var pair = pair(GrpcServerSettings.DEFAULTS, client);
-        var slow = pair.call(STREAM);
+        var clientSettings = GrpcClientSettings.DEFAULTS.withWindows(65_535, 65_535);
+        var pair = pair(GrpcServerSettings.DEFAULTS, clientSettings);
+        var slowCall = pair.call(STREAM);
         pair.run();
         service.call.sendHeaders(new Metadata());
         for (int i = 0; i < 10; i++) {
@@ -259,12 +262,12 @@ final class GrpcClientConnectionTest {
             pair.run();
         }
         assertFalse(service.call.isReady());
-        var fast = pair.call(ECHO).unary(bytes(50_000));
+        var fastCall = pair.call(ECHO).unary(bytes(50_000));
         pair.run();
-        assertTrue(fast.status.isOk());
-        slow.call.request(10);
+        assertTrue(fastCall.status.isOk());
+        slowCall.call.request(10);
         pair.run();
-        assertEquals(10, slow.messages.size());
+        assertEquals(10, slowCall.messages.size());
         assertTrue(service.call.isReady());
     }
 
@@ -278,7 +281,7 @@ final class GrpcClientConnectionTest {
         assertEquals(Status.Code.CANCELLED, call.status.getCode());
         assertEquals("enough", call.status.getDescription());
         assertEquals("cancel", service.events.getLast());
-        assertEquals(0, pair.serverConnection.openCalls());
+        assertEquals(0, pair.serverConnection.activeCallCount());
     }
 
     @Test
@@ -328,22 +331,22 @@ final class GrpcClientConnectionTest {
     @Test
     void gracefulServerStopCompletesActiveCallsAndRejectsNewOnes() {
         var pair = pair();
-        var open = pair.call(STREAM);
-        open.call.request(5);
+        var activeCall = pair.call(STREAM);
+        activeCall.call.request(5);
         pair.run();
         pair.server.stop(Duration.ofSeconds(60));
         pair.run();
         assertEquals(List.of("established", "goingAway"), pair.events);
         assertFalse(pair.clientConnection.isUsable());
-        var late = pair.call(ECHO).unary(bytes(1));
+        var lateCall = pair.call(ECHO).unary(bytes(1));
         pair.run();
-        assertEquals(Status.Code.UNAVAILABLE, late.status.getCode());
-        assertTrue(NotProcessedException.isCauseOf(late.status));
+        assertEquals(Status.Code.UNAVAILABLE, lateCall.status.getCode());
+        assertTrue(NotProcessedException.isCauseOf(lateCall.status));
         service.call.sendHeaders(new Metadata());
         service.call.sendMessage(bytes(7));
         service.call.close(Status.OK, new Metadata());
         pair.run();
-        assertTrue(open.status.isOk());
+        assertTrue(activeCall.status.isOk());
         assertEquals("closed UNAVAILABLE", pair.events.getLast());
         assertTrue(pair.toServer.closed);
     }
@@ -358,30 +361,30 @@ final class GrpcClientConnectionTest {
         assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
         assertEquals("gone", call.status.getDescription());
         assertFalse(NotProcessedException.isCauseOf(call.status));
-        var late = pair.call(ECHO).unary(bytes(1));
+        var lateCall = pair.call(ECHO).unary(bytes(1));
         pair.run();
-        assertTrue(NotProcessedException.isCauseOf(late.status));
+        assertTrue(NotProcessedException.isCauseOf(lateCall.status));
     }
 
     @Test
     void oversizedMessagesExceedSendAndReceiveLimits() {
-        var client = GrpcClientSettings.DEFAULTS.withMaxMessageBytes(1000, 2000);
-        var pair = pair(GrpcServerSettings.DEFAULTS, client);
-        var send = pair.call(ECHO).unary(bytes(2001));
+        var clientSettings = GrpcClientSettings.DEFAULTS.withMaxMessageBytes(1000, 2000);
+        var pair = pair(GrpcServerSettings.DEFAULTS, clientSettings);
+        var oversizedRequestCall = pair.call(ECHO).unary(bytes(2001));
         pair.run();
-        assertEquals(Status.Code.RESOURCE_EXHAUSTED, send.status.getCode());
+        assertEquals(Status.Code.RESOURCE_EXHAUSTED, oversizedRequestCall.status.getCode());
         assertEquals(
                 "trying to send message larger than max (2001 vs. 2000)",
-                send.status.getDescription());
-        var receive = pair.call(ECHO).unary(bytes(1001));
+                oversizedRequestCall.status.getDescription());
+        var oversizedResponseCall = pair.call(ECHO).unary(bytes(1001));
         pair.run();
-        assertEquals(Status.Code.RESOURCE_EXHAUSTED, receive.status.getCode());
+        assertEquals(Status.Code.RESOURCE_EXHAUSTED, oversizedResponseCall.status.getCode());
         assertEquals(
                 "grpc: received message larger than max (1001 vs. 1000)",
-                receive.status.getDescription());
-        var fits = pair.call(ECHO).unary(bytes(1000));
+                oversizedResponseCall.status.getDescription());
+        var callWithinLimits = pair.call(ECHO).unary(bytes(1000));
         pair.run();
-        assertTrue(fits.status.isOk());
+        assertTrue(callWithinLimits.status.isOk());
     }
 
     @Test
@@ -405,10 +408,10 @@ final class GrpcClientConnectionTest {
 
     @Test
     void keepAliveDetectsUnresponsiveServer() {
-        var client =
+        var clientSettings =
                 GrpcClientSettings.DEFAULTS.withKeepAlive(
                         Duration.ofSeconds(10), Duration.ofSeconds(3), false);
-        var pair = pair(GrpcServerSettings.DEFAULTS, client);
+        var pair = pair(GrpcServerSettings.DEFAULTS, clientSettings);
         var call = pair.call(STREAM);
         pair.run();
         // The PING is acknowledged, so the call stays open.
@@ -426,10 +429,10 @@ final class GrpcClientConnectionTest {
 
     @Test
     void noPingIsSentWithoutCalls() {
-        var client =
+        var clientSettings =
                 GrpcClientSettings.DEFAULTS.withKeepAlive(
                         Duration.ofSeconds(10), Duration.ofSeconds(3), false);
-        var pair = pair(GrpcServerSettings.DEFAULTS, client);
+        var pair = pair(GrpcServerSettings.DEFAULTS, clientSettings);
         pair.call(ECHO).unary(bytes(1));
         pair.run();
         int writes = pair.toServer.writes;
@@ -462,9 +465,9 @@ final class GrpcClientConnectionTest {
         pair.run();
         assertEquals(1, statuses.size());
         assertEquals(Status.Code.CANCELLED, statuses.getFirst().getCode());
-        var next = pair.call(ECHO).unary(bytes(1));
+        var nextCall = pair.call(ECHO).unary(bytes(1));
         pair.run();
-        assertTrue(next.status.isOk());
+        assertTrue(nextCall.status.isOk());
     }
 
     @Test
@@ -513,7 +516,7 @@ final class GrpcClientConnectionTest {
             assertTrue(call.status != null && call.status.isOk(), () -> "seed " + seed);
             assertArrayEquals(bytes(sizes.get(i)), call.messages.getFirst());
         }
-        assertEquals(0, pair.clientConnection.openCalls());
-        assertEquals(0, pair.serverConnection.openCalls());
+        assertEquals(0, pair.clientConnection.activeCallCount());
+        assertEquals(0, pair.serverConnection.activeCallCount());
     }
 }

@@ -29,7 +29,7 @@ final class FlowControlTest {
                     .withBuffers(WINDOW_BYTES, 4L << 20, WINDOW_BYTES, 20_000);
 
     private final TestService service = new TestService();
-    private final RawHttp2Client client = RawHttp2Client.connected(SETTINGS, service.definition());
+    private final RawHttp2Client client = RawHttp2Client.connect(SETTINGS, service.definition());
 
     private void echo(int stream, int bytes, String... headers) {
         client.headers(stream, TestService.ECHO, headers);
@@ -42,7 +42,7 @@ final class FlowControlTest {
     }
 
     private int windowIncrements(int stream) {
-        return client.frames().stream()
+        return client.takeFrames().stream()
                 .filter(f -> f.type() == Http2Frames.WINDOW_UPDATE && f.stream() == stream)
                 .mapToInt(f -> f.intAt(0))
                 .sum();
@@ -55,12 +55,12 @@ final class FlowControlTest {
         byte[] message = RawHttp2Client.message(new byte[1]);
         message[0] = 1; // Sets the compression flag, although the request declares no encoding.
         client.data(1, message, false).send();
-        int frames = client.frames().size();
+        int frames = client.takeFrames().size();
         assertTrue(frames > 0);
 
         service.call.close(Status.CANCELLED, new Metadata());
 
-        assertEquals(List.of(), client.frames());
+        assertEquals(List.of(), client.takeFrames());
     }
 
     @Test
@@ -69,12 +69,12 @@ final class FlowControlTest {
         service.call.request(100);
         ByteArrayOutputStream messages = new ByteArrayOutputStream();
         for (int i = 0; i < 10; i++) messages.writeBytes(RawHttp2Client.message(new byte[300_000]));
-        byte[] all = messages.toByteArray();
+        byte[] allBytes = messages.toByteArray();
         int window = WINDOW_BYTES;
-        for (int position = 0; position < all.length; ) {
-            int count = Math.min(Math.min(FRAME_BYTES, window), all.length - position);
+        for (int position = 0; position < allBytes.length; ) {
+            int count = Math.min(Math.min(FRAME_BYTES, window), allBytes.length - position);
             assertTrue(count > 0, "stalled after " + position + " bytes");
-            client.data(1, Arrays.copyOfRange(all, position, position + count), false).send();
+            client.data(1, Arrays.copyOfRange(allBytes, position, position + count), false).send();
             position += count;
             window += windowIncrements(1) - count;
         }
@@ -100,25 +100,25 @@ final class FlowControlTest {
         client.headers(3, TestService.ECHO).data(3, RawHttp2Client.message(new byte[5_000]), true);
         client.headers(5, TestService.ECHO).data(5, RawHttp2Client.message(new byte[5_000]), true);
         client.send();
-        client.frames();
-        List<Integer> served = new ArrayList<>();
+        client.takeFrames();
+        List<Integer> servedStreams = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             client.bytes(Http2Frames.windowUpdate(0, 100)).send();
-            served.add(client.singleFrame(client.frames(), Http2Frames.DATA).stream());
+            servedStreams.add(client.singleFrame(client.takeFrames(), Http2Frames.DATA).stream());
         }
-        assertEquals(List.of(3, 5, 3, 5), served);
+        assertEquals(List.of(3, 5, 3, 5), servedStreams);
     }
 
     @Test
     void expiredResponseThatWaitsForTheWindowDoesNotBlockLaterRequests() {
         echo(1, WINDOW_BYTES - 5);
         echo(3, 30_000, "grpc-timeout", "1S");
-        client.frames();
+        client.takeFrames();
         client.advanceTime(1, TimeUnit.SECONDS);
-        var trailers = client.singleFrame(client.frames(), Http2Frames.HEADERS);
+        var trailers = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
         assertEquals("4", RawHttp2Client.field(trailers.payload(), "grpc-status"));
         assertEquals(0, client.connection.writer().pendingBytes());
-        assertEquals(0, client.connection.openCalls());
+        assertEquals(0, client.connection.activeCallCount());
         echo(5, 7);
         assertTrue(service.events.contains("echo 7"), service.events::toString);
     }
@@ -126,20 +126,20 @@ final class FlowControlTest {
     @Test
     void decodedHeaderListsCountAgainstTheConnectionLimit() {
         String value = "v".repeat(16_000);
-        int refused = 0;
+        int refusedCount = 0;
         for (int stream = 1; stream < 600; stream += 2) {
             client.headers(stream, TestService.STREAM, "x", value).send();
-            refused +=
+            refusedCount +=
                     (int)
-                            client.frames().stream()
+                            client.takeFrames().stream()
                                     .filter(f -> f.type() == Http2Frames.RST_STREAM)
                                     .count();
         }
-        assertTrue(client.connection.openCalls() * 16_000L <= SETTINGS.inboundBufferBytes());
-        assertEquals(300, refused + client.connection.openCalls());
+        assertTrue(client.connection.activeCallCount() * 16_000L <= SETTINGS.inboundBufferBytes());
+        assertEquals(300, refusedCount + client.connection.activeCallCount());
         client.frame(Http2Frames.RST_STREAM, 0, 1, new byte[4]);
         client.headers(601, TestService.STREAM, "x", value).send();
-        assertEquals(List.of(), client.frames(), "closing a stream must free capacity");
+        assertEquals(List.of(), client.takeFrames(), "closing a stream must free capacity");
     }
 
     @Test
@@ -150,7 +150,7 @@ final class FlowControlTest {
         }
         for (int i = 0; i < 6; i++) client.bytes(Http2Frames.settings(entries));
         assertFalse(client.send());
-        var goAway = client.singleFrame(client.frames(), Http2Frames.GOAWAY);
+        var goAway = client.singleFrame(client.takeFrames(), Http2Frames.GOAWAY);
         assertEquals(Http2ErrorCode.ENHANCE_YOUR_CALM, goAway.errorCode());
     }
 }

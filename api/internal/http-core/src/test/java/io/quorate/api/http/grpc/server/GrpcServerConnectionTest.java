@@ -29,17 +29,17 @@ final class GrpcServerConnectionTest {
 
     private final TestService service = new TestService();
 
-    private RawHttp2Client connected(GrpcServerSettings settings) {
-        return RawHttp2Client.connected(settings, service.definition());
+    private RawHttp2Client connect(GrpcServerSettings settings) {
+        return RawHttp2Client.connect(settings, service.definition());
     }
 
-    private RawHttp2Client connected() {
-        return connected(SETTINGS);
+    private RawHttp2Client connect() {
+        return connect(SETTINGS);
     }
 
     private static void assertGoAway(RawHttp2Client client, Http2ErrorCode code, int lastStream) {
-        var goAway = client.singleFrame(client.frames(), Http2Frames.GOAWAY);
-        assertEquals(code, goAway.errorCode(), goAway::debug);
+        var goAway = client.singleFrame(client.takeFrames(), Http2Frames.GOAWAY);
+        assertEquals(code, goAway.errorCode(), goAway::debugData);
         assertEquals(lastStream, goAway.intAt(0));
         assertTrue(client.sink.closed);
     }
@@ -57,12 +57,12 @@ final class GrpcServerConnectionTest {
 
     @Test
     void unaryResponseIsSentInOneWrite() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         int writes = client.sink.writes;
         client.headers(1, TestService.ECHO)
                 .data(1, RawHttp2Client.message(new byte[] {1, 2, 3}), true)
                 .send();
-        var frames = client.frames();
+        var frames = client.takeFrames();
         assertEquals(
                 List.of(Http2Frames.HEADERS, Http2Frames.DATA, Http2Frames.HEADERS),
                 frames.stream().map(RawHttp2Client.Frame::type).toList());
@@ -71,13 +71,13 @@ final class GrpcServerConnectionTest {
         assertEquals("0", grpcStatus(frames));
         assertEquals(1, client.sink.writes - writes);
         assertEquals(List.of("echo 3", "complete"), service.events);
-        assertEquals(0, client.connection.openCalls());
+        assertEquals(0, client.connection.activeCallCount());
         assertEquals(0, client.connection.bufferedBytes());
     }
 
     @Test
     void concurrentResponsesAreCoalescedIntoOneWrite() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         int writes = client.sink.writes;
         client.headers(1, TestService.ECHO)
                 .data(1, RawHttp2Client.message(new byte[1]), true)
@@ -88,7 +88,7 @@ final class GrpcServerConnectionTest {
                 .send();
         assertEquals(
                 List.of(1, 3, 5),
-                client.frames().stream()
+                client.takeFrames().stream()
                         .filter(RawHttp2Client.Frame::endStream)
                         .map(RawHttp2Client.Frame::stream)
                         .toList());
@@ -109,13 +109,13 @@ final class GrpcServerConnectionTest {
                 .data(1, Arrays.copyOfRange(framed, 16_387, 32_000), false)
                 .data(1, Arrays.copyOfRange(framed, 32_000, framed.length), true)
                 .sendByteByByte();
-        assertEquals("0", grpcStatus(client.frames()));
+        assertEquals("0", grpcStatus(client.takeFrames()));
         assertEquals(List.of("echo 40000", "complete"), service.events);
     }
 
     @Test
     void severalMessagesMayShareAFrame() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         ByteArrayOutputStream payload = new ByteArrayOutputStream();
         payload.writeBytes(RawHttp2Client.message(new byte[7]));
         payload.writeBytes(RawHttp2Client.message(new byte[0]));
@@ -131,7 +131,7 @@ final class GrpcServerConnectionTest {
 
     @Test
     void assemblesHeaderBlockFromContinuations() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         byte[] block = RawHttp2Client.requestBlock(TestService.ECHO, "x", "y".repeat(200));
         client.frame(Http2Frames.HEADERS, 0, 1, Arrays.copyOfRange(block, 0, 10))
                 .frame(Http2Frames.CONTINUATION, 0, 1, Arrays.copyOfRange(block, 10, 20))
@@ -142,12 +142,12 @@ final class GrpcServerConnectionTest {
                         Arrays.copyOfRange(block, 20, block.length))
                 .data(1, RawHttp2Client.message(new byte[1]), true)
                 .send();
-        assertEquals("0", grpcStatus(client.frames()));
+        assertEquals("0", grpcStatus(client.takeFrames()));
     }
 
     @Test
     void paddingAndPriorityAreSkipped() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         byte[] block = RawHttp2Client.requestBlock(TestService.ECHO);
         byte[] padded = new byte[6 + block.length + 3];
         padded[0] = 3;
@@ -169,19 +169,19 @@ final class GrpcServerConnectionTest {
                         1,
                         paddedData)
                 .send();
-        assertEquals("0", grpcStatus(client.frames()));
+        assertEquals("0", grpcStatus(client.takeFrames()));
         assertEquals("echo 1", service.events.getFirst());
     }
 
     @Test
     void longTrailersAreSplitIntoContinuations() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM).send();
         Metadata trailers = new Metadata();
         trailers.put(Metadata.Key.of("long", Metadata.ASCII_STRING_MARSHALLER), "v".repeat(40_000));
         service.call.close(Status.ABORTED, trailers);
         client.runTasks();
-        var frames = client.frames();
+        var frames = client.takeFrames();
         assertEquals(
                 List.of(
                         Http2Frames.HEADERS,
@@ -198,21 +198,21 @@ final class GrpcServerConnectionTest {
 
     @Test
     void unknownMethodIsUnimplemented() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, "/t.T/Nope").data(1, RawHttp2Client.message(new byte[1]), true).send();
-        var response = client.singleFrame(client.frames(), Http2Frames.HEADERS);
+        var response = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
         assertEquals("200", RawHttp2Client.field(response.payload(), ":status"));
         assertEquals("12", RawHttp2Client.field(response.payload(), "grpc-status"));
         assertEquals(
                 "unknown method Nope for service t.T",
                 RawHttp2Client.field(response.payload(), "grpc-message"));
         client.headers(3, "/x.Y/Z").send();
-        assertEquals("12", grpcStatus(client.frames()));
+        assertEquals("12", grpcStatus(client.takeFrames()));
     }
 
     @Test
     void nonGrpcContentTypeReturns415() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         byte[] block =
                 new HeaderBlockBuilder()
                         .add(":method", "POST")
@@ -221,18 +221,18 @@ final class GrpcServerConnectionTest {
                         .add("content-type", "application/json")
                         .build();
         client.frame(Http2Frames.HEADERS, Http2Frames.FLAG_END_HEADERS, 1, block).send();
-        var response = client.singleFrame(client.frames(), Http2Frames.HEADERS);
+        var response = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
         assertEquals("415", RawHttp2Client.field(response.payload(), ":status"));
     }
 
     @Test
     @Tag("GS-04")
     void oversizedMessageIsRejectedAtLengthPrefix() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         byte[] prefix = new byte[5];
         Http2Frames.putInt(prefix, 1, (1 << 20) + 1);
         client.headers(1, TestService.ECHO).data(1, prefix, false).send();
-        var frames = client.frames();
+        var frames = client.takeFrames();
         var trailers = client.singleFrame(frames, Http2Frames.HEADERS);
         assertEquals("8", RawHttp2Client.field(trailers.payload(), "grpc-status"));
         assertEquals(
@@ -245,16 +245,16 @@ final class GrpcServerConnectionTest {
 
     @Test
     void compressedFlagWithoutEncodingIsInternal() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.ECHO).data(1, new byte[] {1, 0, 0, 0, 1, 7}, true).send();
-        assertEquals("13", grpcStatus(client.frames()));
+        assertEquals("13", grpcStatus(client.takeFrames()));
     }
 
     @Test
     void truncatedMessageIsInternalError() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.ECHO).data(1, new byte[] {0, 0, 0, 0, 9, 1}, true).send();
-        assertEquals("13", grpcStatus(client.frames()));
+        assertEquals("13", grpcStatus(client.takeFrames()));
     }
 
     // ---- Flow control
@@ -268,17 +268,17 @@ final class GrpcServerConnectionTest {
                 .headers(1, TestService.ECHO)
                 .data(1, RawHttp2Client.message(new byte[20]), true)
                 .send();
-        var frames = client.frames();
+        var frames = client.takeFrames();
         assertEquals(10, client.singleFrame(frames, Http2Frames.DATA).payload().length);
         client.bytes(Http2Frames.windowUpdate(1, 4)).send();
-        assertEquals(4, client.singleFrame(client.frames(), Http2Frames.DATA).payload().length);
+        assertEquals(4, client.singleFrame(client.takeFrames(), Http2Frames.DATA).payload().length);
         // Reducing the initial window makes the stream window negative, which the next update only
         // offsets.
         client.bytes(Http2Frames.settings(Http2Frames.SETTING_INITIAL_WINDOW_SIZE, 5)).send();
         client.bytes(Http2Frames.windowUpdate(1, 5)).send();
-        assertTrue(client.frames().stream().noneMatch(f -> f.type() == Http2Frames.DATA));
+        assertTrue(client.takeFrames().stream().noneMatch(f -> f.type() == Http2Frames.DATA));
         client.bytes(Http2Frames.windowUpdate(1, 100)).send();
-        frames = client.frames();
+        frames = client.takeFrames();
         assertEquals(11, client.singleFrame(frames, Http2Frames.DATA).payload().length);
         assertEquals("0", grpcStatus(frames));
     }
@@ -292,13 +292,13 @@ final class GrpcServerConnectionTest {
                 .headers(1, TestService.ECHO)
                 .data(1, RawHttp2Client.message(new byte[20]), true)
                 .send();
-        assertTrue(client.frames().stream().noneMatch(f -> f.type() == Http2Frames.DATA));
+        assertTrue(client.takeFrames().stream().noneMatch(f -> f.type() == Http2Frames.DATA));
 
         client.bytes(Http2Frames.settings(Http2Frames.SETTING_INITIAL_WINDOW_SIZE, 1)).send();
 
         assertEquals(
                 List.of(Http2Frames.SETTINGS, Http2Frames.DATA),
-                client.frames().stream().map(RawHttp2Client.Frame::type).toList());
+                client.takeFrames().stream().map(RawHttp2Client.Frame::type).toList());
     }
 
     @Test
@@ -317,15 +317,16 @@ final class GrpcServerConnectionTest {
             }
         }
         client.send();
-        var first = client.frames();
-        int sent =
+        var first = client.takeFrames();
+        int sentBytes =
                 first.stream()
                         .filter(f -> f.type() == Http2Frames.DATA)
                         .mapToInt(f -> f.payload().length)
                         .sum();
-        assertEquals(65_535, sent, "all streams together must use exactly the connection window");
+        assertEquals(
+                65_535, sentBytes, "all streams together must use exactly the connection window");
         client.bytes(Http2Frames.windowUpdate(0, 1 << 20)).send();
-        var rest = client.frames();
+        var rest = client.takeFrames();
         assertEquals(
                 120_010 - 65_535,
                 rest.stream()
@@ -350,23 +351,23 @@ final class GrpcServerConnectionTest {
                 .headers(3, TestService.ECHO)
                 .data(3, RawHttp2Client.message(new byte[5]), true)
                 .send();
-        var ended =
-                client.frames().stream()
+        var trailerFrames =
+                client.takeFrames().stream()
                         .filter(f -> f.type() == Http2Frames.HEADERS && f.endStream())
                         .toList();
-        assertEquals(List.of(3), ended.stream().map(RawHttp2Client.Frame::stream).toList());
+        assertEquals(List.of(3), trailerFrames.stream().map(RawHttp2Client.Frame::stream).toList());
     }
 
     @Test
     void windowOverflowIsAnError() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.bytes(Http2Frames.windowUpdate(0, Integer.MAX_VALUE)).send();
         assertGoAway(client, Http2ErrorCode.FLOW_CONTROL_ERROR, 0);
     }
 
     @Test
     void windowIsReplenishedWhenMessagesAreConsumed() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM);
         byte[] message = RawHttp2Client.message(new byte[16_379]);
         for (int i = 0; i < 16; i++) {
@@ -374,13 +375,13 @@ final class GrpcServerConnectionTest {
         }
         client.send();
         assertTrue(
-                client.frames().stream().noneMatch(f -> f.type() == Http2Frames.WINDOW_UPDATE),
+                client.takeFrames().stream().noneMatch(f -> f.type() == Http2Frames.WINDOW_UPDATE),
                 "no message has been consumed");
         assertEquals(16 * 16_379 + 16 * 5, client.connection.bufferedBytes());
         service.call.request(8);
         client.runTasks();
         int credit =
-                client.frames().stream()
+                client.takeFrames().stream()
                         .filter(f -> f.type() == Http2Frames.WINDOW_UPDATE && f.stream() == 1)
                         .mapToInt(f -> f.intAt(0))
                         .sum();
@@ -390,7 +391,7 @@ final class GrpcServerConnectionTest {
 
     @Test
     void dataExceedingWindowClosesConnection() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM).send();
         for (int i = 0; i < 17; i++) {
             client.data(1, RawHttp2Client.message(new byte[16_379]), false);
@@ -403,8 +404,9 @@ final class GrpcServerConnectionTest {
     @Test
     void largeMessagesAreReassembledInFifoOrder() {
         // The budget fits one large message at a time, so the second gets no more than its window.
-        GrpcServerSettings small = SETTINGS.withBuffers(65_535, 4L << 20, 65_535, 1L << 20);
-        RawHttp2Client client = connected(small);
+        GrpcServerSettings smallBufferSettings =
+                SETTINGS.withBuffers(65_535, 4L << 20, 65_535, 1L << 20);
+        RawHttp2Client client = connect(smallBufferSettings);
         for (int stream : new int[] {1, 3}) {
             client.headers(stream, TestService.STREAM).send();
             service.call.request(1);
@@ -416,39 +418,41 @@ final class GrpcServerConnectionTest {
             client.data(stream, new byte[16_384], false).data(stream, new byte[16_384], false);
         }
         client.send();
-        var credited =
-                client.frames().stream()
+        var creditedStreams =
+                client.takeFrames().stream()
                         .filter(f -> f.type() == Http2Frames.WINDOW_UPDATE && f.stream() != 0)
                         .map(RawHttp2Client.Frame::stream)
                         .distinct()
                         .toList();
-        assertEquals(List.of(1), credited);
+        assertEquals(List.of(1), creditedStreams);
         client.frame(Http2Frames.RST_STREAM, 0, 1, new byte[4]).send();
-        var later =
-                client.frames().stream()
+        var laterWindowUpdates =
+                client.takeFrames().stream()
                         .filter(f -> f.type() == Http2Frames.WINDOW_UPDATE && f.stream() == 3)
                         .toList();
-        assertEquals(1, later.size(), "the reservation must pass to the second stream");
+        assertEquals(
+                1, laterWindowUpdates.size(), "the reservation must pass to the second stream");
     }
 
     @Test
     void unreadRequestsOfAConnectionAreBounded() {
-        GrpcServerSettings small = SETTINGS.withBuffers(65_535, 1L << 20, 65_535, 1L << 20);
-        RawHttp2Client client = connected(small);
-        int refused = 0;
+        GrpcServerSettings smallBufferSettings =
+                SETTINGS.withBuffers(65_535, 1L << 20, 65_535, 1L << 20);
+        RawHttp2Client client = connect(smallBufferSettings);
+        int refusedCount = 0;
         for (int stream = 1; stream < 100; stream += 2) {
             client.headers(stream, TestService.STREAM)
                     .data(stream, RawHttp2Client.message(new byte[16_000]), false)
                     .data(stream, RawHttp2Client.message(new byte[16_000]), false)
                     .send();
-            for (var frame : client.frames()) {
+            for (var frame : client.takeFrames()) {
                 if (frame.type() == Http2Frames.RST_STREAM) {
-                    refused++;
+                    refusedCount++;
                 }
             }
             assertTrue(client.connection.bufferedBytes() <= (1 << 20) + 40_000);
         }
-        assertTrue(refused > 0);
+        assertTrue(refusedCount > 0);
         assertFalse(client.sink.closed);
     }
 
@@ -476,17 +480,17 @@ final class GrpcServerConnectionTest {
 
     @Test
     void resetCancelsTheCall() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM).send();
         client.frame(Http2Frames.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8}).send();
         assertEquals(List.of("start", "ready", "cancel"), service.events);
         assertTrue(service.call.isCancelled());
-        assertEquals(0, client.connection.openCalls());
+        assertEquals(0, client.connection.activeCallCount());
     }
 
     @Test
     void disconnectCancelsEveryCall() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM).headers(3, TestService.STREAM).send();
         client.connection.disconnected();
         client.runTasks();
@@ -496,20 +500,20 @@ final class GrpcServerConnectionTest {
 
     @Test
     void expiredDeadlineCancelsCall() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM, "grpc-timeout", "100m").send();
         client.advanceTime(99, TimeUnit.MILLISECONDS);
         assertEquals(List.of("start", "ready"), service.events);
         client.advanceTime(1, TimeUnit.MILLISECONDS);
         assertEquals("cancel", service.events.getLast());
-        assertEquals("4", grpcStatus(client.frames()));
+        assertEquals("4", grpcStatus(client.takeFrames()));
     }
 
     @Test
     void malformedTimeoutIsRejected() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM, "grpc-timeout", "soon").send();
-        var response = client.singleFrame(client.frames(), Http2Frames.HEADERS);
+        var response = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
         assertEquals("400", RawHttp2Client.field(response.payload(), ":status"));
     }
 
@@ -517,11 +521,11 @@ final class GrpcServerConnectionTest {
 
     @Test
     void pingIsAcknowledgedAndUnknownSettingsAreIgnored() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.bytes(Http2Frames.settings(0xfe03, 1, Http2Frames.SETTING_MAX_FRAME_SIZE, 20_000))
                 .bytes(Http2Frames.ping(false, 0x0102030405060708L))
                 .send();
-        var frames = client.frames();
+        var frames = client.takeFrames();
         assertTrue(client.singleFrame(frames, Http2Frames.SETTINGS).ack());
         var pong = client.singleFrame(frames, Http2Frames.PING);
         assertTrue(pong.ack());
@@ -531,7 +535,7 @@ final class GrpcServerConnectionTest {
     @Test
     @Tag("GS-06")
     void tooManyPingsCloseConnection() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM).send();
         for (int i = 0; i < 3; i++) {
             client.bytes(Http2Frames.ping(false, i));
@@ -539,15 +543,15 @@ final class GrpcServerConnectionTest {
         assertTrue(client.send(), "two strikes are allowed");
         client.advanceTime(1, TimeUnit.SECONDS);
         assertFalse(client.bytes(Http2Frames.ping(false, 9)).send());
-        var goAway = client.singleFrame(client.frames(), Http2Frames.GOAWAY);
+        var goAway = client.singleFrame(client.takeFrames(), Http2Frames.GOAWAY);
         assertEquals(Http2ErrorCode.ENHANCE_YOUR_CALM, goAway.errorCode());
-        assertEquals("too_many_pings", goAway.debug());
+        assertEquals("too_many_pings", goAway.debugData());
     }
 
     @Test
     @Tag("GS-06")
     void pingsAtPermittedRateAreAccepted() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM).send();
         for (int i = 0; i < 50; i++) {
             assertTrue(client.bytes(Http2Frames.ping(false, i)).send());
@@ -558,7 +562,7 @@ final class GrpcServerConnectionTest {
     @Test
     @Tag("GS-06")
     void idleConnectionPermitsOnePingPerTwoHours() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         boolean open = true;
         for (int i = 0; i < 3; i++) {
             open = client.bytes(Http2Frames.ping(false, i)).send();
@@ -566,7 +570,7 @@ final class GrpcServerConnectionTest {
         }
         assertTrue(open);
         assertFalse(client.bytes(Http2Frames.ping(false, 9)).send());
-        RawHttp2Client compliantClient = connected();
+        RawHttp2Client compliantClient = connect();
         for (int i = 0; i < 5; i++) {
             assertTrue(compliantClient.bytes(Http2Frames.ping(false, i)).send());
             // Also acknowledges the keepalive PING that the server sends in this period.
@@ -578,9 +582,9 @@ final class GrpcServerConnectionTest {
     @Test
     @Tag("GS-07")
     void idleConnectionIsClosedWhenPingIsNotAcknowledged() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.advanceTime(2, TimeUnit.HOURS);
-        var ping = client.singleFrame(client.frames(), Http2Frames.PING);
+        var ping = client.singleFrame(client.takeFrames(), Http2Frames.PING);
         assertFalse(ping.ack());
         client.advanceTime(19, TimeUnit.SECONDS);
         assertFalse(client.sink.closed);
@@ -591,10 +595,10 @@ final class GrpcServerConnectionTest {
     @Test
     @Tag("GS-07")
     void idleConnectionStaysOpenWhenPingIsAcknowledged() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         for (int i = 0; i < 3; i++) {
             client.advanceTime(2, TimeUnit.HOURS);
-            var ping = client.singleFrame(client.frames(), Http2Frames.PING);
+            var ping = client.singleFrame(client.takeFrames(), Http2Frames.PING);
             client.advanceTime(1, TimeUnit.SECONDS);
             client.frame(Http2Frames.PING, Http2Frames.FLAG_ACK, 0, ping.payload()).send();
             client.advanceTime(19, TimeUnit.SECONDS);
@@ -604,25 +608,25 @@ final class GrpcServerConnectionTest {
 
     @Test
     void gracefulStopSendsTwoGoAwaysAndDrainsCalls() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM).send();
         client.server.stop(Duration.ofSeconds(30));
         client.runTasks();
-        var frames = client.frames();
+        var frames = client.takeFrames();
         assertEquals(Integer.MAX_VALUE, client.singleFrame(frames, Http2Frames.GOAWAY).intAt(0));
         var ping = client.singleFrame(frames, Http2Frames.PING);
         // Stream 3 was in flight before the client saw the GOAWAY, so it must be accepted.
         client.headers(3, TestService.STREAM)
                 .frame(Http2Frames.PING, Http2Frames.FLAG_ACK, 0, ping.payload())
                 .send();
-        var last = client.singleFrame(client.frames(), Http2Frames.GOAWAY);
+        var last = client.singleFrame(client.takeFrames(), Http2Frames.GOAWAY);
         assertEquals(3, last.intAt(0));
         assertEquals(Http2ErrorCode.NO_ERROR, last.errorCode());
-        assertEquals(2, client.connection.openCalls());
+        assertEquals(2, client.connection.activeCallCount());
         client.headers(5, TestService.STREAM).send();
         assertEquals(
                 2,
-                client.connection.openCalls(),
+                client.connection.activeCallCount(),
                 "no stream may be accepted after the final GOAWAY");
         service.call.close(Status.OK, new Metadata());
         client.frame(Http2Frames.RST_STREAM, 0, 1, new byte[4]).send();
@@ -633,13 +637,13 @@ final class GrpcServerConnectionTest {
 
     @Test
     void remainingCallsAreCancelledAfterGracePeriod() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM).send();
-        var stopped = client.server.stop(Duration.ofSeconds(3));
+        var stopFuture = client.server.stop(Duration.ofSeconds(3));
         client.advanceTime(2, TimeUnit.SECONDS);
-        assertFalse(stopped.isDone());
+        assertFalse(stopFuture.isDone());
         client.advanceTime(1, TimeUnit.SECONDS);
-        assertTrue(stopped.isDone());
+        assertTrue(stopFuture.isDone());
         assertEquals("cancel", service.events.getLast());
         assertTrue(client.sink.closed);
     }
@@ -648,7 +652,7 @@ final class GrpcServerConnectionTest {
 
     @Test
     void continuationFloodClosesConnection() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.frame(Http2Frames.HEADERS, 0, 1, new byte[0]);
         for (int i = 0; i < 1000; i++) {
             client.frame(Http2Frames.CONTINUATION, 0, 1, new byte[0]);
@@ -659,7 +663,7 @@ final class GrpcServerConnectionTest {
 
     @Test
     void oversizedHeaderBlockClosesConnection() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.frame(Http2Frames.HEADERS, 0, 1, new byte[16_384]);
         for (int i = 0; i < 20; i++) {
             client.frame(Http2Frames.CONTINUATION, 0, 1, new byte[16_384]);
@@ -670,7 +674,7 @@ final class GrpcServerConnectionTest {
 
     @Test
     void hpackBombReturns431() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         byte[] requestHeaders =
                 new HeaderBlockBuilder().add(RawHttp2Client.requestBlock(TestService.ECHO)).build();
         ByteArrayOutputStream bomb = new ByteArrayOutputStream();
@@ -695,7 +699,7 @@ final class GrpcServerConnectionTest {
                 .headers(3, TestService.ECHO)
                 .data(3, RawHttp2Client.message(new byte[1]), true)
                 .send();
-        var frames = client.frames();
+        var frames = client.takeFrames();
         var first = frames.stream().filter(f -> f.stream() == 1).toList();
         assertEquals("431", RawHttp2Client.field(first.getFirst().payload(), ":status"));
         assertEquals("0", grpcStatus(frames.stream().filter(f -> f.stream() == 3).toList()));
@@ -703,18 +707,18 @@ final class GrpcServerConnectionTest {
 
     @Test
     void settingsFloodClosesConnection() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         for (int i = 0; i < 10_001; i++) {
             client.bytes(Http2Frames.settings());
         }
         client.send();
-        var goAway = client.singleFrame(client.frames(), Http2Frames.GOAWAY);
+        var goAway = client.singleFrame(client.takeFrames(), Http2Frames.GOAWAY);
         assertEquals(Http2ErrorCode.ENHANCE_YOUR_CALM, goAway.errorCode());
     }
 
     @Test
     void rapidResetsCloseConnection() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         boolean open = true;
         int stream = 1;
         for (int i = 0; i < 3_000 && open; i++, stream += 2) {
@@ -729,7 +733,7 @@ final class GrpcServerConnectionTest {
 
     @Test
     void slowResetsAndResetsAfterResponseAreAccepted() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         int stream = 1;
         for (int i = 0; i < 3_000; i++, stream += 2) {
             client.headers(stream, TestService.STREAM).send();
@@ -747,18 +751,17 @@ final class GrpcServerConnectionTest {
     @Tag("GS-08")
     void streamsOverTheLimitAreRefused() {
         RawHttp2Client client =
-                RawHttp2Client.connected(
-                        SETTINGS.withMaxConcurrentStreams(2), service.definition());
+                RawHttp2Client.connect(SETTINGS.withMaxConcurrentStreams(2), service.definition());
         client.headers(1, TestService.STREAM)
                 .headers(3, TestService.STREAM)
                 .headers(5, TestService.STREAM)
                 .send();
-        var reset = client.singleFrame(client.frames(), Http2Frames.RST_STREAM);
+        var reset = client.singleFrame(client.takeFrames(), Http2Frames.RST_STREAM);
         assertEquals(5, reset.stream());
         assertEquals(Http2ErrorCode.REFUSED_STREAM, reset.errorCode());
         client.frame(Http2Frames.RST_STREAM, 0, 1, new byte[4]).send();
         client.headers(7, TestService.STREAM).send();
-        assertEquals(2, client.connection.openCalls());
+        assertEquals(2, client.connection.activeCallCount());
     }
 
     @Test
@@ -794,34 +797,34 @@ final class GrpcServerConnectionTest {
 
     @Test
     void framesInFlightWhenTheServerClosedTheStreamAreIgnored() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         client.headers(1, "/t.T/Nope").send();
-        client.frames();
+        client.takeFrames();
         client.data(1, new byte[3], false);
         assertTrue(client.frame(Http2Frames.HEADERS, 5, 1, new byte[0]).send());
-        assertEquals(List.of(), client.frames());
+        assertEquals(List.of(), client.takeFrames());
         client.data(1, new byte[3], false).send();
-        var reset = client.singleFrame(client.frames(), Http2Frames.RST_STREAM);
+        var reset = client.singleFrame(client.takeFrames(), Http2Frames.RST_STREAM);
         assertEquals(Http2ErrorCode.STREAM_CLOSED, reset.errorCode());
     }
 
     @Test
     void framesOfUntrackedOldStreamsAreIgnored() {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         for (int stream = 1; stream < 600; stream += 2) client.headers(stream, "/t.T/Nope");
         client.send();
-        client.frames();
+        client.takeFrames();
         for (int stream = 1; stream < 600; stream += 2) client.data(stream, new byte[1], true);
         assertTrue(client.send());
-        assertEquals(List.of(), client.frames());
+        assertEquals(List.of(), client.takeFrames());
     }
 
     @Test
     void pathWithWhiteSpaceIsMalformed() {
         for (String path : List.of("/a b", "/a\r\nb", "/a\0")) {
-            RawHttp2Client client = connected();
+            RawHttp2Client client = connect();
             client.headers(1, path).send();
-            var reset = client.singleFrame(client.frames(), Http2Frames.RST_STREAM);
+            var reset = client.singleFrame(client.takeFrames(), Http2Frames.RST_STREAM);
             assertEquals(Http2ErrorCode.PROTOCOL_ERROR, reset.errorCode());
         }
     }
@@ -829,19 +832,21 @@ final class GrpcServerConnectionTest {
     @Test
     void reducedHeaderTableIsConfirmedInTheNextHeaderBlock() {
         for (String path : List.of(TestService.ECHO, "/t.T/Nope")) {
-            RawHttp2Client client = connected();
+            RawHttp2Client client = connect();
             client.bytes(Http2Frames.settings(Http2Frames.SETTING_HEADER_TABLE_SIZE, 0));
             client.headers(1, path).data(1, RawHttp2Client.message(new byte[1]), true).send();
             var blocks =
-                    client.frames().stream().filter(f -> f.type() == Http2Frames.HEADERS).toList();
+                    client.takeFrames().stream()
+                            .filter(f -> f.type() == Http2Frames.HEADERS)
+                            .toList();
             assertEquals(0x20, blocks.getFirst().payload()[0]);
         }
     }
 
     private Http2ErrorCode goAwayCodeAfter(java.util.function.Consumer<RawHttp2Client> action) {
-        RawHttp2Client client = connected();
+        RawHttp2Client client = connect();
         action.accept(client);
         client.send();
-        return client.singleFrame(client.frames(), Http2Frames.GOAWAY).errorCode();
+        return client.singleFrame(client.takeFrames(), Http2Frames.GOAWAY).errorCode();
     }
 }

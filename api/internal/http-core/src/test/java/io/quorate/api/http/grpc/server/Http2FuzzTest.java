@@ -47,7 +47,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Fuzz targets for both ends of an HTTP/2 connection, HPACK, and gRPC's framing and headers. */
 class Http2FuzzTest {
-    private static final int END = Http2Frames.FLAG_END_STREAM | Http2Frames.FLAG_END_HEADERS;
+    private static final int END_FLAGS = Http2Frames.FLAG_END_STREAM | Http2Frames.FLAG_END_HEADERS;
     private static final int MAX_MESSAGE_BYTES = 1 << 16;
     private static final MethodDescriptor<byte[], byte[]> UNARY =
             TestService.method("Echo", MethodType.UNARY);
@@ -83,7 +83,7 @@ class Http2FuzzTest {
     @FuzzTarget
     void server(byte[] input) {
         RawHttp2Client client =
-                RawHttp2Client.connected(SETTINGS, HTTP_HANDLER, new TestService().definition());
+                RawHttp2Client.connect(SETTINGS, HTTP_HANDLER, new TestService().definition());
         try {
             int chunkBytes = readSize(input);
             for (int position = 0; position < input.length; position += chunkBytes) {
@@ -96,13 +96,14 @@ class Http2FuzzTest {
             client.advanceTime(1, TimeUnit.MINUTES);
             client.connection.disconnected();
             client.runTasks();
-            for (RawHttp2Client.Frame frame : client.frames()) {
-                // The response to an exception that was caught and logged.
+            for (RawHttp2Client.Frame frame : client.takeFrames()) {
+                // This description would mean that the server caught and logged an unexpected
+                // exception.
                 String text = new String(frame.payload(), StandardCharsets.ISO_8859_1);
                 boolean trailers = frame.type() == Http2Frames.HEADERS;
                 assertTrue(!trailers || !text.endsWith("Application error processing RPC"));
             }
-            assertEquals(0, client.connection.openCalls());
+            assertEquals(0, client.connection.activeCallCount());
             assertEquals(0, client.connection.bufferedBytes());
             assertEquals(0, client.connection.writer().pendingBytes());
             assertEquals(0, client.server.connectionCount());
@@ -114,7 +115,8 @@ class Http2FuzzTest {
     static List<byte[]> serverSeeds() {
         byte[] echo = RawHttp2Client.requestBlock(TestService.ECHO, "a-bin", "AQ,Ag", "b", "c");
         byte[] gzip = RawHttp2Client.requestBlock(TestService.ECHO, "grpc-encoding", "gzip");
-        byte[] timed = RawHttp2Client.requestBlock(TestService.ECHO, "grpc-timeout", "5m");
+        byte[] blockWithTimeout =
+                RawHttp2Client.requestBlock(TestService.ECHO, "grpc-timeout", "5m");
         byte[] plainRequest =
                 new HeaderBlockBuilder()
                         .post(false, "a", "/p?q")
@@ -127,10 +129,10 @@ class Http2FuzzTest {
                         frame(Http2Frames.DATA, 1, 1, message)),
                 join(
                         frame(Http2Frames.HEADERS, 4, 1, gzip),
-                        frame(Http2Frames.DATA, 1, 1, compressed())),
+                        frame(Http2Frames.DATA, 1, 1, compressedMessage())),
                 join(
                         Http2Frames.settings(Http2Frames.SETTING_INITIAL_WINDOW_SIZE, 0),
-                        frame(Http2Frames.HEADERS, 4, 1, timed),
+                        frame(Http2Frames.HEADERS, 4, 1, blockWithTimeout),
                         frame(Http2Frames.DATA, 1, 1, message),
                         Http2Frames.windowUpdate(1, 9),
                         Http2Frames.windowUpdate(0, 9)),
@@ -144,7 +146,7 @@ class Http2FuzzTest {
                                 new byte[] {1, 7, 7, 7, 0}),
                         frame(
                                 Http2Frames.HEADERS,
-                                END,
+                                END_FLAGS,
                                 3,
                                 new HeaderBlockBuilder().add("t", "v").build())),
                 join(
@@ -196,12 +198,12 @@ class Http2FuzzTest {
             while (!tasks.isEmpty()) tasks.poll().run();
             for (ConnectionPair.RecordingCall call : calls) {
                 assertNotNull(call.status, "the call did not end");
-                // The status for an exception that was caught.
+                // This description would mean that the client caught an unexpected exception.
                 String description = String.valueOf(call.status.getDescription());
                 assertTrue(
                         call.status.getCause() == null || !description.contains("parser failed"));
             }
-            assertEquals(0, connection.openCalls());
+            assertEquals(0, connection.activeCallCount());
         } finally {
             scheduler.shutdownNow();
         }
@@ -217,8 +219,8 @@ class Http2FuzzTest {
                         settings,
                         frame(Http2Frames.HEADERS, 4, 1, GrpcHeaders.defaultResponseHeaders()),
                         frame(Http2Frames.DATA, 0, 1, RawHttp2Client.message(new byte[9])),
-                        frame(Http2Frames.HEADERS, END, 1, ok),
-                        frame(Http2Frames.HEADERS, END, 3, failed)),
+                        frame(Http2Frames.HEADERS, END_FLAGS, 1, ok),
+                        frame(Http2Frames.HEADERS, END_FLAGS, 3, failed)),
                 join(
                         settings,
                         frame(
@@ -227,7 +229,7 @@ class Http2FuzzTest {
                                 3,
                                 GrpcHeaders.responseHeaders(new Metadata(), "gzip")),
                         frame(Http2Frames.CONTINUATION, 4, 3, new byte[0]),
-                        frame(Http2Frames.DATA, 0, 3, compressed()),
+                        frame(Http2Frames.DATA, 0, 3, compressedMessage()),
                         Http2Frames.windowUpdate(3, 5),
                         Http2Frames.ping(false, 1),
                         Http2Frames.resetStream(3, Http2ErrorCode.REFUSED_STREAM),
@@ -255,7 +257,7 @@ class Http2FuzzTest {
         assertNotNull(GrpcHeaders.parseStatus(headers));
         try {
             GrpcHeaders.toMetadata(headers);
-            assertTrue(GrpcTimeout.parse(headers.first("grpc-timeout")).orElse(0) >= 0);
+            assertTrue(GrpcTimeout.parse(headers.firstValue("grpc-timeout")).orElse(0) >= 0);
         } catch (IllegalArgumentException e) {
             // Documented for malformed values.
         }
@@ -293,7 +295,8 @@ class Http2FuzzTest {
 
     static List<byte[]> messagesSeeds() {
         byte[] large = RawHttp2Client.message(new byte[700]);
-        return List.of(join(RawHttp2Client.message(new byte[0]), compressed()), join(large, large));
+        return List.of(
+                join(RawHttp2Client.message(new byte[0]), compressedMessage()), join(large, large));
     }
 
     /**
@@ -345,7 +348,7 @@ class Http2FuzzTest {
         return 1 + input.length % 61;
     }
 
-    private static byte[] compressed() {
+    private static byte[] compressedMessage() {
         return GrpcMessageCodec.frame(
                 UNARY.getRequestMarshaller(), new byte[300], new Codec.Gzip());
     }

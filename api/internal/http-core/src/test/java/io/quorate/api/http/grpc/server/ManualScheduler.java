@@ -61,7 +61,8 @@ public final class ManualScheduler extends ScheduledThreadPoolExecutor {
 
     @Override
     public synchronized ScheduledFuture<?> schedule(Runnable work, long delay, TimeUnit unit) {
-        // A real future that is never due, so that callers can cancel it.
+        // Returns a real future, so that callers can cancel it. Its delay is so long that it never
+        // fires.
         ScheduledFuture<?> future = super.schedule(work, 1_000_000, TimeUnit.DAYS);
         tasks.add(new Task(now + unit.toNanos(delay), work, future));
         return future;

@@ -68,7 +68,7 @@ final class PlainHttpStreamTest {
     private final RecordingHandler handler = new RecordingHandler();
     private final TestService service = new TestService();
     private final RawHttp2Client client =
-            RawHttp2Client.connected(GrpcServerSettings.DEFAULTS, handler, service.definition());
+            RawHttp2Client.connect(GrpcServerSettings.DEFAULTS, handler, service.definition());
 
     private RawHttp2Client request(int stream, String method, String path, boolean end) {
         byte[] block =
@@ -97,7 +97,7 @@ final class PlainHttpStreamTest {
         int writes = client.sink.writes;
         handler.response.addHeaders(HeaderFields.of("More", "of it"));
         handler.response.send(OK, ascii("answer"));
-        var frames = client.frames();
+        var frames = client.takeFrames();
         assertEquals(List.of(Http2Frames.HEADERS, Http2Frames.DATA), types(frames));
         assertEquals(1, client.sink.writes - writes);
         byte[] head = frames.get(0).payload();
@@ -112,7 +112,7 @@ final class PlainHttpStreamTest {
                 .data(3, RawHttp2Client.message(new byte[1]), true)
                 .send();
         assertEquals(List.of("echo 1", "complete"), service.events);
-        assertEquals(0, client.connection.openCalls());
+        assertEquals(0, client.connection.activeCallCount());
         assertEquals(0, client.connection.bufferedBytes());
     }
 
@@ -121,13 +121,13 @@ final class PlainHttpStreamTest {
         request(1, "POST", "/page", false).data(1, ascii("one"), false).send();
         handler.response.begin(OK);
         handler.response.write(ascii("1"));
-        assertEquals(List.of(Http2Frames.HEADERS, Http2Frames.DATA), types(client.frames()));
+        assertEquals(List.of(Http2Frames.HEADERS, Http2Frames.DATA), types(client.takeFrames()));
         client.data(1, ascii("more"), false).send();
         handler.response.write(ascii("2"));
         assertEquals(List.of("POST a:1 ", "body 3", "body 4"), handler.events);
         // The response ends before the request, so the server asks the client to stop sending.
         handler.response.end();
-        var last = client.frames();
+        var last = client.takeFrames();
         assertEquals(
                 List.of(Http2Frames.DATA, Http2Frames.DATA, Http2Frames.RST_STREAM), types(last));
         assertTrue(last.get(1).endStream());
@@ -146,7 +146,7 @@ final class PlainHttpStreamTest {
         }
         client.send();
         int credit =
-                client.frames().stream()
+                client.takeFrames().stream()
                         .filter(frame ->
                                 frame.type() == Http2Frames.WINDOW_UPDATE && frame.stream() == 1)
                         .mapToInt(frame -> frame.intAt(0))
@@ -187,7 +187,7 @@ final class PlainHttpStreamTest {
     void headResponseIsSingleFrame() {
         request(1, "HEAD", "/page", true).send();
         handler.response.send(OK, ascii("not sent"));
-        var headers = client.singleFrame(client.frames(), Http2Frames.HEADERS);
+        var headers = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
         assertTrue(headers.endStream());
         assertEquals("8", RawHttp2Client.field(headers.payload(), "content-length"));
     }
@@ -195,7 +195,7 @@ final class PlainHttpStreamTest {
     @Test
     void unhandledRequestReturns415() {
         request(1, "GET", "/other", true).send();
-        var headers = client.singleFrame(client.frames(), Http2Frames.HEADERS);
+        var headers = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
         assertEquals("415", RawHttp2Client.field(headers.payload(), ":status"));
     }
 
@@ -205,6 +205,6 @@ final class PlainHttpStreamTest {
         request(1, "GET", "/page", true).send();
         for (int i = 0; i < 20; i++) client.bytes(Http2Frames.ping(false, i));
         assertTrue(client.send());
-        assertEquals(20, client.frames().size());
+        assertEquals(20, client.takeFrames().size());
     }
 }

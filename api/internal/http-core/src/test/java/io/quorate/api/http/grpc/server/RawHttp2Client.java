@@ -41,7 +41,7 @@ final class RawHttp2Client {
             return Http2ErrorCode.values()[intAt(type == Http2Frames.GOAWAY ? 4 : 0)];
         }
 
-        String debug() {
+        String debugData() {
             return new String(
                     payload, 8, payload.length - 8, java.nio.charset.StandardCharsets.UTF_8);
         }
@@ -52,7 +52,7 @@ final class RawHttp2Client {
     final GrpcServerConnection connection;
     final Sink sink = new Sink();
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
-    private final List<Frame> received = new ArrayList<>();
+    private final List<Frame> receivedFrames = new ArrayList<>();
     private final Http2FrameReader reader;
     private final ByteArrayOutputStream batch = new ByteArrayOutputStream();
     private int readOffset;
@@ -67,7 +67,7 @@ final class RawHttp2Client {
                         (type, flags, stream, source, offset, length) -> {
                             byte[] payload = new byte[length];
                             System.arraycopy(source, offset, payload, 0, length);
-                            received.add(new Frame(type, flags, stream, payload));
+                            receivedFrames.add(new Frame(type, flags, stream, payload));
                             return true;
                         });
         server =
@@ -81,18 +81,18 @@ final class RawHttp2Client {
         connection = server.open(sink, Attributes.EMPTY, httpHandler);
     }
 
-    static RawHttp2Client connected(
+    static RawHttp2Client connect(
             GrpcServerSettings settings, ServerServiceDefinition... services) {
-        return connected(settings, HttpHandler.NONE, services);
+        return connect(settings, HttpHandler.NONE, services);
     }
 
-    static RawHttp2Client connected(
+    static RawHttp2Client connect(
             GrpcServerSettings settings,
             HttpHandler httpHandler,
             ServerServiceDefinition... services) {
         RawHttp2Client client = new RawHttp2Client(settings, httpHandler, services);
         client.bytes(Http2Frames.preface()).bytes(Http2Frames.settings()).send();
-        client.frames();
+        client.takeFrames();
         return client;
     }
 
@@ -170,9 +170,9 @@ final class RawHttp2Client {
      * open.
      */
     boolean send() {
-        byte[] all = batch.toByteArray();
+        byte[] allBytes = batch.toByteArray();
         batch.reset();
-        boolean open = connection.receive(all, 0, all.length);
+        boolean open = connection.receive(allBytes, 0, allBytes.length);
         connection.readComplete();
         runTasks();
         return open;
@@ -180,10 +180,10 @@ final class RawHttp2Client {
 
     /** Delivers the buffered frames one byte at a time. */
     void sendByteByByte() {
-        byte[] all = batch.toByteArray();
+        byte[] allBytes = batch.toByteArray();
         batch.reset();
-        for (int i = 0; i < all.length; i++) {
-            connection.receive(all, i, 1);
+        for (int i = 0; i < allBytes.length; i++) {
+            connection.receive(allBytes, i, 1);
         }
         connection.readComplete();
         runTasks();
@@ -204,24 +204,25 @@ final class RawHttp2Client {
     // ---- Receiving
 
     /** Returns the frames that the server has sent since the previous call. */
-    List<Frame> frames() {
-        byte[] all = sink.toByteArray();
-        received.clear();
+    List<Frame> takeFrames() {
+        byte[] allBytes = sink.toByteArray();
+        receivedFrames.clear();
         try {
-            reader.receive(all, readOffset, all.length - readOffset);
+            reader.receive(allBytes, readOffset, allBytes.length - readOffset);
         } catch (Http2ConnectionException e) {
             throw new AssertionError(e);
         }
-        readOffset = all.length;
-        return List.copyOf(received);
+        readOffset = allBytes.length;
+        return List.copyOf(receivedFrames);
     }
 
     Frame singleFrame(List<Frame> frames, int type) {
-        List<Frame> found = frames.stream().filter(f -> f.type() == type).toList();
-        if (found.size() != 1) {
-            throw new AssertionError("frames of type " + type + ": " + found + " in " + frames);
+        List<Frame> matchingFrames = frames.stream().filter(f -> f.type() == type).toList();
+        if (matchingFrames.size() != 1) {
+            throw new AssertionError(
+                    "frames of type " + type + ": " + matchingFrames + " in " + frames);
         }
-        return found.getFirst();
+        return matchingFrames.getFirst();
     }
 
     /** Returns a field of a header block from the server, which never uses the dynamic table. */

@@ -75,8 +75,8 @@ public final class TestService {
         };
     }
 
-    private ServerCall.Listener<byte[]> stream(ServerCall<byte[], byte[]> started) {
-        call = started;
+    private ServerCall.Listener<byte[]> stream(ServerCall<byte[], byte[]> newCall) {
+        call = newCall;
         events.add("start");
         return new ServerCall.Listener<>() {
             @Override

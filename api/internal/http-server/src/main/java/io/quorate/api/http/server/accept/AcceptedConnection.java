@@ -52,7 +52,8 @@ final class AcceptedConnection implements ServerConnection, InterruptableTask<Vo
     }
 
     private void serve(ConnectionContext context, Limit limit) throws InterruptedException {
-        ServerConnection connection = selector.choose(context.dataReader()).connection(context);
+        ServerConnection connection =
+                selector.detectProtocol(context.dataReader()).connection(context);
         delegate = connection;
         connection.handle(limit);
     }
@@ -76,8 +77,11 @@ final class AcceptedConnection implements ServerConnection, InterruptableTask<Vo
                         engine,
                         socket.childSocketId(),
                         socket.socketId());
-        engine.setHandshakeApplicationProtocolSelector((ignored, offered) ->
-                offered.stream().filter(selector.protocols()::contains).findFirst().orElse(null));
+        engine.setHandshakeApplicationProtocolSelector((ignored, offeredProtocols) ->
+                offeredProtocols.stream()
+                        .filter(selector.protocols()::contains)
+                        .findFirst()
+                        .orElse(null));
         return tlsSocket;
     }
 

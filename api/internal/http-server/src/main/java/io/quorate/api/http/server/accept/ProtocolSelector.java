@@ -84,7 +84,7 @@ public final class ProtocolSelector implements ServerConnectionSelector {
      *
      * @throws CloseConnectionException if no protocol matches, or the client disconnects first
      */
-    public ServerConnectionSelector choose(DataReader reader) {
+    public ServerConnectionSelector detectProtocol(DataReader reader) {
         List<ServerConnectionSelector> candidates = new ArrayList<>(selectors);
         try {
             reader.ensureAvailable();
@@ -93,12 +93,12 @@ public final class ProtocolSelector implements ServerConnectionSelector {
                 Iterator<ServerConnectionSelector> iterator = candidates.iterator();
                 while (iterator.hasNext()) {
                     ServerConnectionSelector candidate = iterator.next();
-                    int needed = candidate.bytesToIdentifyConnection();
-                    if (needed > 0 && needed >= bytes.available()) continue;
+                    int requiredBytes = candidate.bytesToIdentifyConnection();
+                    if (requiredBytes > 0 && requiredBytes >= bytes.available()) continue;
                     Support support = candidate.supports(bytes);
                     bytes.rewind();
                     if (support == Support.SUPPORTED) return candidate;
-                    if (support == Support.UNSUPPORTED || needed > 0) iterator.remove();
+                    if (support == Support.UNSUPPORTED || requiredBytes > 0) iterator.remove();
                 }
                 if (candidates.isEmpty()) {
                     throw new CloseConnectionException("unsupported protocol");

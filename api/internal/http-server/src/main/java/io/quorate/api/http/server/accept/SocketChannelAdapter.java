@@ -24,7 +24,7 @@ import java.util.Set;
 final class SocketChannelAdapter extends SocketChannel {
     private final HelidonSocket socket;
     // Bytes read from the socket but not consumed yet. Confined to the reading thread.
-    private ByteBuffer unread = ByteBuffer.allocate(0);
+    private ByteBuffer unreadBytes = ByteBuffer.allocate(0);
 
     SocketChannelAdapter(HelidonSocket socket) {
         super(SelectorProvider.provider());
@@ -34,14 +34,14 @@ final class SocketChannelAdapter extends SocketChannel {
     @Override
     public int read(ByteBuffer target) throws IOException {
         if (!target.hasRemaining()) return 0;
-        if (!unread.hasRemaining()) {
+        if (!unreadBytes.hasRemaining()) {
             byte[] bytes = readChunk();
             if (bytes == null) return -1;
-            unread = ByteBuffer.wrap(bytes);
+            unreadBytes = ByteBuffer.wrap(bytes);
         }
-        int length = Math.min(target.remaining(), unread.remaining());
-        target.put(unread.slice().limit(length));
-        unread.position(unread.position() + length);
+        int length = Math.min(target.remaining(), unreadBytes.remaining());
+        target.put(unreadBytes.slice().limit(length));
+        unreadBytes.position(unreadBytes.position() + length);
         return length;
     }
 

@@ -37,8 +37,8 @@ public final class CorsFilter implements Filter {
 
     /**
      * Creates a filter from the same arguments as {@link OriginPolicy}. With no origins, responses
-     * have etcd's default headers, which let any web page read the endpoints that the policy does
-     * not guard.
+     * have etcd's default CORS headers, which let any web page read the endpoints that are not
+     * subject to the origin policy.
      */
     public CorsFilter(Set<String> origins, Set<String> hostNames) {
         this(origins.isEmpty() || origins.contains(WILDCARD), new OriginPolicy(origins, hostNames));
@@ -60,11 +60,12 @@ public final class CorsFilter implements Filter {
 
     @Override
     public void filter(FilterChain chain, RoutingRequest request, RoutingResponse response) {
-        String allowed = allowedOrigin(request.headers().value(HeaderNames.ORIGIN).orElse(""));
-        if (!allowed.isEmpty()) {
+        String allowedOrigin =
+                allowedOrigin(request.headers().value(HeaderNames.ORIGIN).orElse(""));
+        if (!allowedOrigin.isEmpty()) {
             response.header(ALLOW_HEADERS);
             response.header(ALLOW_METHODS);
-            response.header(ALLOW_ORIGIN, allowed);
+            response.header(ALLOW_ORIGIN, allowedOrigin);
         }
         Method method = request.prologue().method();
         if (method.equals(Method.OPTIONS)) {
@@ -84,11 +85,12 @@ public final class CorsFilter implements Filter {
      * are none.
      */
     Optional<HeaderFields> headersFor(String origin) {
-        String allowed = allowedOrigin(origin);
-        if (allowed.isEmpty()) {
+        String allowedOrigin = allowedOrigin(origin);
+        if (allowedOrigin.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(allowed.equals(WILDCARD) ? WILDCARD_HEADERS : corsHeaders(allowed));
+        return Optional.of(
+                allowedOrigin.equals(WILDCARD) ? WILDCARD_HEADERS : corsHeaders(allowedOrigin));
     }
 
     private String allowedOrigin(String origin) {

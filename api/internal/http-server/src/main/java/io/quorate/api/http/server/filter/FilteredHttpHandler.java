@@ -23,7 +23,7 @@ public final class FilteredHttpHandler implements HttpHandler {
                     "nosniff");
     private static final ResponseHead MISDIRECTED = new ResponseHead(421, TEXT);
     private static final ResponseHead FORBIDDEN = new ResponseHead(403, TEXT);
-    private static final ResponseHead EMPTY = new ResponseHead(200, HeaderFields.of());
+    private static final ResponseHead OPTIONS_RESPONSE = new ResponseHead(200, HeaderFields.of());
 
     private final HttpHandler delegate;
     private final HostAllowlistFilter hostAllowlist;
@@ -53,7 +53,8 @@ public final class FilteredHttpHandler implements HttpHandler {
         }
         cors.headersFor(request.header("origin")).ifPresent(response::addHeaders);
         if (request.method().equals("OPTIONS")) {
-            return HttpRequestListener.discardingBody(() -> response.send(EMPTY, new byte[0]));
+            return HttpRequestListener.discardingBody(
+                    () -> response.send(OPTIONS_RESPONSE, new byte[0]));
         }
         if (!cors.policy().allows(request::header, encrypted)) {
             byte[] rejection =

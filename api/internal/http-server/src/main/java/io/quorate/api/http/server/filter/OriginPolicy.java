@@ -36,7 +36,7 @@ public final class OriginPolicy implements ServerInterceptor {
             "requests from this origin are not allowed; list it in --cors as scheme://host:port";
 
     private final boolean allowAll;
-    private final Set<String> listed;
+    private final Set<String> allowedOrigins;
     private final Set<String> hostNames;
 
     /**
@@ -47,7 +47,7 @@ public final class OriginPolicy implements ServerInterceptor {
      */
     public OriginPolicy(Set<String> corsOrigins, Set<String> hostNames) {
         this.allowAll = corsOrigins.contains("*");
-        this.listed = canonical(corsOrigins, OriginPolicy::canonical);
+        this.allowedOrigins = canonical(corsOrigins, OriginPolicy::canonical);
         this.hostNames = canonical(hostNames, name -> name.toLowerCase(Locale.ROOT));
     }
 
@@ -58,12 +58,15 @@ public final class OriginPolicy implements ServerInterceptor {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Removes a default port, which flags must specify but browsers omit. */
+    /**
+     * Converts an origin to lower case and removes a default port, which flags must specify but
+     * browsers omit.
+     */
     private static String canonical(String origin) {
-        String lower = origin.toLowerCase(Locale.ROOT);
-        return DEFAULT_PORT.matcher(lower).matches()
-                ? lower.substring(0, lower.lastIndexOf(':'))
-                : lower;
+        String lowerCaseOrigin = origin.toLowerCase(Locale.ROOT);
+        return DEFAULT_PORT.matcher(lowerCaseOrigin).matches()
+                ? lowerCaseOrigin.substring(0, lowerCaseOrigin.lastIndexOf(':'))
+                : lowerCaseOrigin;
     }
 
     /**
@@ -81,7 +84,7 @@ public final class OriginPolicy implements ServerInterceptor {
     }
 
     boolean isListed(String origin) {
-        return allowAll || listed.contains(canonical(origin));
+        return allowAll || allowedOrigins.contains(canonical(origin));
     }
 
     /**

@@ -12,7 +12,10 @@ import io.helidon.webserver.http.ServerResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.function.UnaryOperator;
 
-/** Sends short responses with the same headers as Go's HTTP server, which probes may compare. */
+/**
+ * Sends short responses with the same headers as Go's HTTP server, because health probes may depend
+ * on them.
+ */
 public final class PlainResponses {
     public static final Header TEXT_PLAIN =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8");
@@ -41,7 +44,10 @@ public final class PlainResponses {
         };
     }
 
-    /** Returns a lookup of the request's header values by name, with an empty string for none. */
+    /**
+     * Returns a function that looks up a request header by name, yielding an empty string if it is
+     * absent.
+     */
     public static UnaryOperator<String> headers(ServerRequest request) {
         return name -> request.headers().first(HeaderNames.create(name)).orElse("");
     }

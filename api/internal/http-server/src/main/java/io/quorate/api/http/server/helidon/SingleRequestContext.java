@@ -9,9 +9,9 @@ import io.helidon.webserver.http1.Http1ConnectionSelector;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 
 /**
- * A connection on which Helidon serves exactly one request. Our parsers decide where a request
- * ends; if Helidon finds the start of another one, it is stopped before routing it. Not
- * thread-safe.
+ * The context of a connection on which Helidon serves exactly one request. Our own parsers
+ * determine where a request ends. To prevent request smuggling, the connection is closed if Helidon
+ * finds a second request, before that request is routed. Not thread-safe.
  */
 public abstract class SingleRequestContext extends ForwardingConnectionContext {
     /** Helidon's HTTP/1.1 implementation. Use it only with contexts of this class. */

@@ -16,15 +16,15 @@ public final class SocketInputBuffer {
     private final HelidonSocket socket;
 
     /** Holds the bytes that were read during protocol detection. */
-    private final DataReader prefetched;
+    private final DataReader prefetchReader;
 
     private byte[] bytes = {};
     private int from;
     private int to;
 
-    public SocketInputBuffer(HelidonSocket socket, DataReader prefetched) {
+    public SocketInputBuffer(HelidonSocket socket, DataReader prefetchReader) {
         this.socket = socket;
-        this.prefetched = prefetched;
+        this.prefetchReader = prefetchReader;
     }
 
     /**
@@ -67,18 +67,18 @@ public final class SocketInputBuffer {
             to = chunk.length;
             return true;
         }
-        byte[] joined = Arrays.copyOfRange(bytes, from, to + chunk.length);
-        System.arraycopy(chunk, 0, joined, to - from, chunk.length);
-        to = joined.length;
+        byte[] combinedBytes = Arrays.copyOfRange(bytes, from, to + chunk.length);
+        System.arraycopy(chunk, 0, combinedBytes, to - from, chunk.length);
+        to = combinedBytes.length;
         from = 0;
-        bytes = joined;
+        bytes = combinedBytes;
         return true;
     }
 
     private byte @Nullable [] readChunk() {
-        int prefetchedBytes = prefetched.available();
+        int prefetchedBytes = prefetchReader.available();
         if (prefetchedBytes > 0) {
-            return prefetched.readBytes(prefetchedBytes);
+            return prefetchReader.readBytes(prefetchedBytes);
         }
         try {
             return socket.get();

@@ -27,7 +27,7 @@ public final class SocketSink implements ByteSink {
         readerThread = thread;
     }
 
-    public synchronized void readingEnded() {
+    public synchronized void clearReaderThread() {
         readerThread = null;
         // Clears an interrupt from close(), so that it does not affect the thread's next work.
         Thread.interrupted();

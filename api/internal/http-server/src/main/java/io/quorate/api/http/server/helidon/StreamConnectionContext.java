@@ -14,14 +14,15 @@ import java.util.concurrent.ExecutorService;
 /** The context of a connection that was accepted outside Helidon. */
 public final class StreamConnectionContext implements ConnectionContext {
     private final HelidonSocket socket;
-    private final ListenerContext listener;
+    private final ListenerContext listenerContext;
     private final Router router;
     private final DataReader reader;
     private final DataWriter writer;
 
-    public StreamConnectionContext(HelidonSocket socket, ListenerContext listener, Router router) {
+    public StreamConnectionContext(
+            HelidonSocket socket, ListenerContext listenerContext, Router router) {
         this.socket = socket;
-        this.listener = listener;
+        this.listenerContext = listenerContext;
         this.router = router;
         this.reader = SocketReaders.of(socket);
         this.writer = SocketWriter.create(socket);
@@ -44,12 +45,12 @@ public final class StreamConnectionContext implements ConnectionContext {
 
     @Override
     public ListenerContext listenerContext() {
-        return listener;
+        return listenerContext;
     }
 
     @Override
     public ExecutorService executor() {
-        return listener.executor();
+        return listenerContext.executor();
     }
 
     @Override

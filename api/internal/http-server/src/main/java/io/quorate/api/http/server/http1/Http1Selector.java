@@ -18,7 +18,7 @@ public final class Http1Selector implements ServerConnectionSelector {
 
     private final HttpHandler handler;
     private final ReadHeaderTimeout headerTimeout;
-    private final ServerConnectionSelector routing = SingleRequestContext.HTTP1;
+    private final ServerConnectionSelector helidonSelector = SingleRequestContext.HTTP1;
 
     /**
      * Creates a selector.
@@ -55,6 +55,6 @@ public final class Http1Selector implements ServerConnectionSelector {
         if (socket.protocolNegotiated() && socket.protocol().equals("h2")) {
             throw new CloseConnectionException("invalid HTTP/2 preface (RFC 9113 §3.4)");
         }
-        return new Http1ServerConnection(context, handler, routing, headerTimeout);
+        return new Http1ServerConnection(context, handler, helidonSelector, headerTimeout);
     }
 }

@@ -40,7 +40,7 @@ public final class Http1ServerConnection implements ServerConnection {
 
     private final ConnectionContext context;
     private final HttpHandler handler;
-    private final ServerConnectionSelector routing;
+    private final ServerConnectionSelector helidonSelector;
     private final ReadHeaderTimeout headerTimeout;
     private final Attributes attributes;
     private final SocketSink sink;
@@ -50,7 +50,7 @@ public final class Http1ServerConnection implements ServerConnection {
     private volatile @Nullable Exchange exchange;
 
     /** The Helidon connection that is serving the current request; null if there is none. */
-    private volatile @Nullable ServerConnection routedConnection;
+    private volatile @Nullable ServerConnection helidonConnection;
 
     /** Whether no byte of the next request has arrived yet. */
     private volatile boolean idle;
@@ -64,11 +64,11 @@ public final class Http1ServerConnection implements ServerConnection {
     public Http1ServerConnection(
             ConnectionContext context,
             HttpHandler handler,
-            ServerConnectionSelector routing,
+            ServerConnectionSelector helidonSelector,
             ReadHeaderTimeout headerTimeout) {
         this.context = context;
         this.handler = handler;
-        this.routing = routing;
+        this.helidonSelector = helidonSelector;
         this.headerTimeout = headerTimeout;
         this.attributes = PeerAttributes.of(context);
         this.sink = new SocketSink(context.serverSocket());
@@ -89,8 +89,9 @@ public final class Http1ServerConnection implements ServerConnection {
         } catch (EOFException e) {
             // The client disconnected, or the connection was closed locally.
         } finally {
-            sink.readingEnded();
-            // A pending timeout would retain the connection's buffers for minutes.
+            sink.clearReaderThread();
+            // A pending timeout would retain the connection's buffers for minutes, so it is
+            // cancelled.
             headerTimeout.cancel(context);
             if (exchange != null && !exchange.response().isComplete()) {
                 exchange.listener().onCancel();
@@ -113,7 +114,7 @@ public final class Http1ServerConnection implements ServerConnection {
             if (head.expectsContinue()) {
                 response.sendContinue();
             }
-            return route(head, headEnd, limit) && !closeAfterResponse && !stopping;
+            return delegateToHelidon(head, headEnd, limit) && !closeAfterResponse && !stopping;
         }
         HttpRequestListener listener = handler.open(head.request(), response);
         exchange = new Exchange(listener, response);
@@ -131,8 +132,8 @@ public final class Http1ServerConnection implements ServerConnection {
         while (true) {
             skipLeadingLineBreaks();
             if (input.available() > 0 && input.bytes()[input.from()] == TLS_HANDSHAKE) {
-                // A TLS client never completes a request head, and would wait until its own
-                // timeout.
+                // Rejects a TLS client immediately. It would never complete a request head, and
+                // would wait until its own timeout.
                 throw new BadRequestException(400);
             }
             int end = RequestHead.findEnd(input.bytes(), input.from() + scanned, input.to());
@@ -187,17 +188,18 @@ public final class Http1ServerConnection implements ServerConnection {
      * Passes a request to Helidon's routing. Returns false if Helidon wants to close the
      * connection.
      */
-    private boolean route(RequestHead head, int headEnd, Limit limit) throws InterruptedException {
-        RoutedHttp1Request request = new RoutedHttp1Request(context, input, head, headEnd);
-        ServerConnection routed = routing.connection(request);
-        routedConnection = routed;
+    private boolean delegateToHelidon(RequestHead head, int headEnd, Limit limit)
+            throws InterruptedException {
+        HelidonHttp1Bridge request = new HelidonHttp1Bridge(context, input, head, headEnd);
+        ServerConnection connection = helidonSelector.connection(request);
+        helidonConnection = connection;
         try {
-            routed.handle(limit);
+            connection.handle(limit);
         } catch (CloseConnectionException e) {
             // Helidon throws this both at the end of the single request and to close the
             // connection.
         } finally {
-            routedConnection = null;
+            helidonConnection = null;
         }
         if (!request.isFinished()) {
             request.drainBody();
@@ -221,8 +223,8 @@ public final class Http1ServerConnection implements ServerConnection {
     }
 
     private boolean isResponding() {
-        Exchange current = exchange;
-        return current != null && !current.response().isEnded();
+        Exchange currentExchange = exchange;
+        return currentExchange != null && !currentExchange.response().isEnded();
     }
 
     /**
@@ -231,9 +233,9 @@ public final class Http1ServerConnection implements ServerConnection {
      */
     @Override
     public Duration idleTime() {
-        ServerConnection routed = routedConnection;
-        if (routed != null) {
-            return routed.idleTime();
+        ServerConnection connection = helidonConnection;
+        if (connection != null) {
+            return connection.idleTime();
         }
         return isResponding()
                 ? Duration.ZERO
@@ -247,9 +249,9 @@ public final class Http1ServerConnection implements ServerConnection {
     @Override
     public void close(boolean interrupt) {
         stopping = true;
-        ServerConnection routed = routedConnection;
-        if (routed != null) {
-            routed.close(interrupt);
+        ServerConnection connection = helidonConnection;
+        if (connection != null) {
+            connection.close(interrupt);
         } else if (interrupt || idle && !isResponding()) {
             sink.close();
         }

@@ -55,12 +55,14 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
         private static final int MAX_LENGTH_DIGITS = 18;
 
         /** Maps each token character to lower case, and all other bytes to 0. */
-        private static final byte[] TOKEN = new byte[256];
+        private static final byte[] LOWER_CASE_TOKEN_CHARS = new byte[256];
 
         static {
-            for (char c : "!#$%&'*+-.^_`|~0123456789".toCharArray()) TOKEN[c] = (byte) c;
-            for (char c = 'a'; c <= 'z'; c++) TOKEN[c] = (byte) c;
-            for (char c = 'A'; c <= 'Z'; c++) TOKEN[c] = (byte) (c + 'a' - 'A');
+            for (char c : "!#$%&'*+-.^_`|~0123456789".toCharArray()) {
+                LOWER_CASE_TOKEN_CHARS[c] = (byte) c;
+            }
+            for (char c = 'a'; c <= 'z'; c++) LOWER_CASE_TOKEN_CHARS[c] = (byte) c;
+            for (char c = 'A'; c <= 'Z'; c++) LOWER_CASE_TOKEN_CHARS[c] = (byte) (c + 'a' - 'A');
         }
 
         private final byte[] bytes;
@@ -129,7 +131,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
         /** Reads a field name and its colon, and returns the name in lower case. */
         private String readFieldName() throws BadRequestException {
             int start = position;
-            while (TOKEN[bytes[position] & 0xff] != 0) {
+            while (LOWER_CASE_TOKEN_CHARS[bytes[position] & 0xff] != 0) {
                 position++;
             }
             if (position == start || bytes[position] != ':') {
@@ -137,7 +139,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
             }
             byte[] name = new byte[position - start];
             for (int i = 0; i < name.length; i++) {
-                name[i] = TOKEN[bytes[start + i] & 0xff];
+                name[i] = LOWER_CASE_TOKEN_CHARS[bytes[start + i] & 0xff];
             }
             position++;
             return new String(name, StandardCharsets.ISO_8859_1);
@@ -234,7 +236,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
 
         private static boolean isToken(String text) {
             for (int i = 0; i < text.length(); i++) {
-                if (TOKEN[text.charAt(i)] == 0) {
+                if (LOWER_CASE_TOKEN_CHARS[text.charAt(i)] == 0) {
                     return false;
                 }
             }

@@ -24,7 +24,7 @@ final class HelidonHttp2Connection implements ServerConnection {
     private final ConnectionContext context;
     private final SocketSink sink;
     private final long openedNanos = System.nanoTime();
-    private volatile @Nullable GrpcServerConnection core;
+    private volatile @Nullable GrpcServerConnection grpcConnection;
 
     /**
      * Creates a connection.
@@ -43,7 +43,7 @@ final class HelidonHttp2Connection implements ServerConnection {
         sink.setReaderThread(Thread.currentThread());
         GrpcServerConnection connection =
                 server.open(sink, PeerAttributes.of(context), httpHandler);
-        core = connection;
+        grpcConnection = connection;
         SocketInputBuffer input =
                 new SocketInputBuffer(context.serverSocket(), context.dataReader());
         try {
@@ -56,7 +56,7 @@ final class HelidonHttp2Connection implements ServerConnection {
                 connection.readComplete();
             }
         } finally {
-            sink.readingEnded();
+            sink.clearReaderThread();
             connection.disconnected();
         }
     }
@@ -67,7 +67,7 @@ final class HelidonHttp2Connection implements ServerConnection {
      */
     @Override
     public Duration idleTime() {
-        GrpcServerConnection connection = core;
+        GrpcServerConnection connection = grpcConnection;
         return connection != null && connection.hasReceivedRequest()
                 ? Duration.ZERO
                 : Duration.ofNanos(System.nanoTime() - openedNanos);
@@ -76,7 +76,7 @@ final class HelidonHttp2Connection implements ServerConnection {
     /** Called when Helidon shuts down: first gracefully, then with {@code interrupt} set. */
     @Override
     public void close(boolean interrupt) {
-        GrpcServerConnection connection = core;
+        GrpcServerConnection connection = grpcConnection;
         if (connection == null) {
             sink.close();
         } else if (interrupt) {

@@ -50,10 +50,10 @@ public final class Http2ConnectionSelector implements ServerConnectionSelector {
 
     @Override
     public ServerConnection connection(ConnectionContext context) {
-        HttpHandler http =
+        HttpHandler plainHttpHandler =
                 httpHandler
                         .<HttpHandler>map(handler -> new RoutingFallbackHandler(handler, context))
                         .orElse(HttpHandler.NONE);
-        return new HelidonHttp2Connection(server, http, context);
+        return new HelidonHttp2Connection(server, plainHttpHandler, context);
     }
 }

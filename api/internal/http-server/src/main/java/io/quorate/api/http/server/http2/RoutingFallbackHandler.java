@@ -37,8 +37,8 @@ final class RoutingFallbackHandler implements HttpHandler {
         if (delegate.canHandle(request)) {
             return delegate.open(request, response);
         }
-        RoutedHttp2Request routed = new RoutedHttp2Request(context, request, response);
-        Thread.ofVirtual().name("http-routing").start(() -> routed.serve(HTTP1, UNLIMITED));
-        return routed;
+        HelidonHttp2Bridge bridge = new HelidonHttp2Bridge(context, request, response);
+        Thread.ofVirtual().name("http-routing").start(() -> bridge.serve(HTTP1, UNLIMITED));
+        return bridge;
     }
 }

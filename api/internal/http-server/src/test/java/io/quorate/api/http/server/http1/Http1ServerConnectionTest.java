@@ -246,7 +246,9 @@ final class Http1ServerConnectionTest {
         assertEquals(okResponse("three"), readUntil("three"));
     }
 
-    /** Otherwise a client that is still sending would get a TCP reset and lose the response. */
+    /**
+     * Without draining, a client that is still sending would get a TCP reset and lose the response.
+     */
     @Test
     void bodyIsDrainedBeforeConnectionCloses() throws IOException {
         send("POST /deaf HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 3\r\n\r\n");

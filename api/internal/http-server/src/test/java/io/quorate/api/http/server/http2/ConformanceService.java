@@ -35,7 +35,7 @@ final class ConformanceService {
     static final Metadata.Key<String> REJECT =
             Metadata.Key.of("reject", Metadata.ASCII_STRING_MARSHALLER);
 
-    static final MethodDescriptor<byte[], byte[]> DO =
+    static final MethodDescriptor<byte[], byte[]> EXECUTE =
             method("Do", MethodDescriptor.MethodType.UNARY);
     static final MethodDescriptor<byte[], byte[]> LENGTH =
             method("Length", MethodDescriptor.MethodType.UNARY);
@@ -57,7 +57,7 @@ final class ConformanceService {
     final Semaphore gate = new Semaphore(0);
 
     /** Counts the handlers of the {@code gate} command that have started. */
-    final Semaphore arrived = new Semaphore(0);
+    final Semaphore startedHandlers = new Semaphore(0);
 
     /** Each permit lets {@link #ONE_BY_ONE} read one message. */
     final Semaphore readPermits = new Semaphore(0);
@@ -74,7 +74,7 @@ final class ConformanceService {
     ServerServiceDefinition definition() {
         ServerServiceDefinition service =
                 ServerServiceDefinition.builder("probe.Probe")
-                        .addMethod(DO, ServerCalls.asyncUnaryCall(this::execute))
+                        .addMethod(EXECUTE, ServerCalls.asyncUnaryCall(this::execute))
                         .addMethod(LENGTH, ServerCalls.asyncUnaryCall(this::length))
                         .addMethod(STREAM, ServerCalls.asyncServerStreamingCall(this::stream))
                         .addMethod(COLLECT, ServerCalls.asyncClientStreamingCall(this::collect))
@@ -120,7 +120,7 @@ final class ConformanceService {
                 respond(responseObserver, random(Integer.parseInt(command[1])));
             }
             case "gate" -> {
-                arrived.release();
+                startedHandlers.release();
                 gate.acquireUninterruptibly();
                 respond(responseObserver, bytes("through"));
             }
@@ -277,7 +277,7 @@ final class ConformanceService {
             if (!headers.containsKey(ECHO)) {
                 return next.startCall(call, headers);
             }
-            var echoing =
+            var echoingCall =
                     new io.grpc.ForwardingServerCall.SimpleForwardingServerCall<ReqT, RespT>(call) {
                         @Override
                         public void sendHeaders(Metadata response) {
@@ -289,7 +289,7 @@ final class ConformanceService {
                         }
                     };
             Context context = Context.current().withValue(ECHO_VALUE, headers.get(ECHO));
-            return io.grpc.Contexts.interceptCall(context, echoing, headers, next);
+            return io.grpc.Contexts.interceptCall(context, echoingCall, headers, next);
         }
     }
 

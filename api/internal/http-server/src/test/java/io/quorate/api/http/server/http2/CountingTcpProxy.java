@@ -15,28 +15,28 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class CountingTcpProxy implements AutoCloseable {
     private final ServerSocket listener;
     private final int targetPort;
-    private final AtomicInteger accepted = new AtomicInteger();
+    private final AtomicInteger acceptedConnections = new AtomicInteger();
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
 
     CountingTcpProxy(int targetPort) throws IOException {
         this.targetPort = targetPort;
         this.listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        Thread.ofPlatform().daemon().name("relay").start(this::accept);
+        Thread.ofPlatform().daemon().name("relay").start(this::acceptLoop);
     }
 
     int port() {
         return listener.getLocalPort();
     }
 
-    int accepted() {
-        return accepted.get();
+    int acceptedConnections() {
+        return acceptedConnections.get();
     }
 
-    private void accept() {
+    private void acceptLoop() {
         try {
             while (true) {
                 Socket client = listener.accept();
-                accepted.incrementAndGet();
+                acceptedConnections.incrementAndGet();
                 connect(client);
             }
         } catch (IOException e) {

@@ -83,14 +83,14 @@ abstract class GrpcConformanceContract {
     }
 
     ManagedChannel newChannel() {
-        ManagedChannel created =
+        ManagedChannel newChannel =
                 NettyChannelBuilder.forAddress("127.0.0.1", proxy.port())
                         .usePlaintext()
                         .disableRetry()
                         .maxInboundMessageSize(64 << 20)
                         .build();
-        channels.add(created);
-        return created;
+        channels.add(newChannel);
+        return newChannel;
     }
 
     byte[] call(MethodDescriptor<byte[], byte[]> method, byte[] request) {
@@ -103,7 +103,7 @@ abstract class GrpcConformanceContract {
 
     String call(String command) {
         return ConformanceService.text(
-                call(ConformanceService.DO, ConformanceService.bytes(command)));
+                call(ConformanceService.EXECUTE, ConformanceService.bytes(command)));
     }
 
     Status failure(String command) {
@@ -135,7 +135,7 @@ abstract class GrpcConformanceContract {
 
     CompletableFuture<byte[]> callAsync(String command) {
         return callAsync(
-                ConformanceService.DO,
+                ConformanceService.EXECUTE,
                 command,
                 CallOptions.DEFAULT.withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS));
     }
@@ -164,7 +164,7 @@ abstract class GrpcConformanceContract {
 
     private void assertConnectionSurvived() {
         assertEquals("still here", call("still here"));
-        assertEquals(1, proxy.accepted(), "the client must not have reconnected");
+        assertEquals(1, proxy.acceptedConnections(), "the client must not have reconnected");
     }
 
     // ---- Responses
@@ -199,7 +199,7 @@ abstract class GrpcConformanceContract {
     @Test
     void unknownMethodsAreUnimplemented() {
         for (String name : List.of("probe.Probe/Nope", "no.such.Service/Do")) {
-            var method = ConformanceService.DO.toBuilder().setFullMethodName(name).build();
+            var method = ConformanceService.EXECUTE.toBuilder().setFullMethodName(name).build();
             var thrown =
                     assertThrows(
                             StatusRuntimeException.class,
@@ -216,18 +216,18 @@ abstract class GrpcConformanceContract {
         metadata.put(ConformanceService.ECHO_BIN, new byte[] {1, 2, (byte) 250, 0});
         AtomicReference<Metadata> headers = new AtomicReference<>();
         AtomicReference<Metadata> trailers = new AtomicReference<>();
-        var intercepted =
+        var interceptedChannel =
                 ClientInterceptors.intercept(
                         channel,
                         MetadataUtils.newAttachHeadersInterceptor(metadata),
                         MetadataUtils.newCaptureMetadataInterceptor(headers, trailers));
-        byte[] seen =
+        byte[] response =
                 ClientCalls.blockingUnaryCall(
-                        intercepted,
-                        ConformanceService.DO,
+                        interceptedChannel,
+                        ConformanceService.EXECUTE,
                         CallOptions.DEFAULT,
                         ConformanceService.bytes("context"));
-        assertEquals("to and fro", ConformanceService.text(seen), "seen through the Context");
+        assertEquals("to and fro", ConformanceService.text(response), "seen through the Context");
         assertEquals("to and fro", headers.get().get(ConformanceService.ECHO));
         assertArrayEquals(
                 new byte[] {1, 2, (byte) 250, 0}, headers.get().get(ConformanceService.ECHO_BIN));
@@ -259,7 +259,7 @@ abstract class GrpcConformanceContract {
         call("hello");
         var call =
                 callAsync(
-                        ConformanceService.DO,
+                        ConformanceService.EXECUTE,
                         "hang",
                         CallOptions.DEFAULT.withDeadlineAfter(2, TimeUnit.SECONDS));
         assertEquals(Status.Code.DEADLINE_EXCEEDED, failureOf(call).getStatus().getCode());
@@ -304,7 +304,7 @@ abstract class GrpcConformanceContract {
     @Test
     void callCompletesAfterGracefulChannelShutdown() throws Exception {
         var call = callAsync("gate");
-        assertTrue(service.arrived.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS));
+        assertTrue(service.startedHandlers.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS));
         channel.shutdown();
         service.gate.release();
         assertEquals("through", ConformanceService.text(call.get(WAIT_SECONDS, TimeUnit.SECONDS)));
@@ -315,7 +315,8 @@ abstract class GrpcConformanceContract {
     @Test
     void largeResponsesArrive() {
         for (int size : new int[] {1 << 20, 4 << 20, 10 << 20}) {
-            byte[] response = call(ConformanceService.DO, ConformanceService.bytes("big:" + size));
+            byte[] response =
+                    call(ConformanceService.EXECUTE, ConformanceService.bytes("big:" + size));
             assertArrayEquals(ConformanceService.random(size), response);
         }
         assertConnectionSurvived();
@@ -399,15 +400,15 @@ abstract class GrpcConformanceContract {
 
     private String responseEncoding(String command) {
         AtomicReference<Metadata> headers = new AtomicReference<>();
-        var intercepted =
+        var interceptedChannel =
                 ClientInterceptors.intercept(
                         channel,
                         MetadataUtils.newCaptureMetadataInterceptor(
                                 headers, new AtomicReference<>()));
         byte[] response =
                 ClientCalls.blockingUnaryCall(
-                        intercepted,
-                        ConformanceService.DO,
+                        interceptedChannel,
+                        ConformanceService.EXECUTE,
                         CallOptions.DEFAULT.withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS),
                         ConformanceService.bytes(command));
         assertArrayEquals(ConformanceService.random(100_000), response);
@@ -427,8 +428,8 @@ abstract class GrpcConformanceContract {
             calls.add(callAsync("gate"));
         }
         assertTrue(
-                service.arrived.tryAcquire(1000, WAIT_SECONDS, TimeUnit.SECONDS),
-                () -> "handlers running: " + service.arrived.availablePermits());
+                service.startedHandlers.tryAcquire(1000, WAIT_SECONDS, TimeUnit.SECONDS),
+                () -> "handlers running: " + service.startedHandlers.availablePermits());
         service.gate.release(1000);
         for (var call : calls) {
             assertEquals(
@@ -441,7 +442,7 @@ abstract class GrpcConformanceContract {
     void sustainsConcurrentLargeResponses() throws Exception {
         byte[] request = ConformanceService.bytes("big:300000");
         Map<String, Integer> errors =
-                runConcurrentCalls(400, 40, ConformanceService.DO, request, 300_000);
+                runConcurrentCalls(400, 40, ConformanceService.EXECUTE, request, 300_000);
         assertEquals(Map.of(), errors);
         assertConnectionSurvived();
     }
@@ -467,9 +468,9 @@ abstract class GrpcConformanceContract {
             int responseBytes)
             throws InterruptedException {
         Map<String, Integer> errors = new ConcurrentHashMap<>();
-        Semaphore slots = new Semaphore(concurrency);
+        Semaphore permits = new Semaphore(concurrency);
         for (int i = 0; i < count; i++) {
-            if (!slots.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS)) {
+            if (!permits.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS)) {
                 errors.merge("stuck at call " + i, 1, Integer::sum);
                 return errors;
             }
@@ -488,19 +489,19 @@ abstract class GrpcConformanceContract {
                         @Override
                         public void onError(Throwable t) {
                             errors.merge(t.toString(), 1, Integer::sum);
-                            slots.release();
+                            permits.release();
                         }
 
                         @Override
                         public void onCompleted() {
-                            slots.release();
+                            permits.release();
                         }
                     });
         }
-        if (!slots.tryAcquire(concurrency, WAIT_SECONDS, TimeUnit.SECONDS)) {
+        if (!permits.tryAcquire(concurrency, WAIT_SECONDS, TimeUnit.SECONDS)) {
             errors.merge(
                     "calls that never completed",
-                    concurrency - slots.availablePermits(),
+                    concurrency - permits.availablePermits(),
                     Integer::sum);
         }
         return errors;
@@ -524,7 +525,7 @@ abstract class GrpcConformanceContract {
         for (int i = 0; i < 50; i++) {
             callAsync("gate");
         }
-        assertTrue(service.arrived.tryAcquire(50, WAIT_SECONDS, TimeUnit.SECONDS));
+        assertTrue(service.startedHandlers.tryAcquire(50, WAIT_SECONDS, TimeUnit.SECONDS));
         assertConnectionSurvived();
     }
 
@@ -566,10 +567,10 @@ abstract class GrpcConformanceContract {
         ManualFlowControlCall reader = new ManualFlowControlCall(channel, 400, 65_536);
         reader.call.request(1);
         assertTrue(reader.messages.tryAcquire(1, WAIT_SECONDS, TimeUnit.SECONDS));
-        String full = service.events.poll(WAIT_SECONDS, TimeUnit.SECONDS);
+        String event = service.events.poll(WAIT_SECONDS, TimeUnit.SECONDS);
         assertTrue(
-                full != null && full.startsWith("full:"),
-                "the sender must have been blocked: " + full);
+                event != null && event.startsWith("full:"),
+                "the sender must have been blocked: " + event);
         assertConnectionSurvived();
         reader.call.request(1000);
         assertTrue(
@@ -633,10 +634,10 @@ abstract class GrpcConformanceContract {
         watch.send("a");
         watch.awaitMessages(1);
         for (int i = 0; i < 200; i++) {
-            BidiCall other = new BidiCall(channel);
-            other.send("x");
-            other.awaitMessages(1);
-            other.call.cancel("enough", null);
+            BidiCall otherCall = new BidiCall(channel);
+            otherCall.send("x");
+            otherCall.awaitMessages(1);
+            otherCall.call.cancel("enough", null);
         }
         watch.send("b");
         watch.awaitMessages(1);
@@ -647,7 +648,7 @@ abstract class GrpcConformanceContract {
     void connectionSurvivesCallsRejectedBeforeTheirRequest() {
         Metadata reject = new Metadata();
         reject.put(ConformanceService.REJECT, "1");
-        var intercepted =
+        var interceptedChannel =
                 ClientInterceptors.intercept(
                         channel, MetadataUtils.newAttachHeadersInterceptor(reject));
         for (int i = 0; i < 200; i++) {
@@ -656,8 +657,8 @@ abstract class GrpcConformanceContract {
                             StatusRuntimeException.class,
                             () ->
                                     ClientCalls.blockingUnaryCall(
-                                            intercepted,
-                                            ConformanceService.DO,
+                                            interceptedChannel,
+                                            ConformanceService.EXECUTE,
                                             CallOptions.DEFAULT.withDeadlineAfter(
                                                     WAIT_SECONDS, TimeUnit.SECONDS),
                                             new byte[30_000]));
@@ -671,7 +672,7 @@ abstract class GrpcConformanceContract {
     @Test
     void gracefulStopLetsActiveCallsComplete() throws Exception {
         var call = callAsync("gate");
-        assertTrue(service.arrived.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS));
+        assertTrue(service.startedHandlers.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS));
         server.stop(Duration.ofSeconds(30));
         // After GOAWAY, the client opens a new connection for new calls, which the server closes.
         Status status = Status.OK;
@@ -684,8 +685,8 @@ abstract class GrpcConformanceContract {
                 status = e.getStatus();
             }
         }
-        Status last = status;
-        assertEquals(Status.Code.UNAVAILABLE, last.getCode(), last::toString);
+        Status finalStatus = status;
+        assertEquals(Status.Code.UNAVAILABLE, finalStatus.getCode(), finalStatus::toString);
         assertFalse(call.isDone());
         service.gate.release();
         assertEquals("through", ConformanceService.text(call.get(WAIT_SECONDS, TimeUnit.SECONDS)));

@@ -83,7 +83,7 @@ final class GrpcInteropIT {
     static void start() {
         executor = Executors.newScheduledThreadPool(2);
         server =
-                GrpcTestServer.plain(
+                GrpcTestServer.startPlaintext(
                         GrpcServerSettings.DEFAULTS.withMaxMessageBytes(
                                 AbstractInteropTest.MAX_MESSAGE_SIZE),
                         ServerInterceptors.intercept(
@@ -113,8 +113,9 @@ final class GrpcInteropIT {
                 runOnce(test);
                 return;
             } catch (AssertionError e) {
-                boolean serverWasFirst = "context deadline exceeded".equals(e.getMessage());
-                if (!serverWasFirst || attempt == 5) throw e;
+                boolean serverDeadlineFiredFirst =
+                        "context deadline exceeded".equals(e.getMessage());
+                if (!serverDeadlineFiredFirst || attempt == 5) throw e;
             }
         }
     }

@@ -64,13 +64,14 @@ final class GrpcSharedPortIT {
     private static byte[] call(ManagedChannel channel, byte[] request) {
         return ClientCalls.blockingUnaryCall(
                 channel,
-                ConformanceService.DO,
+                ConformanceService.EXECUTE,
                 CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS),
                 request);
     }
 
     /** Sends {@code GET /version} over HTTP/1.1, and returns the response head and body. */
-    private static String http1(Socket socket, String extraHeaders) throws IOException {
+    private static String getVersionOverHttp1(Socket socket, String extraHeaders)
+            throws IOException {
         socket.setSoTimeout(20_000);
         String request = "GET /version HTTP/1.1\r\nHost: a\r\n" + extraHeaders + "\r\n";
         socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
@@ -90,7 +91,7 @@ final class GrpcSharedPortIT {
      * Sends {@code GET /version} over HTTP/2 with prior knowledge, and returns the number of
      * SETTINGS ACKs and the body.
      */
-    private static String http2(Socket socket) throws IOException {
+    private static String getVersionOverHttp2(Socket socket) throws IOException {
         socket.setSoTimeout(20_000);
         ByteArrayOutputStream request = new ByteArrayOutputStream();
         request.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -125,7 +126,8 @@ final class GrpcSharedPortIT {
         }
     }
 
-    private static Socket tls(SSLContext context, int port, String protocol) throws IOException {
+    private static Socket connectTls(SSLContext context, int port, String protocol)
+            throws IOException {
         SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("localhost", port);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {protocol});
@@ -139,11 +141,11 @@ final class GrpcSharedPortIT {
     @Tag("GS-03")
     void plainPortServesGrpcAndBothHttpVersions() throws Exception {
         try (GrpcTestServer server =
-                        GrpcTestServer.plain(GrpcServerSettings.DEFAULTS, service.definition());
+                        GrpcTestServer.startPlaintext(
+                                GrpcServerSettings.DEFAULTS, service.definition());
                 Socket http1Socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
-                Socket upgrading = new Socket(InetAddress.getLoopbackAddress(), server.port());
-                Socket priorKnowledge =
-                        new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+                Socket upgradeSocket = new Socket(InetAddress.getLoopbackAddress(), server.port());
+                Socket http2Socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
             ManagedChannel channel =
                     NettyChannelBuilder.forAddress("127.0.0.1", server.port())
                             .usePlaintext()
@@ -153,13 +155,13 @@ final class GrpcSharedPortIT {
             } finally {
                 channel.shutdownNow();
             }
-            assertTrue(http1(http1Socket, "").startsWith("HTTP/1.1 200"));
+            assertTrue(getVersionOverHttp1(http1Socket, "").startsWith("HTTP/1.1 200"));
             String upgrade =
                     "Connection: Upgrade, HTTP2-Settings\r\n"
                             + "Upgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQAAP__\r\n";
             // curl requests this upgrade. As in etcd, the connection stays on HTTP/1.1.
-            assertTrue(http1(upgrading, upgrade).startsWith("HTTP/1.1 200"));
-            assertEquals("1 ack, " + VERSION, http2(priorKnowledge));
+            assertTrue(getVersionOverHttp1(upgradeSocket, upgrade).startsWith("HTTP/1.1 200"));
+            assertEquals("1 ack, " + VERSION, getVersionOverHttp2(http2Socket));
         }
     }
 
@@ -167,29 +169,29 @@ final class GrpcSharedPortIT {
     @Tag("GS-03")
     @Tag("GS-19")
     void tlsPortNegotiatesByAlpn(@TempDir Path dir) throws Exception {
-        Path store = selfSigned(dir);
+        Path store = createSelfSignedKeyStore(dir);
         KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD);
-        SSLContext context = context(keys);
+        SSLContext context = createSslContext(keys);
         Tls tls = Tls.builder().sslContext(context).build();
         X509Certificate certificate = (X509Certificate) keys.getCertificate("server");
         try (GrpcTestServer server =
-                        GrpcTestServer.with(
+                        GrpcTestServer.start(
                                 GrpcServerSettings.DEFAULTS,
                                 Optional.of(tls),
                                 TrafficListener.NONE,
                                 service.definition());
-                Socket http1Socket = tls(context, server.port(), "http/1.1");
-                Socket http2Socket = tls(context, server.port(), "h2")) {
+                Socket http1Socket = connectTls(context, server.port(), "http/1.1");
+                Socket http2Socket = connectTls(context, server.port(), "h2")) {
             ManagedChannel channel =
                     NettyChannelBuilder.forAddress("localhost", server.port())
                             .sslContext(
                                     GrpcSslContexts.forClient().trustManager(certificate).build())
                             .build();
             try {
-                byte[] big = call(channel, ConformanceService.bytes("big:1000000"));
-                assertArrayEquals(ConformanceService.random(1_000_000), big);
-                assertTrue(http1(http1Socket, "").startsWith("HTTP/1.1 200"));
-                assertEquals("1 ack, " + VERSION, http2(http2Socket));
+                byte[] largeResponse = call(channel, ConformanceService.bytes("big:1000000"));
+                assertArrayEquals(ConformanceService.random(1_000_000), largeResponse);
+                assertTrue(getVersionOverHttp1(http1Socket, "").startsWith("HTTP/1.1 200"));
+                assertEquals("1 ack, " + VERSION, getVersionOverHttp2(http2Socket));
             } finally {
                 channel.shutdownNow();
             }
@@ -199,9 +201,11 @@ final class GrpcSharedPortIT {
     /** Browsers and Go clients multiplex all their requests on one connection. */
     @Test
     void routedRequestsAreServedOverHttp2(@TempDir Path dir) throws Exception {
-        SSLContext context = context(KeyStore.getInstance(selfSigned(dir).toFile(), PASSWORD));
+        SSLContext context =
+                createSslContext(
+                        KeyStore.getInstance(createSelfSignedKeyStore(dir).toFile(), PASSWORD));
         try (GrpcTestServer server =
-                        GrpcTestServer.with(
+                        GrpcTestServer.start(
                                 GrpcServerSettings.DEFAULTS,
                                 Optional.of(Tls.builder().sslContext(context).build()),
                                 TrafficListener.NONE,
@@ -226,25 +230,25 @@ final class GrpcSharedPortIT {
                 assertEquals(HttpClient.Version.HTTP_2, response.version());
                 assertEquals("*".repeat(i) + i * 10_000, response.body());
             }
-            var missing =
+            var notFoundResponse =
                     client.send(
                             HttpRequest.newBuilder(root.resolve("/nothing")).build(),
                             BodyHandlers.ofString());
-            assertEquals(404, missing.statusCode());
-            assertTrue(missing.headers().firstValue("date").isPresent());
+            assertEquals(404, notFoundResponse.statusCode());
+            assertTrue(notFoundResponse.headers().firstValue("date").isPresent());
         }
     }
 
     @Test
     @Tag("ME-27")
     void trafficIsCounted() {
-        AtomicLong received = new AtomicLong();
+        AtomicLong receivedBytes = new AtomicLong();
         AtomicLong sentBytes = new AtomicLong();
         TrafficListener traffic =
                 new TrafficListener() {
                     @Override
                     public void received(int bytes) {
-                        received.addAndGet(bytes);
+                        receivedBytes.addAndGet(bytes);
                     }
 
                     @Override
@@ -253,7 +257,7 @@ final class GrpcSharedPortIT {
                     }
                 };
         try (GrpcTestServer server =
-                GrpcTestServer.with(
+                GrpcTestServer.start(
                         GrpcServerSettings.DEFAULTS,
                         Optional.empty(),
                         traffic,
@@ -271,16 +275,20 @@ final class GrpcSharedPortIT {
                 channel.shutdownNow();
             }
             assertTrue(sentBytes.get() > 500_000 && sentBytes.get() < 520_000, "sent " + sentBytes);
-            assertTrue(received.get() > 50 && received.get() < 5_000, "received " + received);
+            assertTrue(
+                    receivedBytes.get() > 50 && receivedBytes.get() < 5_000,
+                    "received " + receivedBytes);
         }
     }
 
     @Test
     void clientThatNeverReadsDoesNotBlockShutdown(@TempDir Path dir) throws Exception {
-        SSLContext context = context(KeyStore.getInstance(selfSigned(dir).toFile(), PASSWORD));
+        SSLContext context =
+                createSslContext(
+                        KeyStore.getInstance(createSelfSignedKeyStore(dir).toFile(), PASSWORD));
         Tls tls = Tls.builder().sslContext(context).build();
         for (Optional<Tls> transport : List.of(Optional.<Tls>empty(), Optional.of(tls))) {
-            CountDownLatch flowing = new CountDownLatch(1);
+            CountDownLatch responseStarted = new CountDownLatch(1);
             AtomicLong sentBytes = new AtomicLong();
             TrafficListener traffic =
                     new TrafficListener() {
@@ -290,23 +298,23 @@ final class GrpcSharedPortIT {
                         @Override
                         public void sent(int bytes) {
                             if (sentBytes.addAndGet(bytes) > 500_000) {
-                                flowing.countDown();
+                                responseStarted.countDown();
                             }
                         }
                     };
             try (GrpcTestServer server =
-                            GrpcTestServer.with(
+                            GrpcTestServer.start(
                                     GrpcServerSettings.DEFAULTS,
                                     transport,
                                     traffic,
                                     service.definition());
                     Socket socket =
                             transport.isPresent()
-                                    ? tls(context, server.port(), "h2")
+                                    ? connectTls(context, server.port(), "h2")
                                     : new Socket(InetAddress.getLoopbackAddress(), server.port())) {
                 requestHugeResponse(socket.getOutputStream());
                 // From here on, a server write is or will be blocked on the socket.
-                assertTrue(flowing.await(30, TimeUnit.SECONDS));
+                assertTrue(responseStarted.await(30, TimeUnit.SECONDS));
                 server.endpoint().stop(Duration.ofMillis(100)).get(60, TimeUnit.SECONDS);
                 assertEquals(0, server.endpoint().connectionCount());
                 String event;
@@ -330,9 +338,9 @@ final class GrpcSharedPortIT {
         ByteArrayOutputStream block = new ByteArrayOutputStream();
         block.write(0x83);
         block.write(0x86);
-        literal(block, 0x04, "/probe.Probe/Stream");
-        literal(block, 0x01, "a");
-        literal(block, 0x0f, 0x10, "application/grpc");
+        writeLiteralField(block, 0x04, "/probe.Probe/Stream");
+        writeLiteralField(block, 0x01, "a");
+        writeLiteralField(block, 0x0f, 0x10, "application/grpc");
         request.writeBytes(new byte[] {0, 0, (byte) block.size(), 1, 4, 0, 0, 0, 1});
         request.writeBytes(block.toByteArray());
         byte[] message = ConformanceService.bytes("1000:65536");
@@ -343,18 +351,20 @@ final class GrpcSharedPortIT {
         out.flush();
     }
 
-    private static void literal(ByteArrayOutputStream block, int index, String value) {
+    private static void writeLiteralField(ByteArrayOutputStream block, int index, String value) {
         block.write(index);
         block.write(value.length());
         block.writeBytes(value.getBytes(StandardCharsets.US_ASCII));
     }
 
-    private static void literal(ByteArrayOutputStream block, int prefix, int rest, String value) {
+    private static void writeLiteralField(
+            ByteArrayOutputStream block, int prefix, int rest, String value) {
         block.write(prefix);
-        literal(block, rest, value);
+        writeLiteralField(block, rest, value);
     }
 
-    private static Path selfSigned(Path dir) throws IOException, InterruptedException {
+    private static Path createSelfSignedKeyStore(Path dir)
+            throws IOException, InterruptedException {
         Path store = dir.resolve("server.p12");
         Path keytool = Path.of(System.getProperty("java.home"), "bin", "keytool");
         Process process =
@@ -383,18 +393,19 @@ final class GrpcSharedPortIT {
         return store;
     }
 
-    private static SSLContext context(KeyStore keys) throws Exception {
-        KeyManagerFactory key =
+    private static SSLContext createSslContext(KeyStore keys) throws Exception {
+        KeyManagerFactory keyManagerFactory =
                 KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        key.init(keys, PASSWORD);
-        KeyStore trusted = KeyStore.getInstance("PKCS12");
-        trusted.load(null, null);
-        trusted.setCertificateEntry("server", keys.getCertificate("server"));
-        TrustManagerFactory trust =
+        keyManagerFactory.init(keys, PASSWORD);
+        KeyStore trustStore = KeyStore.getInstance("PKCS12");
+        trustStore.load(null, null);
+        trustStore.setCertificateEntry("server", keys.getCertificate("server"));
+        TrustManagerFactory trustManagerFactory =
                 TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trust.init(trusted);
+        trustManagerFactory.init(trustStore);
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(key.getKeyManagers(), trust.getTrustManagers(), null);
+        context.init(
+                keyManagerFactory.getKeyManagers(), trustManagerFactory.getTrustManagers(), null);
         return context;
     }
 }

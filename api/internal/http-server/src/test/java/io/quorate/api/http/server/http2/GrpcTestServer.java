@@ -62,11 +62,12 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
                                         "/version",
                                         (request, response) ->
                                                 response.send("{\"etcdserver\":\"x\"}"))
-                                .post("/length", GrpcTestServer::length));
+                                .post("/length", GrpcTestServer::handleLength));
     }
 
     /** Streams one asterisk per 10,000 bytes of the request body, followed by the body's length. */
-    private static void length(ServerRequest request, ServerResponse response) throws IOException {
+    private static void handleLength(ServerRequest request, ServerResponse response)
+            throws IOException {
         int length = request.content().inputStream().readAllBytes().length;
         try (OutputStream out = response.outputStream()) {
             for (int i = 0; i < length / 10_000; i++) {
@@ -77,12 +78,13 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
         }
     }
 
-    static GrpcTestServer plain(GrpcServerSettings settings, ServerServiceDefinition... services) {
+    static GrpcTestServer startPlaintext(
+            GrpcServerSettings settings, ServerServiceDefinition... services) {
         return new GrpcTestServer(
                 settings, Optional.empty(), TrafficListener.NONE, List.of(services));
     }
 
-    static GrpcTestServer with(
+    static GrpcTestServer start(
             GrpcServerSettings settings,
             Optional<Tls> tls,
             TrafficListener traffic,

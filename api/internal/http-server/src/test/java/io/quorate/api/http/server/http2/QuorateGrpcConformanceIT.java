@@ -6,6 +6,6 @@ import io.quorate.api.http.grpc.server.GrpcServerSettings;
 final class QuorateGrpcConformanceIT extends GrpcConformanceContract {
     @Override
     Server start(ConformanceService service, GrpcServerSettings settings) {
-        return GrpcTestServer.plain(settings, service.definition());
+        return GrpcTestServer.startPlaintext(settings, service.definition());
     }
 }

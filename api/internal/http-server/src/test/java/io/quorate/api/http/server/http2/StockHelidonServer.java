@@ -17,20 +17,20 @@ final class StockHelidonServer implements GrpcConformanceContract.Server {
 
     private final WebServer webServer;
 
-    StockHelidonServer(ServerServiceDefinition service, GrpcServerSettings limits) {
+    StockHelidonServer(ServerServiceDefinition service, GrpcServerSettings settings) {
         WebServerConfig.Builder config = GrpcTestServer.webServerBuilder();
         config.addRouting(GrpcRouting.builder().service(service));
         config.addProtocol(
                 Http2Config.builder()
-                        .maxConcurrentStreams(limits.maxConcurrentStreams())
-                        .maxHeaderListSize(limits.maxHeaderListBytes())
+                        .maxConcurrentStreams(settings.maxConcurrentStreams())
+                        .maxHeaderListSize(settings.maxHeaderListBytes())
                         .maxRapidResets(-1)
                         .flowControlTimeout(NEVER)
                         .build());
         config.addProtocol(
                 GrpcConfig.builder()
                         .enableCompression(false)
-                        .maxReadBufferSize(limits.maxMessageBytes())
+                        .maxReadBufferSize(settings.maxMessageBytes())
                         .build());
         config.idleConnectionTimeout(NEVER);
         this.webServer = config.build().start();
@@ -43,7 +43,7 @@ final class StockHelidonServer implements GrpcConformanceContract.Server {
 
     /** Does nothing, because Helidon has no graceful shutdown for gRPC. */
     @Override
-    public void stop(Duration grace) {}
+    public void stop(Duration gracePeriod) {}
 
     @Override
     public void close() {

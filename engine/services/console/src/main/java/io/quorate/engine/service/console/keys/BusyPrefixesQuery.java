@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Finds the children of a prefix that received the most recent writes. Scans the revision-ordered
- * store backwards on demand, so the write path keeps no counters.
+ * Finds the children of a prefix with the highest number of recent writes. Scans the
+ * revision-ordered store backwards on demand, so the write path keeps no counters.
  */
 public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
     private static final int MAX_CHANGES = 10_000;
@@ -26,16 +26,17 @@ public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
 
     @Override
     public PrefixStats execute(QueryContext context) {
-        Collection<PrefixStats.Entry> all = tally(context);
+        Collection<PrefixStats.Entry> children = countWritesByChild(context);
         List<PrefixStats.Entry> busiest =
-                all.stream()
+                children.stream()
                         .sorted(Comparator.comparingLong(PrefixStats.Entry::count).reversed())
                         .limit(MAX_ROWS)
                         .toList();
-        return new PrefixStats(busiest, all.stream().mapToLong(PrefixStats.Entry::count).sum());
+        return new PrefixStats(
+                busiest, children.stream().mapToLong(PrefixStats.Entry::count).sum());
     }
 
-    private Collection<PrefixStats.Entry> tally(QueryContext context) {
+    private Collection<PrefixStats.Entry> countWritesByChild(QueryContext context) {
         byte[] prefix = context.arguments().key();
         KeySpan span = KeySpan.prefix(prefix);
         QueryBudget budget = context.budget();
@@ -48,7 +49,7 @@ public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
                     scanned < MAX_CHANGES && budget.tryStep() && cursor.next();
                     scanned++) {
                 var change = KeyRecords.decode(budget.countRead(cursor.value()));
-                if (!span.contains(change.key()) || !context.viewer().canRead(change.key())) {
+                if (!span.contains(change.key()) || !context.user().canRead(change.key())) {
                     continue;
                 }
                 KeyTreeNode child = KeyTreeNode.childOf(change.key(), prefix);

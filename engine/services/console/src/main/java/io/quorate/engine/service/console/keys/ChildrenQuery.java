@@ -37,7 +37,7 @@ public record ChildrenQuery(StateMachine state) implements QueryHandler {
         List<Child> rows = new ArrayList<>();
         int offset = 0;
         while (true) {
-            Optional<byte[]> next = keys.at(remaining, offset).map(KeyScan.Version::key);
+            Optional<byte[]> next = keys.keyAt(remaining, offset).map(KeyScan.Version::key);
             if (next.isEmpty() || rows.size() == PAGE_SIZE || !context.budget().tryStep()) {
                 return new Page(rows, next);
             }

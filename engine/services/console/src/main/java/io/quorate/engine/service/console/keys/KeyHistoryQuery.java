@@ -35,7 +35,7 @@ public record KeyHistoryQuery(StateMachine state) implements QueryHandler {
     @Override
     public Page execute(QueryContext context) {
         byte[] key = context.arguments().key();
-        if (!context.viewer().canRead(key)) throw EtcdError.PERMISSION_DENIED.exception();
+        if (!context.user().canRead(key)) throw EtcdError.PERMISSION_DENIED.exception();
         return state.scan(scan -> page(scan, key, context));
     }
 
@@ -62,6 +62,6 @@ public record KeyHistoryQuery(StateMachine state) implements QueryHandler {
                 rows,
                 next.map(version -> Math.min(version.revision(), newest)),
                 scan.compactRevision(),
-                context.viewer().canWrite(key));
+                context.user().canWrite(key));
     }
 }

@@ -49,7 +49,7 @@ public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
         KeySpan range = KeySpan.prefix(prefix);
         long total = keys.count(range);
         for (int i = 0; i < PROBES && context.budget().tryStep(); i++) {
-            keys.at(range, (int) (total * i / PROBES))
+            keys.keyAt(range, (int) (total * i / PROBES))
                     .map(version -> KeyTreeNode.childOf(version.key(), prefix))
                     .filter(KeyTreeNode::folder)
                     .ifPresent(child -> counts.put(child, keys.count(child.span())));
@@ -73,7 +73,7 @@ public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
         do {
             long position =
                     random.nextLong(count * sampled / strata, count * (sampled + 1) / strata);
-            KeyScan.Version version = keys.at(child.span(), (int) position).orElseThrow();
+            KeyScan.Version version = keys.keyAt(child.span(), (int) position).orElseThrow();
             bytes += version.key().length + budget.countRead(version.value()).length;
         } while (++sampled < strata && budget.tryStep());
         return new PrefixStats.Entry(

@@ -26,9 +26,9 @@ public record LeasesQuery(Node node) implements QueryHandler {
      *
      * @param id the hexadecimal lease ID
      * @param granted the granted TTL in seconds
-     * @param left the remaining TTL in seconds
+     * @param remaining the remaining TTL in seconds
      */
-    record Row(String id, long granted, long left, int keys, List<byte[]> firstKeys) {}
+    record Row(String id, long granted, long remaining, int keys, List<byte[]> firstKeys) {}
 
     /**
      * One page of leases.
@@ -52,7 +52,7 @@ public record LeasesQuery(Node node) implements QueryHandler {
                 position < ids.length && visible.size() < PAGE_SIZE && budget.tryStep();
                 position++) {
             List<byte[]> keys = node.state().leaseKeys(ids[position]);
-            if (!context.viewer().canSeeLease(keys)) continue;
+            if (!context.user().canSeeLease(keys)) continue;
             visible.add(
                     new VisibleLease(
                             ids[position],

@@ -61,31 +61,31 @@ public record LockQueuesQuery(StateMachine state) implements QueryHandler {
                 if (!ByteStrings.of(key).endsWith("/" + id)) continue;
                 byte[] prefix = Arrays.copyOf(key, key.length - id.length());
                 if (queues.containsKey(prefix)) continue;
-                queue(prefix, keys, budget).ifPresent(queue -> queues.put(prefix, queue));
+                scanQueue(prefix, keys, budget).ifPresent(queue -> queues.put(prefix, queue));
             }
         }
         return new QueueList(List.copyOf(queues.values()), !budget.isExhausted());
     }
 
-    private static Optional<Queue> queue(byte[] prefix, VisibleKeys keys, QueryBudget budget) {
+    private static Optional<Queue> scanQueue(byte[] prefix, VisibleKeys keys, QueryBudget budget) {
         KeySpan span = KeySpan.prefix(prefix);
         if (!keys.viewer().canRead(span)) return Optional.empty();
-        var first =
+        var oldestWaiters =
                 new TreeSet<>(
                         Comparator.comparingLong(KeyScan.Version::createRevision)
                                 .thenComparing(KeyScan.Version::key, Arrays::compareUnsigned));
         int length = keys.count(span);
         for (int position = 0; position < length; position++) {
             if (!budget.tryStep()) return Optional.empty();
-            first.add(keys.at(span, position).orElseThrow());
-            if (first.size() > MAX_LISTED_WAITERS) first.removeLast();
+            oldestWaiters.add(keys.keyAt(span, position).orElseThrow());
+            if (oldestWaiters.size() > MAX_LISTED_WAITERS) oldestWaiters.removeLast();
         }
-        if (first.isEmpty()) return Optional.empty();
+        if (oldestWaiters.isEmpty()) return Optional.empty();
         return Optional.of(
                 new Queue(
                         prefix,
                         length,
-                        first.stream().map(version -> waiter(version, budget)).toList()));
+                        oldestWaiters.stream().map(version -> waiter(version, budget)).toList()));
     }
 
     private static Waiter waiter(KeyScan.Version version, QueryBudget budget) {

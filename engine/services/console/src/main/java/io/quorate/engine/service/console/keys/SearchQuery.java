@@ -34,9 +34,9 @@ public record SearchQuery(StateMachine state) implements QueryHandler {
      * One page of matches.
      *
      * @param next the key at which to resume the search
-     * @param left how many of the {@code total} keys have not been searched yet
+     * @param remaining how many of the {@code total} keys have not been searched yet
      */
-    record Page(List<Hit> rows, Optional<byte[]> next, int left, int total) {}
+    record Page(List<Hit> rows, Optional<byte[]> next, int remaining, int total) {}
 
     @Override
     public Page execute(QueryContext context) {

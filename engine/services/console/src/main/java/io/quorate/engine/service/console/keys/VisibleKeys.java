@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
     /** Runs a query at a single revision; see {@link StateMachine#scan}. */
     static <T> T read(StateMachine state, QueryContext context, Function<VisibleKeys, T> query) {
-        return state.scan(scan -> query.apply(new VisibleKeys(scan, context.viewer())));
+        return state.scan(scan -> query.apply(new VisibleKeys(scan, context.user())));
     }
 
     int count(KeySpan span) {
@@ -27,10 +27,10 @@ record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
     }
 
     /** Returns the live key at a zero-based position in a range, or empty past the end. */
-    Optional<KeyScan.Version> at(KeySpan span, int position) {
+    Optional<KeyScan.Version> keyAt(KeySpan span, int position) {
         for (KeySpan part : readableParts(span)) {
             int count = scan.count(part);
-            if (position < count) return Optional.of(scan.at(part, position));
+            if (position < count) return Optional.of(scan.selectByRank(part, position));
             position -= count;
         }
         return Optional.empty();
@@ -45,10 +45,10 @@ record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
     }
 
     private List<KeySpan> readableParts(KeySpan span) {
-        List<KeySpan> readableParts = new ArrayList<>();
+        List<KeySpan> parts = new ArrayList<>();
         for (KeySpan readable : viewer.readable()) {
-            readable.intersect(span).ifPresent(readableParts::add);
+            readable.intersect(span).ifPresent(parts::add);
         }
-        return readableParts;
+        return parts;
     }
 }

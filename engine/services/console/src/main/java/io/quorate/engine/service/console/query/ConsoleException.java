@@ -42,8 +42,8 @@ public final class ConsoleException extends RuntimeException {
         return new ConsoleException(status, error.message());
     }
 
-    public void sendTo(HttpResponseWriter reply) {
-        reply.send(
+    public void sendTo(HttpResponseWriter responseWriter) {
+        responseWriter.send(
                 new ResponseHead(status, JsonEncoder.CONTENT_TYPE),
                 JsonEncoder.encode(Map.of("message", getMessage())));
     }

@@ -30,9 +30,9 @@ public final class JsonEncoder {
     private JsonEncoder() {}
 
     public static byte[] encode(Object response) {
-        JsonEncoder writer = new JsonEncoder();
-        writer.write(response);
-        return writer.json.toString().getBytes(StandardCharsets.UTF_8);
+        JsonEncoder encoder = new JsonEncoder();
+        encoder.write(response);
+        return encoder.json.toString().getBytes(StandardCharsets.UTF_8);
     }
 
     private void write(Object value) {
@@ -50,23 +50,23 @@ public final class JsonEncoder {
             }
             case Map<?, ?> map -> {
                 json.beginObject();
-                map.forEach(this::field);
+                map.forEach(this::writeField);
                 json.endObject();
             }
-            case Record record -> object(record);
+            case Record record -> writeRecord(record);
             default ->
                     throw new IllegalArgumentException(
                             "cannot encode " + value.getClass() + " as JSON");
         }
     }
 
-    private void object(Record record) {
+    private void writeRecord(Record record) {
         json.beginObject();
         try {
             for (RecordComponent component : COMPONENTS.get(record.getClass())) {
                 var accessor = component.getAccessor();
                 accessor.setAccessible(true);
-                field(component.getName(), accessor.invoke(record));
+                writeField(component.getName(), accessor.invoke(record));
             }
         } catch (ReflectiveOperationException e) {
             throw new IllegalArgumentException(
@@ -75,7 +75,7 @@ public final class JsonEncoder {
         json.endObject();
     }
 
-    private void field(Object name, Object value) {
+    private void writeField(Object name, Object value) {
         json.name(name.toString());
         write(value);
     }

@@ -74,7 +74,10 @@ public final class QueryBudget implements AutoCloseable {
         return bytes;
     }
 
-    /** Leaves the throttle. A query calls this early before it waits for another member. */
+    /**
+     * Releases the throttle for other queries. A query that is about to wait for another member
+     * calls this early, so that the wait does not block them.
+     */
     @Override
     public void close() {
         if (admitted) throttle.leave();

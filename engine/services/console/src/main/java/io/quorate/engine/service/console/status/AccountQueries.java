@@ -31,19 +31,22 @@ public final class AccountQueries {
     public record KeyAccess(List<String> read, List<String> write) {}
 
     public static Session session(QueryContext context) {
-        ConsoleUser viewer = context.viewer();
+        ConsoleUser consoleUser = context.user();
         List<Span> readable =
-                viewer.readable().stream()
+                consoleUser.readable().stream()
                         .map(span -> new Span(span.from(), Optional.ofNullable(span.to())))
                         .toList();
         return new Session(
-                viewer.auth().enabled(), viewer.caller().user(), viewer.isRoot(), readable);
+                consoleUser.auth().enabled(),
+                consoleUser.caller().user(),
+                consoleUser.isRoot(),
+                readable);
     }
 
     public static Listing list(QueryContext context) {
-        AuthState auth = context.viewer().auth();
-        String currentUser = context.viewer().caller().user();
-        boolean isRoot = context.viewer().isRoot();
+        AuthState auth = context.user().auth();
+        String currentUser = context.user().caller().user();
+        boolean isRoot = context.user().isRoot();
         List<String> users = isRoot ? auth.userNames() : List.of(currentUser);
         List<String> roles = isRoot ? auth.roleNames() : auth.rolesOf(currentUser);
         return new Listing(
@@ -52,12 +55,12 @@ public final class AccountQueries {
     }
 
     public static KeyAccess keyAccess(QueryContext context) {
-        ConsoleUser viewer = context.viewer();
+        ConsoleUser consoleUser = context.user();
         String user = context.arguments().text("user");
-        if (!user.equals(viewer.caller().user())) viewer.requireRoot();
+        if (!user.equals(consoleUser.caller().user())) consoleUser.requireRoot();
         byte[] key = context.arguments().key();
         return new KeyAccess(
-                viewer.auth().rolesAllowing(user, key, false),
-                viewer.auth().rolesAllowing(user, key, true));
+                consoleUser.auth().rolesAllowing(user, key, false),
+                consoleUser.auth().rolesAllowing(user, key, true));
     }
 }

@@ -29,7 +29,7 @@ public record ClusterStatus(
      * A cluster member.
      *
      * @param name empty until the member has started
-     * @param answers whether the member is reachable
+     * @param reachable whether the member is reachable
      * @param progress empty if the member is unreachable or runs etcd
      */
     public record Peer(
@@ -40,7 +40,7 @@ public record ClusterStatus(
             boolean self,
             boolean leader,
             boolean learner,
-            boolean answers,
+            boolean reachable,
             Optional<Progress> progress) {}
 
     /**

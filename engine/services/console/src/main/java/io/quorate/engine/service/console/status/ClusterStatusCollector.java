@@ -36,7 +36,7 @@ public final class ClusterStatusCollector {
     private Map<Long, PeerResponse> peerResponses = Map.of();
     private long lastPollNanos = System.nanoTime() - CACHE_TTL_NANOS;
 
-    public record Report(ClusterStatus facts, List<HealthWarning> advice) {}
+    public record Report(ClusterStatus status, List<HealthWarning> warnings) {}
 
     private record PeerResponse(long committed, Optional<ClusterStatus.Progress> progress) {}
 
@@ -47,7 +47,7 @@ public final class ClusterStatusCollector {
     }
 
     public Report collect() {
-        Map<Long, PeerResponse> others = pollPeers();
+        Map<Long, PeerResponse> responsesById = pollPeers();
         NodeStatus status = node.status();
         var disk =
                 new ClusterStatus.Disk(
@@ -55,7 +55,7 @@ public final class ClusterStatusCollector {
                         status.dbSizeInUse(),
                         serverInfo.quotaBytes(),
                         serverInfo.dataDir().toFile().getUsableSpace());
-        var facts =
+        var clusterStatus =
                 new ClusterStatus(
                         Long.toHexString(status.clusterId()),
                         status.term(),
@@ -65,13 +65,13 @@ public final class ClusterStatusCollector {
                         node.alarms().stream().map(Alarm::typeName).distinct().toList(),
                         status.members().stream()
                                 .sorted(Comparator.comparing(Member::name))
-                                .map(member -> peer(member, status, others))
+                                .map(member -> describeMember(member, status, responsesById))
                                 .toList());
-        return new Report(facts, HealthWarning.evaluate(facts));
+        return new Report(clusterStatus, HealthWarning.evaluate(clusterStatus));
     }
 
-    private static ClusterStatus.Peer peer(
-            Member member, NodeStatus status, Map<Long, PeerResponse> others) {
+    private static ClusterStatus.Peer describeMember(
+            Member member, NodeStatus status, Map<Long, PeerResponse> responsesById) {
         boolean self = member.id() == status.memberId();
         return new ClusterStatus.Peer(
                 Long.toHexString(member.id()),
@@ -81,17 +81,17 @@ public final class ClusterStatusCollector {
                 self,
                 member.id() == status.leader(),
                 member.learner(),
-                self || others.containsKey(member.id()),
+                self || responsesById.containsKey(member.id()),
                 self
-                        ? Optional.of(localProgress(status, others))
-                        : Optional.ofNullable(others.get(member.id()))
+                        ? Optional.of(localProgress(status, responsesById))
+                        : Optional.ofNullable(responsesById.get(member.id()))
                                 .flatMap(PeerResponse::progress));
     }
 
     private static ClusterStatus.Progress localProgress(
-            NodeStatus status, Map<Long, PeerResponse> others) {
+            NodeStatus status, Map<Long, PeerResponse> responsesById) {
         long committed =
-                others.values().stream()
+                responsesById.values().stream()
                         .mapToLong(PeerResponse::committed)
                         .reduce(status.committedIndex(), Math::max);
         return new ClusterStatus.Progress(
@@ -143,17 +143,17 @@ public final class ClusterStatusCollector {
     /** Polls one peer. Lag and clock skew are lower bounds that exclude the round-trip time. */
     private PeerResponse poll(String url) throws IOException {
         long committed = node.committedIndex();
-        long before = clock.millis();
+        long sentMillis = clock.millis();
         byte[] body = node.getFromPeer(url, "/members/progress", TIMEOUT);
-        long after = Math.max(before, clock.millis());
+        long receivedMillis = Math.max(sentMillis, clock.millis());
         QueryArguments response = QueryArguments.parse(new String(body, StandardCharsets.UTF_8));
-        long millis = response.number("millis");
+        long peerMillis = response.number("millis");
         var progress =
                 new ClusterStatus.Progress(
                         response.number("term"),
                         Math.max(0, committed - response.number("applied")),
                         response.number("bytes"),
-                        millis - Math.clamp(millis, before, after));
+                        peerMillis - Math.clamp(peerMillis, sentMillis, receivedMillis));
         return new PeerResponse(response.number("committed"), Optional.of(progress));
     }
 }

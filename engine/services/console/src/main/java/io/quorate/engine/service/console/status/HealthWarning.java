@@ -7,12 +7,12 @@ import java.util.Optional;
 /**
  * A health problem and its remediation.
  *
- * @param grave whether the problem causes client requests to be rejected
- * @param what a description of the problem
- * @param next the recommended action
+ * @param critical whether the problem causes client requests to be rejected
+ * @param summary a description of the problem
+ * @param remediation the recommended action
  * @param command a shell command; never contains text supplied by a member
  */
-public record HealthWarning(boolean grave, String what, String next, String command) {
+public record HealthWarning(boolean critical, String summary, String remediation, String command) {
     private static final long MAX_LAG_ENTRIES = 1000;
     private static final long MAX_CLOCK_SKEW_MILLIS = 1000;
     private static final long LOW_SPACE_BYTES = 256 << 20;
@@ -97,7 +97,7 @@ public record HealthWarning(boolean grave, String what, String next, String comm
                     "Start it with --initial-cluster-state=existing. If it was added by mistake:",
                     removeCommand);
         }
-        if (!member.answers()) {
+        if (!member.reachable()) {
             return warning(
                     name + " is unreachable.",
                     "Start it, or check the network to its peer URL."
@@ -130,7 +130,7 @@ public record HealthWarning(boolean grave, String what, String next, String comm
         return "etcdctl compaction --physical " + status.revision() + " && " + DEFRAG_COMMAND;
     }
 
-    private static Optional<HealthWarning> warning(String what, String next, String command) {
-        return Optional.of(new HealthWarning(false, what, next, command));
+    private static Optional<HealthWarning> warning(String problem, String action, String command) {
+        return Optional.of(new HealthWarning(false, problem, action, command));
     }
 }

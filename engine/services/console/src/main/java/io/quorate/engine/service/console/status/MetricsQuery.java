@@ -30,7 +30,7 @@ public record MetricsQuery(MetricRegistry metrics) {
     }
 
     /** Returns all samples, without comment lines. */
-    List<String> all() {
+    List<String> allSamples() {
         StringBuilder text = new StringBuilder();
         try {
             metrics.writeText(text);

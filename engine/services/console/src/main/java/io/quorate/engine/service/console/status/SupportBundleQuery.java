@@ -33,14 +33,14 @@ public record SupportBundleQuery(
 
     @Override
     public Report execute(QueryContext context) {
-        context.viewer().requireRoot();
+        context.user().requireRoot();
         return new Report(
                 clock.instant().toString(),
                 versions(),
                 serverInfo.plugins(),
                 new TreeMap<>(serverInfo.changedFlags()),
                 cluster.collect(),
-                metrics.all());
+                metrics.allSamples());
     }
 
     private static Map<String, String> versions() {

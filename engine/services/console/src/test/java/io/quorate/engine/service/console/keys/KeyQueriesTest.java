@@ -39,7 +39,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Runs the queries against a real state machine and compares them with a map of the keys. */
 class KeyQueriesTest {
-    private static final byte[] NONE = {};
+    private static final byte[] EMPTY = {};
 
     private final StateMachine state =
             StateMachine.open(new MemoryStorageProvider().openState(new InMemoryStorageEnv()));
@@ -66,7 +66,7 @@ class KeyQueriesTest {
     }
 
     private void delete(String key) {
-        apply(new Command.DeleteRange(ByteStrings.toArray(key), NONE, false));
+        apply(new Command.DeleteRange(ByteStrings.toArray(key), EMPTY, false));
         model.remove(key);
     }
 
@@ -110,7 +110,7 @@ class KeyQueriesTest {
 
     private List<String> walk(String prefix) {
         List<String> keys = new ArrayList<>();
-        for (Optional<byte[]> next = Optional.of(NONE); next.isPresent(); ) {
+        for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); ) {
             var page =
                     new ChildrenQuery(state)
                             .execute(context("key", prefix, "from", ByteStrings.of(next.get())));
@@ -127,7 +127,7 @@ class KeyQueriesTest {
 
     private List<String> search(String text) {
         List<String> keys = new ArrayList<>();
-        for (Optional<byte[]> next = Optional.of(NONE); next.isPresent(); ) {
+        for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); ) {
             var page =
                     new SearchQuery(state)
                             .execute(context("text", text, "from", ByteStrings.of(next.get())));
@@ -192,10 +192,10 @@ class KeyQueriesTest {
 
     @Test
     void leaseIsVisibleOnlyIfAllItsKeysAreReadable() {
-        assertTrue(context().viewer().canSeeLease(List.of()));
+        assertTrue(context().user().canSeeLease(List.of()));
 
         enableAuthWithReadAccess("own", "");
-        ConsoleUser alice = context().viewer();
+        ConsoleUser alice = context().user();
         byte[] own = ByteStrings.toArray("own");
         assertTrue(alice.canSeeLease(List.of(own)));
         assertFalse(alice.canSeeLease(List.of(own, ByteStrings.toArray("other"))));

@@ -18,13 +18,13 @@ class QueryBudgetTest {
 
     @Test
     void queryRunsAtQuarterDutyCycleUntilBudgetIsExhausted() {
-        long worked = 0;
+        long workNanos = 0;
         while (budget.tryStep()) {
             clock.addAndGet(1000);
-            worked += 1000;
+            workNanos += 1000;
         }
-        assertEquals(Duration.ofMillis(200).toNanos(), worked);
-        assertEquals(4 * worked, clock.get());
+        assertEquals(Duration.ofMillis(200).toNanos(), workNanos);
+        assertEquals(4 * workNanos, clock.get());
     }
 
     @Test

@@ -11,7 +11,10 @@ import java.util.List;
  * Reads and writes users and roles in etcd's JSON formats, both for the v2 store and for clients.
  */
 public final class AccountJson {
-    /** A client cannot forge this, because an unmarked account ends with an array or an object. */
+    /**
+     * The suffix of an account written under v3 auth. A client cannot forge it, because the last
+     * field of an unmarked account is always an array or an object.
+     */
     private static final String V3_AUTH_MARK = ",\"v3Auth\":true}";
 
     private AccountJson() {}
@@ -31,10 +34,11 @@ public final class AccountJson {
             List<String> revoke) {}
 
     /** The body of a role request; see {@link UserChange}. */
-    record RoleChange(String name, Patterns permissions, Patterns grant, Patterns revoke) {}
+    record RoleChange(
+            String name, KeyPatterns permissions, KeyPatterns grant, KeyPatterns revoke) {}
 
-    record Patterns(List<String> read, List<String> write) {
-        static final Patterns NONE = new Patterns(List.of(), List.of());
+    record KeyPatterns(List<String> read, List<String> write) {
+        static final KeyPatterns NONE = new KeyPatterns(List.of(), List.of());
 
         boolean isEmpty() {
             return read.isEmpty() && write.isEmpty();
@@ -74,37 +78,37 @@ public final class AccountJson {
     static RoleChange parseRoleChange(String text) {
         JsonReader json = new JsonReader(text);
         String name = "";
-        Patterns permissions = Patterns.NONE;
-        Patterns grant = Patterns.NONE;
-        Patterns revoke = Patterns.NONE;
+        KeyPatterns permissions = KeyPatterns.NONE;
+        KeyPatterns grant = KeyPatterns.NONE;
+        KeyPatterns revoke = KeyPatterns.NONE;
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
             switch (json.name()) {
                 case "role" -> name = json.string();
-                case "permissions" -> permissions = permissions(json);
-                case "grant" -> grant = permissions(json);
-                case "revoke" -> revoke = permissions(json);
+                case "permissions" -> permissions = parsePermissions(json);
+                case "grant" -> grant = parsePermissions(json);
+                case "revoke" -> revoke = parsePermissions(json);
                 default -> json.skip();
             }
         }
         return new RoleChange(name, permissions, grant, revoke);
     }
 
-    private static Patterns permissions(JsonReader json) {
-        if (isNull(json)) {
-            return Patterns.NONE;
+    private static KeyPatterns parsePermissions(JsonReader json) {
+        if (consumeNull(json)) {
+            return KeyPatterns.NONE;
         }
-        Patterns keys = Patterns.NONE;
+        KeyPatterns patterns = KeyPatterns.NONE;
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
             if (json.name().equals("kv")) {
-                keys = patterns(json);
+                patterns = parsePatterns(json);
             } else {
                 json.skip();
             }
         }
-        return keys;
+        return patterns;
     }
 
-    private static Patterns patterns(JsonReader json) {
+    private static KeyPatterns parsePatterns(JsonReader json) {
         List<String> read = List.of();
         List<String> write = List.of();
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
@@ -114,11 +118,11 @@ public final class AccountJson {
                 default -> json.skip();
             }
         }
-        return new Patterns(read, write);
+        return new KeyPatterns(read, write);
     }
 
     private static List<String> strings(JsonReader json) {
-        if (isNull(json)) {
+        if (consumeNull(json)) {
             return List.of();
         }
         List<String> values = new ArrayList<>();
@@ -128,23 +132,23 @@ public final class AccountJson {
         return values;
     }
 
-    private static boolean isNull(JsonReader json) {
+    private static boolean consumeNull(JsonReader json) {
         return json.kind() == JsonReader.Kind.LITERAL && json.literal().equals("null");
     }
 
     /** Parses a stored user, whose {@code password} field holds the hash. */
     public static V2User parseUser(String text) {
-        UserChange stored = parseUserChange(text);
-        boolean root = stored.name().equals(V2Role.ROOT_NAME);
+        UserChange fields = parseUserChange(text);
+        boolean root = fields.name().equals(V2Role.ROOT_NAME);
         return new V2User(
-                stored.name(),
-                stored.password(),
-                root ? List.of(V2Role.ROOT_NAME) : stored.roles());
+                fields.name(),
+                fields.password(),
+                root ? List.of(V2Role.ROOT_NAME) : fields.roles());
     }
 
     public static V2Role parseRole(String text) {
-        RoleChange stored = parseRoleChange(text);
-        return new V2Role(stored.name(), stored.permissions().read(), stored.permissions().write());
+        RoleChange fields = parseRoleChange(text);
+        return new V2Role(fields.name(), fields.permissions().read(), fields.permissions().write());
     }
 
     /** Returns the stored form of a user. */

@@ -25,8 +25,9 @@ import java.util.function.UnaryOperator;
  * {@code /2/users/NAME}, {@code /2/roles/NAME} and {@code /2/enabled}. Thread-safe.
  *
  * <p>While v3 auth is enabled, an account is <em>active</em> only if it was created after v3 auth
- * was last enabled, which the index of its last write shows. The state has no index to compare with
- * if etcd or an earlier release enabled auth, so accounts written under v3 auth are also marked.
+ * was last enabled. This is determined by comparing the account's modified index with the v2 index
+ * at which auth was enabled. That index is not recorded if etcd or an earlier release enabled auth,
+ * so accounts written under v3 auth also carry a marker field.
  *
  * <p>Rejected changes throw a {@link HttpStatusException} with etcd's message.
  */
@@ -42,19 +43,19 @@ public final class AccountStore {
     }
 
     /** Returns whether v2 auth is enabled. */
-    boolean enabled() {
-        return file(ENABLED).filter(file -> file.value().equals("true")).isPresent();
+    boolean isEnabled() {
+        return findKey(ENABLED).filter(keyNode -> keyNode.value().equals("true")).isPresent();
     }
 
     Optional<V2User> user(String name) {
-        return account(USERS, name).map(file -> AccountJson.parseUser(file.value()));
+        return findAccount(USERS, name).map(keyNode -> AccountJson.parseUser(keyNode.value()));
     }
 
     /** Returns the user, unless it is missing or inactive. */
     Optional<V2User> activeUser(String name) {
-        return account(USERS, name)
+        return findAccount(USERS, name)
                 .filter(this::isActive)
-                .map(file -> AccountJson.parseUser(file.value()));
+                .map(keyNode -> AccountJson.parseUser(keyNode.value()));
     }
 
     /** Returns the roles of a user, without missing and inactive ones. */
@@ -65,9 +66,9 @@ public final class AccountStore {
     private Optional<V2Role> activeRole(String name) {
         return name.equals(V2Role.ROOT_NAME)
                 ? Optional.of(V2Role.ROOT)
-                : account(ROLES, name)
+                : findAccount(ROLES, name)
                         .filter(this::isActive)
-                        .map(file -> AccountJson.parseRole(file.value()));
+                        .map(keyNode -> AccountJson.parseRole(keyNode.value()));
     }
 
     private boolean isActive(V2Node.File account) {
@@ -81,8 +82,8 @@ public final class AccountStore {
      * Looks up an account. A name with a slash is never found, because the lookup would leave the
      * directory.
      */
-    private Optional<V2Node.File> account(String directory, String name) {
-        return name.contains("/") ? Optional.empty() : file(directory + name);
+    private Optional<V2Node.File> findAccount(String directory, String name) {
+        return name.contains("/") ? Optional.empty() : findKey(directory + name);
     }
 
     /** Returns all users, sorted by name. */
@@ -93,7 +94,7 @@ public final class AccountStore {
     Optional<V2Role> role(String name) {
         return name.equals(V2Role.ROOT_NAME)
                 ? Optional.of(V2Role.ROOT)
-                : account(ROLES, name).map(file -> AccountJson.parseRole(file.value()));
+                : findAccount(ROLES, name).map(keyNode -> AccountJson.parseRole(keyNode.value()));
     }
 
     /** Returns all roles, including the built-in root role, sorted by name. */
@@ -104,7 +105,7 @@ public final class AccountStore {
         return roles;
     }
 
-    /** Returns those roles of a user that exist. */
+    /** Returns the roles of a user, omitting any that do not exist. */
     List<V2Role> roles(V2User user) {
         return user.roles().stream().map(this::role).flatMap(Optional::stream).toList();
     }
@@ -114,21 +115,21 @@ public final class AccountStore {
         return role(V2Role.GUEST_NAME).stream().toList();
     }
 
-    private Optional<V2Node.File> file(String path) {
+    private Optional<V2Node.File> findKey(String path) {
         return member.store().peek(path) instanceof Found found
-                        && found.node() instanceof V2Node.File file
-                ? Optional.of(file)
+                        && found.node() instanceof V2Node.File keyNode
+                ? Optional.of(keyNode)
                 : Optional.empty();
     }
 
-    private <T> List<T> readAll(String directory, Function<String, T> reader) {
+    private <T> List<T> readAll(String directory, Function<String, T> parser) {
         List<T> accounts = new ArrayList<>();
         if (member.store().peek(directory) instanceof Found found
                 && found.node() instanceof V2Node.Directory listing) {
             listing.children()
                     .forEach((name, node) -> {
-                        if (node instanceof V2Node.File file) {
-                            accounts.add(reader.apply(file.value()));
+                        if (node instanceof V2Node.File keyNode) {
+                            accounts.add(parser.apply(keyNode.value()));
                         }
                     });
         }
@@ -156,8 +157,8 @@ public final class AccountStore {
 
     private void create(String path, String value, String errorMessage, Caller caller) {
         createDirectories(caller);
-        String stored = AccountJson.markIfV3Auth(caller, value);
-        V2Result result = member.apply(createCommand(path, stored, false), caller);
+        String storedJson = AccountJson.markIfV3Auth(caller, value);
+        V2Result result = member.apply(createCommand(path, storedJson, false), caller);
         if (result instanceof Rejection) {
             throw authError(409, errorMessage);
         }
@@ -165,7 +166,7 @@ public final class AccountStore {
 
     /** Creates the directories that etcd creates along with the first user or role. */
     private void createDirectories(Caller caller) {
-        if (file(ENABLED).isPresent()) {
+        if (findKey(ENABLED).isPresent()) {
             return;
         }
         for (String directory : List.of(V2Store.AUTH_ROOT, USERS, ROLES)) {
@@ -207,37 +208,39 @@ public final class AccountStore {
             String path,
             String errorMessage,
             Function<String, T> change,
-            Function<T, String> writer,
+            Function<T, String> serializer,
             Caller caller) {
         while (true) {
             member.awaitLinearizable();
-            V2Node.File old = file(path).orElseThrow(() -> authError(404, errorMessage));
-            if (!isActive(old)) {
-                // An update would activate a password or permissions that anyone could have set.
+            V2Node.File currentNode = findKey(path).orElseThrow(() -> authError(404, errorMessage));
+            if (!isActive(currentNode)) {
+                // Anyone could have created an inactive account, and an update would activate its
+                // password or permissions.
                 throw authError(
                         409,
                         "this account was created before v3 auth was enabled and grants nothing;"
                                 + " delete it and create it again");
             }
-            T changed = change.apply(old.value());
+            T updatedAccount = change.apply(currentNode.value());
             V2Result result =
                     member.apply(
                             new V2Command.CompareAndSwap(
                                     path,
-                                    new Precondition("", old.modifiedIndex()),
-                                    AccountJson.markIfV3Auth(caller, writer.apply(changed)),
+                                    new Precondition("", currentNode.modifiedIndex()),
+                                    AccountJson.markIfV3Auth(
+                                            caller, serializer.apply(updatedAccount)),
                                     0,
                                     false,
                                     member.epochNanos()),
                             caller);
             if (result instanceof V2StoreEvent) {
-                return changed;
+                return updatedAccount;
             }
         }
     }
 
     void deleteUser(String name, Caller caller) {
-        if (enabled() && name.equals(V2Role.ROOT_NAME)) {
+        if (isEnabled() && name.equals(V2Role.ROOT_NAME)) {
             throw authError(403, "Cannot delete root user while auth is enabled.");
         }
         delete(USERS + name, "User " + name + " does not exist", caller);
@@ -257,7 +260,7 @@ public final class AccountStore {
 
     /** Enables v2 auth. Anonymous clients keep full key access until the guest role is changed. */
     void enable(Caller caller) {
-        if (enabled()) {
+        if (isEnabled()) {
             throw authError(409, "already enabled");
         }
         if (user(V2Role.ROOT_NAME).isEmpty()) {
@@ -270,7 +273,7 @@ public final class AccountStore {
     }
 
     void disable(Caller caller) {
-        if (!enabled()) {
+        if (!isEnabled()) {
             throw authError(409, "already disabled");
         }
         setEnabled("false", caller);

@@ -48,7 +48,8 @@ public final class AuthResource {
     public Response enabled(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
         JsonWriter json = JsonWriter.goCompatible().beginObject();
-        return responses.jsonLine(200, json.name("enabled").value(accounts.enabled()).endObject());
+        return responses.jsonLine(
+                200, json.name("enabled").value(accounts.isEnabled()).endObject());
     }
 
     /** Enables v2 auth. */
@@ -108,11 +109,12 @@ public final class AuthResource {
         if (!change.name().equals(name)) {
             throw new HttpStatusException(400, "User JSON name does not match the name in the URL");
         }
-        boolean grants = !change.grant().isEmpty() || !change.revoke().isEmpty();
-        if (grants && !change.roles().isEmpty()) {
+        boolean hasGrantOrRevoke = !change.grant().isEmpty() || !change.revoke().isEmpty();
+        if (hasGrantOrRevoke && !change.roles().isEmpty()) {
             throw new HttpStatusException(400, "User JSON contains both roles and grant/revoke");
         }
-        boolean isCreate = !grants && (!change.roles().isEmpty() || accounts.user(name).isEmpty());
+        boolean isCreate =
+                !hasGrantOrRevoke && (!change.roles().isEmpty() || accounts.user(name).isEmpty());
         V2User user = isCreate ? create(change, caller) : update(change, caller);
         // etcd responds with 200 instead of 201 if a new user is created with roles.
         int status = isCreate && change.roles().isEmpty() ? 201 : 200;
@@ -125,8 +127,8 @@ public final class AuthResource {
             throw AccountStore.authError(
                     400, "Cannot create user " + name + " with an empty password");
         }
-        boolean root = name.equals(V2Role.ROOT_NAME);
-        List<String> roles = root ? List.of(V2Role.ROOT_NAME) : change.roles();
+        boolean isRoot = name.equals(V2Role.ROOT_NAME);
+        List<String> roles = isRoot ? List.of(V2Role.ROOT_NAME) : change.roles();
         V2User user = new V2User(name, hash(change.password()), roles);
         accounts.create(user, caller);
         return user;
@@ -137,14 +139,14 @@ public final class AuthResource {
         String hash = keepPassword ? "" : hash(change.password());
         return accounts.updateUser(
                 change.name(),
-                old -> {
-                    List<String> roles = Grants.applyToUser(old, change);
-                    if (keepPassword && roles.equals(old.roles())) {
+                current -> {
+                    List<String> roles = Grants.applyToUser(current, change);
+                    if (keepPassword && roles.equals(current.roles())) {
                         throw AccountStore.authError(
                                 400,
                                 "User not updated. Use grant/revoke/password to update the user.");
                     }
-                    return new V2User(old.name(), keepPassword ? old.hash() : hash, roles);
+                    return new V2User(current.name(), keepPassword ? current.hash() : hash, roles);
                 },
                 caller);
     }
@@ -205,7 +207,8 @@ public final class AuthResource {
             throw new HttpStatusException(
                     400, "Role JSON contains both permissions and grant/revoke");
         }
-        V2Role role = accounts.updateRole(name, old -> Grants.applyToRole(old, change), caller);
+        V2Role role =
+                accounts.updateRole(name, current -> Grants.applyToRole(current, change), caller);
         return responses.jsonLine(200, AccountJson.toJson(role));
     }
 

@@ -1,6 +1,6 @@
 package io.quorate.engine.service.v2.auth;
 
-import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.service.v2.protocol.V2RequestContext;
 
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
@@ -10,7 +10,7 @@ import java.util.function.Function;
 
 /** Maps a client certificate to a user name, if certificate authentication is enabled. */
 public record CertificateUsers(Function<X509Certificate, Optional<String>> mapper) {
-    Optional<String> of(V2Call call) {
+    Optional<String> userOf(V2RequestContext call) {
         List<Certificate> chain = call.certificates();
         return !chain.isEmpty() && chain.getFirst() instanceof X509Certificate leaf
                 ? mapper.apply(leaf)

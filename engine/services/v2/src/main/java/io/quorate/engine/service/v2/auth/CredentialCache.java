@@ -23,7 +23,7 @@ public final class CredentialCache {
     private final byte[] secret = new byte[SECRET_BYTES];
 
     /** An LRU set, guarded by itself. */
-    private final Map<String, Boolean> verified =
+    private final Map<String, Boolean> verifiedDigests =
             new LinkedHashMap<>(16, 0.75f, true) {
                 private static final long serialVersionUID = 1;
 
@@ -41,16 +41,16 @@ public final class CredentialCache {
     /** Returns whether a password matches a bcrypt hash. */
     boolean matches(String password, byte[] hash) {
         String digest = digest(password, hash);
-        synchronized (verified) {
-            if (verified.get(digest) != null) {
+        synchronized (verifiedDigests) {
+            if (verifiedDigests.get(digest) != null) {
                 return true;
             }
         }
         if (!passwords.matches(password, hash)) {
             return false;
         }
-        synchronized (verified) {
-            verified.put(digest, true);
+        synchronized (verifiedDigests) {
+            verifiedDigests.put(digest, true);
         }
         return true;
     }

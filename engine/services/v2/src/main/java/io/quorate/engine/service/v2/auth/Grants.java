@@ -37,26 +37,26 @@ final class Grants {
      * @throws HttpStatusException if a granted pattern is already held, or if nothing changes
      */
     static V2Role applyToRole(V2Role role, RoleChange change) {
-        V2Role changed =
+        V2Role updatedRole =
                 new V2Role(
                         role.name(),
-                        patterns(
+                        applyToPatterns(
                                 "read", role.read(), change.grant().read(), change.revoke().read()),
-                        patterns(
+                        applyToPatterns(
                                 "write",
                                 role.write(),
                                 change.grant().write(),
                                 change.revoke().write()));
-        if (changed.equals(role)) {
+        if (updatedRole.equals(role)) {
             throw AccountStore.authError(
                     400, "Role not updated. Use grant/revoke to update the role.");
         }
-        return changed;
+        return updatedRole;
     }
 
-    private static List<String> patterns(
-            String kind, List<String> old, List<String> granted, List<String> revoked) {
-        TreeSet<String> patterns = new TreeSet<>(old);
+    private static List<String> applyToPatterns(
+            String kind, List<String> currentPatterns, List<String> granted, List<String> revoked) {
+        TreeSet<String> patterns = new TreeSet<>(currentPatterns);
         for (String pattern : granted) {
             if (!patterns.add(pattern)) {
                 throw conflict("Granting duplicate " + kind + " permission " + pattern);

@@ -5,7 +5,7 @@ import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
 import io.quorate.engine.service.v2.protocol.LocalMember;
 import io.quorate.engine.service.v2.protocol.RequestError;
-import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  * Authorizes v2 API requests. Thread-safe.
  *
  * <pre>
- * v3 auth   v2 auth   admitted
+ * v3 auth   v2 auth   authorized clients
  * off       off       everyone
  * off       on        v2 users and guests, according to their roles
  * on        off       v3 users with the root role
@@ -31,25 +31,25 @@ import java.util.function.Predicate;
  * </pre>
  *
  * <p>In the last case, only v2 users and roles created after v3 auth was enabled are valid. A
- * client that v3 would reject is therefore admitted only if root has created a v2 user for it.
+ * client that v3 would reject is therefore authorized only if root has created a v2 user for it.
  */
 public final class V2Authorizer {
-    private static final String INSUFFICIENT = "Insufficient credentials";
-    private static final String BASIC = "Basic ";
+    private static final String INSUFFICIENT_CREDENTIALS = "Insufficient credentials";
+    private static final String BASIC_PREFIX = "Basic ";
 
     private final LocalMember member;
     private final AccountStore accounts;
-    private final CredentialCache passwords;
+    private final CredentialCache credentialCache;
     private final CertificateUsers certificateUsers;
 
     public V2Authorizer(
             LocalMember member,
             AccountStore accounts,
-            CredentialCache passwords,
+            CredentialCache credentialCache,
             CertificateUsers certificateUsers) {
         this.member = member;
         this.accounts = accounts;
-        this.passwords = passwords;
+        this.credentialCache = credentialCache;
         this.certificateUsers = certificateUsers;
     }
 
@@ -65,7 +65,7 @@ public final class V2Authorizer {
         /** Omits the password. */
         @Override
         public String toString() {
-            return "Login[name=" + name + "]";
+            return "Credentials[name=" + name + "]";
         }
     }
 
@@ -75,16 +75,18 @@ public final class V2Authorizer {
      * @return the caller on whose behalf to act
      * @throws KeyException if access is denied
      */
-    public Caller authorizeKey(V2Call call, KeyRequest request, boolean writing) {
-        return authorize(call, keyPermission(request.key(), writing, request.recursive()))
-                .orElseThrow(() -> KeyException.request(RequestError.UNAUTHORIZED, INSUFFICIENT));
+    public Caller authorizeKey(V2RequestContext call, KeyRequest request, boolean isWrite) {
+        return authorize(call, keyPermission(request.key(), isWrite, request.recursive()))
+                .orElseThrow(() ->
+                        KeyException.ofRequestError(
+                                RequestError.UNAUTHORIZED, INSUFFICIENT_CREDENTIALS));
     }
 
     /**
      * Returns a check of whether the client may still read the key, for use during a long-lived
      * watch.
      */
-    public BooleanSupplier watchPermission(V2Call call, KeyRequest request) {
+    public BooleanSupplier watchPermission(V2RequestContext call, KeyRequest request) {
         Optional<Credentials> credentials = credentials(call);
         Predicate<List<V2Role>> permission =
                 keyPermission(request.key(), false, request.recursive());
@@ -92,8 +94,8 @@ public final class V2Authorizer {
     }
 
     private static Predicate<List<V2Role>> keyPermission(
-            String key, boolean writing, boolean recursive) {
-        return roles -> roles.stream().anyMatch(role -> role.allows(key, writing, recursive));
+            String key, boolean isWrite, boolean recursive) {
+        return roles -> roles.stream().anyMatch(role -> role.allows(key, isWrite, recursive));
     }
 
     /**
@@ -103,29 +105,29 @@ public final class V2Authorizer {
      * @throws HttpStatusException if access is denied
      */
     public Caller authorizeAdmin(ContainerRequestContext request) {
-        return authorize(V2Call.of(request), roles -> roles.contains(V2Role.ROOT))
-                .orElseThrow(() -> new HttpStatusException(401, INSUFFICIENT));
+        return authorize(V2RequestContext.of(request), roles -> roles.contains(V2Role.ROOT))
+                .orElseThrow(() -> new HttpStatusException(401, INSUFFICIENT_CREDENTIALS));
     }
 
     /**
-     * Authorizes reading cluster information, which any admitted client may do.
+     * Authorizes reading cluster information, which requires no particular role.
      *
      * @throws HttpStatusException if access is denied
      */
     public void authorizeClusterRead(ContainerRequestContext request) {
-        if (authorize(V2Call.of(request), roles -> true).isEmpty()) {
-            throw new HttpStatusException(401, INSUFFICIENT);
+        if (authorize(V2RequestContext.of(request), roles -> true).isEmpty()) {
+            throw new HttpStatusException(401, INSUFFICIENT_CREDENTIALS);
         }
     }
 
     /** Authorizes a request and records its user for the audit log. */
-    private Optional<Caller> authorize(V2Call call, Predicate<List<V2Role>> permission) {
+    private Optional<Caller> authorize(V2RequestContext call, Predicate<List<V2Role>> permission) {
         Optional<Credentials> credentials = credentials(call);
         Optional<Caller> caller = authorize(credentials, permission);
         if (credentials.isPresent()) {
             // If auth is disabled, the password has not been verified.
-            boolean verified = accounts.enabled() || member.node().state().auth().enabled();
-            call.identify(credentials.get().name, verified && caller.isPresent());
+            boolean verified = accounts.isEnabled() || member.node().state().auth().enabled();
+            call.recordUser(credentials.get().name, verified && caller.isPresent());
         }
         return caller;
     }
@@ -138,38 +140,40 @@ public final class V2Authorizer {
      */
     private Optional<Caller> authorize(
             Optional<Credentials> credentials, Predicate<List<V2Role>> permission) {
-        AuthState v3 = member.node().state().auth();
-        boolean v2 = accounts.enabled();
-        if (!v2 && !v3.enabled()) {
+        AuthState v3Auth = member.node().state().auth();
+        boolean v2AuthEnabled = accounts.isEnabled();
+        if (!v2AuthEnabled && !v3Auth.enabled()) {
             return Optional.of(Caller.ANONYMOUS);
         }
-        if (v2) {
-            boolean guest = credentials.isEmpty() && !v3.enabled();
+        if (v2AuthEnabled) {
+            boolean isGuest = credentials.isEmpty() && !v3Auth.enabled();
             Optional<List<V2Role>> roles =
-                    guest ? Optional.of(accounts.guestRoles()) : credentials.flatMap(this::roles);
+                    isGuest
+                            ? Optional.of(accounts.guestRoles())
+                            : credentials.flatMap(this::authenticateV2User);
             if (roles.filter(permission).isPresent()) {
-                return Optional.of(v3.root());
+                return Optional.of(v3Auth.root());
             }
         }
         return credentials
-                .filter(user -> isRoot(v3, user))
-                .map(user -> new Caller(user.name, v3.revision()));
+                .filter(user -> isV3Root(v3Auth, user))
+                .map(user -> new Caller(user.name, v3Auth.revision()));
     }
 
     /** Returns the credentials of a request; empty for an anonymous client. */
-    private Optional<Credentials> credentials(V2Call call) {
+    private Optional<Credentials> credentials(V2RequestContext call) {
         String header = call.head().header("authorization");
         return header.isEmpty()
-                ? certificateUsers.of(call).map(name -> new Credentials(name, Optional.empty()))
+                ? certificateUsers.userOf(call).map(name -> new Credentials(name, Optional.empty()))
                 : Optional.of(credentials(header));
     }
 
     private static Credentials credentials(String header) {
-        if (!header.startsWith(BASIC)) {
+        if (!header.startsWith(BASIC_PREFIX)) {
             return Credentials.MALFORMED;
         }
         try {
-            byte[] pair = Base64.getDecoder().decode(header.substring(BASIC.length()));
+            byte[] pair = Base64.getDecoder().decode(header.substring(BASIC_PREFIX.length()));
             String text = new String(pair, StandardCharsets.UTF_8);
             int colon = text.indexOf(':');
             return colon < 0
@@ -182,7 +186,7 @@ public final class V2Authorizer {
     }
 
     /** Returns the roles of a v2 user; empty if the user is unknown or the password is wrong. */
-    private Optional<List<V2Role>> roles(Credentials credentials) {
+    private Optional<List<V2Role>> authenticateV2User(Credentials credentials) {
         return accounts.activeUser(credentials.name)
                 .filter(user ->
                         passwordMatches(
@@ -190,19 +194,19 @@ public final class V2Authorizer {
                 .map(accounts::activeRoles);
     }
 
-    private boolean isRoot(AuthState v3, Credentials credentials) {
+    private boolean isV3Root(AuthState v3Auth, Credentials credentials) {
         try {
-            v3.requireRoot(new Caller(credentials.name, v3.revision()));
-            return v3.enabled()
+            v3Auth.requireRoot(new Caller(credentials.name, v3Auth.revision()));
+            return v3Auth.enabled()
                     && (credentials.password.isEmpty()
-                            || passwordMatches(credentials, v3.passwordHash(credentials.name)));
-        } catch (EtcdException rejected) {
+                            || passwordMatches(credentials, v3Auth.passwordHash(credentials.name)));
+        } catch (EtcdException e) {
             return false;
         }
     }
 
     private boolean passwordMatches(Credentials credentials, byte[] hash) {
         return credentials.password.isEmpty()
-                || passwords.matches(credentials.password.get(), hash);
+                || credentialCache.matches(credentials.password.get(), hash);
     }
 }

@@ -26,9 +26,9 @@ public record V2Role(String name, List<String> read, List<String> write) {
      *
      * @param recursive whether the access includes all descendants of the key
      */
-    boolean allows(String key, boolean writing, boolean recursive) {
+    boolean allows(String key, boolean isWrite, boolean recursive) {
         return name.equals(ROOT_NAME)
-                || (writing ? write : read)
+                || (isWrite ? write : read)
                         .stream().anyMatch(pattern -> matches(pattern, key, recursive));
     }
 

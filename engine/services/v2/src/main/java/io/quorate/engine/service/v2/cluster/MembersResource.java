@@ -8,7 +8,7 @@ import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
 import io.quorate.engine.service.v2.protocol.LocalMember;
-import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdException;
@@ -35,13 +35,13 @@ import java.util.Optional;
 public final class MembersResource {
     private static final String JSON = "application/json";
 
-    private final LocalMember local;
+    private final LocalMember localMember;
     private final JsonResponses responses;
     private final V2Authorizer authorizer;
 
     @Inject
-    MembersResource(LocalMember local, JsonResponses responses, V2Authorizer authorizer) {
-        this.local = local;
+    MembersResource(LocalMember localMember, JsonResponses responses, V2Authorizer authorizer) {
+        this.localMember = localMember;
         this.responses = responses;
         this.authorizer = authorizer;
     }
@@ -51,7 +51,7 @@ public final class MembersResource {
     public Response list(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("members").beginArray();
-        local.node().state().members().forEach(member -> write(member, json));
+        localMember.node().state().members().forEach(member -> write(member, json));
         return responses.jsonLine(200, json.endArray().endObject());
     }
 
@@ -61,7 +61,7 @@ public final class MembersResource {
     public Response leader(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
         Member leader =
-                member(local.node().leader())
+                findMember(localMember.node().leader())
                         .orElseThrow(() -> new HttpStatusException(503, "During election"));
         JsonWriter json = JsonWriter.goCompatible();
         write(leader, json);
@@ -75,8 +75,8 @@ public final class MembersResource {
         throw new HttpStatusException(404, "Not found");
     }
 
-    private Optional<Member> member(long id) {
-        return local.node().state().members().stream()
+    private Optional<Member> findMember(long id) {
+        return localMember.node().state().members().stream()
                 .filter(member -> member.id() == id)
                 .findAny();
     }
@@ -95,69 +95,72 @@ public final class MembersResource {
     @POST
     public Response add(@Context ContainerRequestContext request) {
         authorizer.authorizeAdmin(request);
-        List<String> urls = peerUrls(request);
-        long id = MemberIds.joiningMember(urls, local.epochSeconds());
-        Member added = new Member(id, "", urls, List.of(), false);
-        reconfigure(new Command.MemberAdd(added), id);
+        List<String> urls = readPeerUrls(request);
+        long id = MemberIds.joiningMemberId(urls, localMember.epochSeconds());
+        Member newMember = new Member(id, "", urls, List.of(), false);
+        reconfigure(new Command.MemberAdd(newMember), id);
         JsonWriter json = JsonWriter.goCompatible();
-        write(added, json);
+        write(newMember, json);
         return responses.jsonLine(201, json);
     }
 
     /** Changes the peer URLs of a member. */
     @PUT
     @Path("{id}")
-    public Response update(@Context ContainerRequestContext request, @PathParam("id") String hex) {
+    public Response update(
+            @Context ContainerRequestContext request, @PathParam("id") String hexId) {
         authorizer.authorizeAdmin(request);
-        long id = id(hex);
-        reconfigure(new Command.MemberUpdate(id, peerUrls(request)), id);
+        long id = parseMemberId(hexId);
+        reconfigure(new Command.MemberUpdate(id, readPeerUrls(request)), id);
         return responses.empty(204);
     }
 
     /** Removes a member permanently. */
     @DELETE
     @Path("{id}")
-    public Response remove(@Context ContainerRequestContext request, @PathParam("id") String hex) {
+    public Response remove(
+            @Context ContainerRequestContext request, @PathParam("id") String hexId) {
         authorizer.authorizeAdmin(request);
-        long id = id(hex);
+        long id = parseMemberId(hexId);
         reconfigure(new Command.MemberRemove(id), id);
         return responses.empty(204);
     }
 
-    private static long id(String hex) {
+    private static long parseMemberId(String hexId) {
         try {
-            return Long.parseUnsignedLong(hex, 16);
+            return Long.parseUnsignedLong(hexId, 16);
         } catch (NumberFormatException e) {
-            throw new HttpStatusException(404, "No such member: " + hex);
+            throw new HttpStatusException(404, "No such member: " + hexId);
         }
     }
 
     private void reconfigure(Command change, long id) {
         try {
-            local.reconfigure(change);
-        } catch (EtcdException rejected) {
-            String hex = Long.toHexString(id);
-            throw switch (rejected.error()) {
+            localMember.reconfigure(change);
+        } catch (EtcdException rejection) {
+            String hexId = Long.toHexString(id);
+            throw switch (rejection.error()) {
                 case PEER_URL_EXISTS -> new HttpStatusException(409, "membership: peerURL exists");
                 case MEMBER_EXISTS -> new HttpStatusException(409, "membership: ID exists");
                 case MEMBER_NOT_FOUND ->
-                        local.node().state().isRemovedMember(id)
-                                ? new HttpStatusException(410, "Member permanently removed: " + hex)
-                                : new HttpStatusException(404, "No such member: " + hex);
+                        localMember.node().state().isRemovedMember(id)
+                                ? new HttpStatusException(
+                                        410, "Member permanently removed: " + hexId)
+                                : new HttpStatusException(404, "No such member: " + hexId);
                 case BAD_MEMBER_URLS, UNPAIRED_SURROGATE ->
-                        new HttpStatusException(400, rejected.error().message());
-                default -> rejected;
+                        new HttpStatusException(400, rejection.error().message());
+                default -> rejection;
             };
         }
     }
 
-    private List<String> peerUrls(ContainerRequestContext request) {
-        String contentType = V2Call.of(request).head().header("content-type");
+    private List<String> readPeerUrls(ContainerRequestContext request) {
+        String contentType = V2RequestContext.of(request).head().header("content-type");
         String type = contentType.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
         if (!type.equals(JSON)) {
             throw new HttpStatusException(415, "Bad Content-Type " + type + ", accept " + JSON);
         }
-        List<String> urls = responses.readBody(request, MembersResource::urls);
+        List<String> urls = responses.readBody(request, MembersResource::parsePeerUrls);
         try {
             return RequestValidator.peerUrls(urls);
         } catch (InvalidValueException e) {
@@ -165,12 +168,14 @@ public final class MembersResource {
         }
     }
 
-    public static List<String> urls(String text) {
+    public static List<String> parsePeerUrls(String text) {
         JsonReader json = new JsonReader(text);
         List<String> urls = new ArrayList<>();
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
             if (json.name().equals("peerURLs")) {
-                for (boolean url = json.beginArray(); url; url = json.moreElements()) {
+                for (boolean moreUrls = json.beginArray();
+                        moreUrls;
+                        moreUrls = json.moreElements()) {
                     urls.add(json.string());
                 }
             } else {

@@ -30,7 +30,7 @@ import java.util.Map;
 /** The {@code /v2/stats} endpoints. */
 @Path("/v2/stats")
 public final class StatsResource {
-    private static final Map<Operation, String> NAMES =
+    private static final Map<Operation, String> OPERATION_NAMES =
             new EnumMap<>(
                     Map.of(
                             Operation.GET, "gets",
@@ -41,15 +41,15 @@ public final class StatsResource {
                             Operation.COMPARE_AND_SWAP, "compareAndSwap",
                             Operation.COMPARE_AND_DELETE, "compareAndDelete"));
 
-    private static final Instant START =
+    private static final Instant START_TIME =
             ProcessHandle.current().info().startInstant().orElseGet(Instant::now);
 
-    private final LocalMember local;
+    private final LocalMember localMember;
     private final V2Authorizer authorizer;
 
     @Inject
-    StatsResource(LocalMember local, V2Authorizer authorizer) {
-        this.local = local;
+    StatsResource(LocalMember localMember, V2Authorizer authorizer) {
+        this.localMember = localMember;
         this.authorizer = authorizer;
     }
 
@@ -58,18 +58,18 @@ public final class StatsResource {
     @Path("self")
     public Response self(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
-        Node node = local.node();
-        Instant now = local.now();
-        Duration age = node.leaderAge().orElse(Duration.ZERO);
+        Node node = localMember.node();
+        Instant now = localMember.now();
+        Duration leaderAge = node.leaderAge().orElse(Duration.ZERO);
         JsonWriter json = JsonWriter.goCompatible().beginObject();
-        json.name("name").value(local.name());
+        json.name("name").value(localMember.name());
         json.name("id").value(Long.toHexString(node.memberId()));
         json.name("state").value(isLeader(node) ? "StateLeader" : "StateFollower");
-        json.name("startTime").value(GoTime.format(START));
+        json.name("startTime").value(GoTime.format(START_TIME));
         json.name("leaderInfo").beginObject();
         json.name("leader").value(node.leader() == 0 ? "" : Long.toHexString(node.leader()));
-        json.name("uptime").value(GoFormat.formatDuration(age));
-        json.name("startTime").value(GoTime.format(now.minus(age))).endObject();
+        json.name("uptime").value(GoFormat.formatDuration(leaderAge));
+        json.name("startTime").value(GoTime.format(now.minus(leaderAge))).endObject();
         write("recv", node.appendStatistics().received(), json);
         write("send", node.appendStatistics().sent(), json);
         return jsonResponse(json.endObject());
@@ -92,7 +92,7 @@ public final class StatsResource {
     @Path("leader")
     public Response leader(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
-        Node node = local.node();
+        Node node = localMember.node();
         if (!isLeader(node)) {
             throw new HttpStatusException(403, "not current leader");
         }
@@ -129,14 +129,15 @@ public final class StatsResource {
     @Path("store")
     public Response store(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
-        V2Statistics statistics = local.store().statistics();
+        V2Statistics statistics = localMember.store().statistics();
         JsonWriter json = JsonWriter.goCompatible().beginObject();
-        for (Operation kind : Operation.values()) {
-            json.name(NAMES.get(kind) + "Success").value(statistics.succeeded(kind));
-            json.name(NAMES.get(kind) + "Fail").value(statistics.failed(kind));
+        for (Operation operation : Operation.values()) {
+            json.name(OPERATION_NAMES.get(operation) + "Success")
+                    .value(statistics.succeeded(operation));
+            json.name(OPERATION_NAMES.get(operation) + "Fail").value(statistics.failed(operation));
         }
         json.name("expireCount").value(statistics.expired());
-        json.name("watchers").value(local.store().watcherCount());
+        json.name("watchers").value(localMember.store().watcherCount());
         return jsonResponse(json.endObject());
     }
 }

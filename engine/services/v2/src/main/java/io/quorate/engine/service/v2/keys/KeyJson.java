@@ -39,11 +39,11 @@ final class KeyJson {
      *
      * @param nowNanos the time of the request
      */
-    static String found(Found found, boolean recursive, long nowNanos) {
+    static String encodeGet(Found found, boolean recursive, long nowNanos) {
         var encoder = new KeyJson(nowNanos);
         V2Node node = found.node();
         encoder.json.beginObject().name("action").value("get").name("node");
-        encoder.node(
+        encoder.writeNode(
                 found.path(), node, node.modifiedIndex(), recursive ? Depth.ALL : Depth.CHILDREN);
         return encoder.finish();
     }
@@ -53,26 +53,26 @@ final class KeyJson {
      *
      * @param omitNodes whether to include only the action ({@code noValueOnSuccess})
      */
-    static String change(V2StoreEvent change, boolean omitNodes) {
+    static String encodeEvent(V2StoreEvent change, boolean omitNodes) {
         var encoder = new KeyJson(change.time());
         encoder.json.beginObject().name("action").value(change.action().wireName());
         if (!omitNodes) {
             encoder.json.name("node");
             if (change.node() == null) {
-                encoder.removed(change);
+                encoder.writeRemovedNode(change);
             } else {
-                encoder.node(change.path(), change.node(), change.index(), Depth.NONE);
+                encoder.writeNode(change.path(), change.node(), change.index(), Depth.NONE);
             }
             if (change.previous() != null) {
                 V2Node previous = change.previous();
                 encoder.json.name("prevNode");
-                encoder.node(change.path(), previous, previous.modifiedIndex(), Depth.NONE);
+                encoder.writeNode(change.path(), previous, previous.modifiedIndex(), Depth.NONE);
             }
         }
         return encoder.finish();
     }
 
-    static String failure(KeyException failure) {
+    static String encodeError(KeyException failure) {
         var encoder = new KeyJson(0);
         encoder.json.beginObject().name("errorCode").value(failure.code);
         encoder.json.name("message").value(failure.text);
@@ -88,24 +88,24 @@ final class KeyJson {
         return json.endObject().toString().replace("\ufffd", "\\ufffd") + "\n";
     }
 
-    private void removed(V2StoreEvent change) {
+    private void writeRemovedNode(V2StoreEvent change) {
         V2Node previous = Objects.requireNonNull(change.previous());
         json.beginObject().name("key").value(key(change.path()));
         if (previous instanceof V2Node.Directory) {
             json.name("dir").value(true);
         }
-        indexes(change.index(), previous.createdIndex());
+        writeIndexes(change.index(), previous.createdIndex());
         json.endObject();
     }
 
-    private void node(String path, V2Node node, long modified, Depth depth) {
+    private void writeNode(String path, V2Node node, long modifiedIndex, Depth depth) {
         beginNode(path, node);
         if (node instanceof V2Node.Directory directory && depth != Depth.NONE) {
-            var listing = new Listing(depth == Depth.ALL);
+            var listing = new ListingWriter(depth == Depth.ALL);
             listing.traverse(path, directory);
             listing.endChildren();
         }
-        endNode(node, modified);
+        endNode(node, modifiedIndex);
     }
 
     private void beginNode(String path, V2Node node) {
@@ -118,11 +118,11 @@ final class KeyJson {
             case V2Node.File file -> json.name("value").value(file.value());
             case V2Node.Directory directory -> json.name("dir").value(true);
         }
-        expiration(node.expires());
+        writeExpiration(node.expires());
     }
 
-    private void endNode(V2Node node, long modified) {
-        indexes(modified, node.createdIndex());
+    private void endNode(V2Node node, long modifiedIndex) {
+        writeIndexes(modifiedIndex, node.createdIndex());
         json.endObject();
     }
 
@@ -132,14 +132,14 @@ final class KeyJson {
                 : path;
     }
 
-    private void expiration(long expires) {
-        if (expires == 0) {
+    private void writeExpiration(long expiresNanos) {
+        if (expiresNanos == 0) {
             return;
         }
-        long remainingNanos = expires - nowNanos;
+        long remainingNanos = expiresNanos - nowNanos;
         long ttl =
                 remainingNanos / NANOS_PER_SECOND + (remainingNanos % NANOS_PER_SECOND > 0 ? 1 : 0);
-        Instant expiry = Instant.ofEpochSecond(0, expires);
+        Instant expiry = Instant.ofEpochSecond(0, expiresNanos);
         json.name("expiration").value(GoTime.format(expiry));
         if (ttl != 0) {
             json.name("ttl").value(ttl);
@@ -147,16 +147,16 @@ final class KeyJson {
     }
 
     /**
-     * Writes the non-hidden descendants of a directory. A node without any has no {@code nodes}
-     * array.
+     * Writes the non-hidden descendants of a directory. A node without such descendants has no
+     * {@code nodes} array.
      */
-    private final class Listing implements V2NodeVisitor {
+    private final class ListingWriter implements V2NodeVisitor {
         private final boolean recursive;
 
         /** Whether the innermost open node has a child, and therefore an open array. */
         private boolean inArray;
 
-        Listing(boolean recursive) {
+        ListingWriter(boolean recursive) {
             this.recursive = recursive;
         }
 
@@ -182,12 +182,12 @@ final class KeyJson {
         }
     }
 
-    private void indexes(long modified, long created) {
-        if (modified != 0) {
-            json.name("modifiedIndex").unsigned(modified);
+    private void writeIndexes(long modifiedIndex, long createdIndex) {
+        if (modifiedIndex != 0) {
+            json.name("modifiedIndex").unsigned(modifiedIndex);
         }
-        if (created != 0) {
-            json.name("createdIndex").unsigned(created);
+        if (createdIndex != 0) {
+            json.name("createdIndex").unsigned(createdIndex);
         }
     }
 }

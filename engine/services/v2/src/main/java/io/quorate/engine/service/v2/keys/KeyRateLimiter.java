@@ -7,7 +7,7 @@ import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
 import io.quorate.engine.service.v2.protocol.LocalMember;
 import io.quorate.engine.service.v2.protocol.RequestError;
-import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.state.model.EtcdError;
 
 import java.nio.charset.StandardCharsets;
@@ -29,22 +29,22 @@ public final class KeyRateLimiter {
      *
      * @throws KeyException if the limiter rejects it
      */
-    KeyResponse run(V2Call call, KeyRequest request, Supplier<KeyResponse> work) {
-        if (limiter.isEmpty()) return work.get();
+    KeyResponse run(V2RequestContext call, KeyRequest request, Supplier<KeyResponse> handler) {
+        if (limiter.isEmpty()) return handler.get();
         RequestInfo info = new KeyRequestInfo(member, call.user(), request);
         try (Permit permit =
                 limiter.get().acquire(info).orElseThrow(KeyRateLimiter::tooManyRequests)) {
-            KeyResponse response = work.get();
+            KeyResponse response = handler.get();
             permit.recordResponse(response.json().length());
             return response;
         }
     }
 
-    private record KeyRequestInfo(LocalMember replica, String user, KeyRequest request)
+    private record KeyRequestInfo(LocalMember member, String user, KeyRequest request)
             implements RequestInfo {
         @Override
         public boolean hasRole(String role) {
-            return replica.node().state().auth().hasRole(user, role);
+            return member.node().state().auth().hasRole(user, role);
         }
 
         @Override
@@ -60,6 +60,7 @@ public final class KeyRateLimiter {
 
     /** Returns the same error as an overloaded member. */
     private static KeyException tooManyRequests() {
-        return KeyException.request(RequestError.RAFT, EtcdError.TOO_MANY_REQUESTS.message());
+        return KeyException.ofRequestError(
+                RequestError.RAFT, EtcdError.TOO_MANY_REQUESTS.message());
     }
 }

@@ -18,11 +18,11 @@ import java.util.Arrays;
  */
 public record KeyResponse(int status, long index, String json) {
     public static KeyResponse of(KeyException failure) {
-        return new KeyResponse(failure.status(), failure.index, KeyJson.failure(failure));
+        return new KeyResponse(failure.status(), failure.index, KeyJson.encodeError(failure));
     }
 
-    void send(LocalMember member, HttpResponseWriter reply) {
-        reply.send(new ResponseHead(status, HeaderFields.of(headers(member))), body());
+    void send(LocalMember member, HttpResponseWriter writer) {
+        writer.send(new ResponseHead(status, HeaderFields.of(headers(member))), body());
     }
 
     public Response.ResponseBuilder toJaxRs(LocalMember member) {
@@ -38,7 +38,7 @@ public record KeyResponse(int status, long index, String json) {
 
     /** Returns alternating header names and values. Error responses have no Raft headers. */
     private String[] headers(LocalMember member) {
-        String[] all = {
+        String[] allHeaders = {
             "Content-Type",
             "application/json",
             LocalMember.CLUSTER_ID_HEADER,
@@ -50,6 +50,6 @@ public record KeyResponse(int status, long index, String json) {
             "X-Raft-Term",
             Long.toString(member.node().term())
         };
-        return status < 400 ? all : Arrays.copyOf(all, all.length - 4);
+        return status < 400 ? allHeaders : Arrays.copyOf(allHeaders, allHeaders.length - 4);
     }
 }

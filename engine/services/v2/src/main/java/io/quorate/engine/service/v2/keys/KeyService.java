@@ -4,7 +4,7 @@ import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
 import io.quorate.engine.service.v2.protocol.LocalMember;
-import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Result;
@@ -28,7 +28,7 @@ public final class KeyService {
         this.limiter = limiter;
     }
 
-    KeyResponse read(V2Call call, KeyRequest request) {
+    KeyResponse read(V2RequestContext call, KeyRequest request) {
         authorizer.authorizeKey(call, request, false);
         return limiter.run(call, request, () -> find(request));
     }
@@ -40,17 +40,17 @@ public final class KeyService {
                     new KeyResponse(
                             200,
                             found.index(),
-                            KeyJson.found(found, request.recursive(), request.nowNanos()));
+                            KeyJson.encodeGet(found, request.recursive(), request.nowNanos()));
             case Rejection rejection -> throw KeyException.of(rejection);
         };
     }
 
-    WatchBody watch(V2Call call, KeyRequest request) {
+    WatchBody watch(V2RequestContext call, KeyRequest request) {
         authorizer.authorizeKey(call, request, false);
         return WatchBody.start(member.store(), request, authorizer.watchPermission(call, request));
     }
 
-    KeyResponse write(V2Call call, KeyRequest request, V2Command command) {
+    KeyResponse write(V2RequestContext call, KeyRequest request, V2Command command) {
         Caller caller = authorizer.authorizeKey(call, request, true);
         return limiter.run(call, request, () -> toResponse(request, member.apply(command, caller)));
     }
@@ -58,10 +58,11 @@ public final class KeyService {
     private static KeyResponse toResponse(KeyRequest request, V2Result result) {
         return switch (result) {
             case V2StoreEvent change -> {
-                // A deletion always includes its nodes.
+                // The response to a deletion always includes the nodes, even with noValueOnSuccess.
                 boolean omitNodes = request.noValueOnSuccess() && change.node() != null;
                 int status = change.isCreation() ? 201 : 200;
-                yield new KeyResponse(status, change.index(), KeyJson.change(change, omitNodes));
+                yield new KeyResponse(
+                        status, change.index(), KeyJson.encodeEvent(change, omitNodes));
             }
             case Rejection rejection -> throw KeyException.of(rejection);
             case V2Result other -> throw new IllegalStateException("unexpected result " + other);

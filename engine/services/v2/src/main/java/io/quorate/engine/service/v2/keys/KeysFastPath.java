@@ -8,7 +8,7 @@ import io.quorate.engine.service.v2.protocol.AuditFilter;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
 import io.quorate.engine.service.v2.protocol.LocalMember;
-import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.v2store.V2Path;
 
 import java.util.Optional;
@@ -23,19 +23,20 @@ public final class KeysFastPath implements FastPath {
     private static final Set<String> METHODS = Set.of("GET", "PUT", "POST", "DELETE");
 
     private final LocalMember member;
-    private final KeyService keys;
-    private final Optional<AuditFilter> audit;
+    private final KeyService keyService;
+    private final Optional<AuditFilter> auditFilter;
 
-    public KeysFastPath(LocalMember member, KeyService keys, Optional<AuditFilter> audit) {
+    public KeysFastPath(
+            LocalMember member, KeyService keyService, Optional<AuditFilter> auditFilter) {
         this.member = member;
-        this.keys = keys;
-        this.audit = audit;
+        this.keyService = keyService;
+        this.auditFilter = auditFilter;
     }
 
     @Override
-    public boolean tryHandle(RawRequest request, HttpResponseWriter reply) {
-        if (!isPlain(request.head())) return false;
-        V2Call call = new V2Call(request);
+    public boolean tryHandle(RawRequest request, HttpResponseWriter writer) {
+        if (!isEligible(request.head())) return false;
+        V2RequestContext call = new V2RequestContext(request);
         KeyResponse response;
         try {
             KeyRequest keyRequest = KeyRequest.of(call, member.epochNanos());
@@ -44,15 +45,15 @@ public final class KeysFastPath implements FastPath {
         } catch (KeyException failure) {
             response = KeyResponse.of(failure);
         } catch (RuntimeException e) {
-            audit(call, 500, 0);
+            auditIfEnabled(call, 500, 0);
             throw e;
         }
-        audit(call, response.status(), response.index());
-        response.send(member, reply);
+        auditIfEnabled(call, response.status(), response.index());
+        response.send(member, writer);
         return true;
     }
 
-    private static boolean isPlain(HttpRequest head) {
+    private static boolean isEligible(HttpRequest head) {
         String path = head.path();
         return METHODS.contains(head.method())
                 && path.startsWith(KeyRequest.PREFIX + "/")
@@ -60,16 +61,16 @@ public final class KeysFastPath implements FastPath {
                 && V2Path.clean(path).equals(path);
     }
 
-    private KeyResponse serve(V2Call call, KeyRequest keyRequest) {
+    private KeyResponse serve(V2RequestContext call, KeyRequest keyRequest) {
         return switch (call.head().method()) {
-            case "PUT" -> keys.write(call, keyRequest, keyRequest.put());
-            case "POST" -> keys.write(call, keyRequest, keyRequest.post());
-            case "DELETE" -> keys.write(call, keyRequest, keyRequest.delete());
-            default -> keys.read(call, keyRequest);
+            case "PUT" -> keyService.write(call, keyRequest, keyRequest.toPutCommand());
+            case "POST" -> keyService.write(call, keyRequest, keyRequest.toPostCommand());
+            case "DELETE" -> keyService.write(call, keyRequest, keyRequest.toDeleteCommand());
+            default -> keyService.read(call, keyRequest);
         };
     }
 
-    private void audit(V2Call call, int status, long index) {
-        if (audit.isPresent()) audit.get().audit(call, status, index);
+    private void auditIfEnabled(V2RequestContext call, int status, long index) {
+        if (auditFilter.isPresent()) auditFilter.get().audit(call, status, index);
     }
 }

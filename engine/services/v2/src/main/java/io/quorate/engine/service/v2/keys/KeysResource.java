@@ -2,7 +2,7 @@ package io.quorate.engine.service.v2.keys;
 
 import io.quorate.engine.service.v2.protocol.KeyRequest;
 import io.quorate.engine.service.v2.protocol.LocalMember;
-import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.v2store.V2Command;
 
 import jakarta.inject.Inject;
@@ -24,44 +24,50 @@ import java.util.function.Function;
 @Path("/v2/keys{path: (/.*)?}")
 public final class KeysResource {
     private final LocalMember member;
-    private final KeyService keys;
+    private final KeyService keyService;
 
     @Inject
-    KeysResource(LocalMember member, KeyService keys) {
+    KeysResource(LocalMember member, KeyService keyService) {
         this.member = member;
-        this.keys = keys;
+        this.keyService = keyService;
     }
 
     /** Reads a key or a directory, or watches it for changes. */
     @GET
     public Response get(@Context ContainerRequestContext request) {
-        V2Call call = V2Call.of(request);
+        V2RequestContext call = V2RequestContext.of(request);
         KeyRequest keyRequest = KeyRequest.of(call, member.epochNanos());
-        if (!keyRequest.isWatch()) return keys.read(call, keyRequest).toJaxRs(member).build();
-        WatchBody events = keys.watch(call, keyRequest);
-        return new KeyResponse(200, events.startIndex(), "").toJaxRs(member).entity(events).build();
+        if (!keyRequest.isWatch()) return keyService.read(call, keyRequest).toJaxRs(member).build();
+        WatchBody watchBody = keyService.watch(call, keyRequest);
+        return new KeyResponse(200, watchBody.startIndex(), "")
+                .toJaxRs(member)
+                .entity(watchBody)
+                .build();
     }
 
     /** Sets, creates, updates or compare-and-swaps a key. */
     @PUT
     public Response put(@Context ContainerRequestContext request) {
-        return write(V2Call.of(request), KeyRequest::put);
+        return write(V2RequestContext.of(request), KeyRequest::toPutCommand);
     }
 
     /** Creates an in-order key in a directory, with a name that sorts after all earlier ones. */
     @POST
     public Response post(@Context ContainerRequestContext request) {
-        return write(V2Call.of(request), KeyRequest::post);
+        return write(V2RequestContext.of(request), KeyRequest::toPostCommand);
     }
 
     /** Deletes a key or a directory. */
     @DELETE
     public Response delete(@Context ContainerRequestContext request) {
-        return write(V2Call.of(request), KeyRequest::delete);
+        return write(V2RequestContext.of(request), KeyRequest::toDeleteCommand);
     }
 
-    private Response write(V2Call call, Function<KeyRequest, V2Command> command) {
+    private Response write(V2RequestContext call, Function<KeyRequest, V2Command> toCommand) {
         KeyRequest keyRequest = KeyRequest.of(call, member.epochNanos());
-        return keys.write(call, keyRequest, command.apply(keyRequest)).toJaxRs(member).build();
+        return keyService
+                .write(call, keyRequest, toCommand.apply(keyRequest))
+                .toJaxRs(member)
+                .build();
     }
 }

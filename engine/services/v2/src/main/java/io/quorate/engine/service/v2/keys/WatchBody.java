@@ -19,23 +19,23 @@ import java.util.function.Consumer;
  * events.
  */
 final class WatchBody implements StreamingBody {
-    private final V2Watcher watch;
+    private final V2Watcher watcher;
     private final Semaphore signals;
-    private final BooleanSupplier permission;
+    private final BooleanSupplier mayRead;
 
-    private WatchBody(V2Watcher watch, Semaphore signals, BooleanSupplier permission) {
-        this.watch = watch;
+    private WatchBody(V2Watcher watcher, Semaphore signals, BooleanSupplier mayRead) {
+        this.watcher = watcher;
         this.signals = signals;
-        this.permission = permission;
+        this.mayRead = mayRead;
     }
 
     /**
      * Starts a watch.
      *
-     * @param permission whether the client may still read the key; checked before each event
+     * @param mayRead whether the client may still read the key; checked before each event
      * @throws KeyException if the requested index is no longer in the event history
      */
-    static WatchBody start(V2Store store, KeyRequest request, BooleanSupplier permission) {
+    static WatchBody start(V2Store store, KeyRequest request, BooleanSupplier mayRead) {
         Semaphore signals = new Semaphore(0);
         var result =
                 store.watch(
@@ -45,14 +45,14 @@ final class WatchBody implements StreamingBody {
                         request.waitIndex(),
                         signals::release);
         return switch (result) {
-            case V2Watcher watch -> new WatchBody(watch, signals, permission);
+            case V2Watcher watcher -> new WatchBody(watcher, signals, mayRead);
             case Rejection rejection -> throw KeyException.of(rejection);
         };
     }
 
     /** Returns the store index at which the watch started. */
     long startIndex() {
-        return watch.startIndex();
+        return watcher.startIndex();
     }
 
     @Override
@@ -64,18 +64,20 @@ final class WatchBody implements StreamingBody {
 
     /** Sends the pending events and returns whether the response is complete. */
     private boolean sendPending(Consumer<byte[]> out) {
-        boolean finished = watch.isEnded();
-        for (Optional<V2StoreEvent> next = watch.poll(); next.isPresent(); next = watch.poll()) {
-            if (!permission.getAsBoolean()) {
+        boolean finished = watcher.isEnded();
+        for (Optional<V2StoreEvent> next = watcher.poll();
+                next.isPresent();
+                next = watcher.poll()) {
+            if (!mayRead.getAsBoolean()) {
                 return true;
             }
-            out.accept(KeyJson.change(next.get(), false).getBytes(StandardCharsets.UTF_8));
+            out.accept(KeyJson.encodeEvent(next.get(), false).getBytes(StandardCharsets.UTF_8));
         }
         return finished;
     }
 
     @Override
     public void close() {
-        watch.close();
+        watcher.close();
     }
 }

@@ -19,8 +19,8 @@ import java.util.Set;
 
 /** Writes an audit record when a response is sent. A watch is audited when it starts. */
 public final class AuditFilter implements ContainerResponseFilter {
-    private static final String KEYS = "/v2/keys";
-    private static final Set<String> READS = Set.of("GET", "HEAD", "OPTIONS");
+    private static final String KEYS_PATH = "/v2/keys";
+    private static final Set<String> READ_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
     private final AuditTrail trail;
     private final LocalMember member;
@@ -34,7 +34,7 @@ public final class AuditFilter implements ContainerResponseFilter {
     public void filter(ContainerRequestContext request, ContainerResponseContext response) {
         String index = response.getHeaderString(LocalMember.INDEX_HEADER);
         audit(
-                V2Call.of(request),
+                V2RequestContext.of(request),
                 response.getStatus(),
                 index == null ? 0 : Long.parseUnsignedLong(index));
     }
@@ -44,14 +44,14 @@ public final class AuditFilter implements ContainerResponseFilter {
      *
      * @param index the v2 store index of the response; 0 if there is none
      */
-    public void audit(V2Call call, int status, long index) {
+    public void audit(V2RequestContext call, int status, long index) {
         HttpRequest head = call.head();
         boolean denied = status == 401;
-        if (!trail.shouldAudit(!READS.contains(head.method()), denied)) return;
-        String path = PercentEncoding.pathBytes(head.path());
-        boolean isKey = path.startsWith(KEYS + "/");
+        if (!trail.shouldAudit(!READ_METHODS.contains(head.method()), denied)) return;
+        String path = PercentEncoding.decodePathToBytes(head.path());
+        boolean isKey = path.startsWith(KEYS_PATH + "/");
         AuditTargets targets = new AuditTargets();
-        if (isKey) targets.key(ByteStrings.toArray(path.substring(KEYS.length())));
+        if (isKey) targets.addKey(ByteStrings.toArray(path.substring(KEYS_PATH.length())));
         // Record the user name that failed authentication or authorization.
         if (denied) call.claimedUser().ifPresent(name -> targets.add("user", name));
         Attributes connection = head.attributes();
@@ -68,7 +68,7 @@ public final class AuditFilter implements ContainerResponseFilter {
                         head.method()
                                 + " "
                                 + (isKey
-                                        ? KEYS
+                                        ? KEYS_PATH
                                         : AuditTargets.truncate(ByteStrings.decodeUtf8(path))),
                         targets.list(),
                         targets.omitted(),

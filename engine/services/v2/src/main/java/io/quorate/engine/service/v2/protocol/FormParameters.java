@@ -14,7 +14,7 @@ import java.util.Set;
  */
 public final class FormParameters {
     public static final int MAX_FORM_BYTES = 10 << 20;
-    private static final String FORM = "application/x-www-form-urlencoded";
+    private static final String FORM_CONTENT_TYPE = "application/x-www-form-urlencoded";
     private static final Set<String> METHODS_WITH_FORM = Set.of("PUT", "POST", "PATCH");
 
     /** The boolean spellings that Go accepts. */
@@ -42,31 +42,32 @@ public final class FormParameters {
      *
      * @throws KeyException if the form or the query is malformed
      */
-    static FormParameters of(V2Call call) {
+    static FormParameters of(V2RequestContext call) {
         var parameters = new FormParameters();
         HttpRequest head = call.head();
         if (METHODS_WITH_FORM.contains(head.method()) && isForm(head.header("content-type"))) {
-            parameters.add(form(call.body()));
+            parameters.addPairs(formText(call.body()));
         }
-        if (!head.query().isEmpty()) parameters.add(head.query());
+        if (!head.query().isEmpty()) parameters.addPairs(head.query());
         return parameters;
     }
 
-    private static boolean isForm(String type) {
-        return type.equals(FORM) || type.split(";", 2)[0].strip().equalsIgnoreCase(FORM);
+    private static boolean isForm(String contentType) {
+        return contentType.equals(FORM_CONTENT_TYPE)
+                || contentType.split(";", 2)[0].strip().equalsIgnoreCase(FORM_CONTENT_TYPE);
     }
 
-    private static String form(byte[] body) {
+    private static String formText(byte[] body) {
         if (body.length > MAX_FORM_BYTES) {
-            throw KeyException.request(RequestError.INVALID_FORM, "http: POST too large");
+            throw KeyException.ofRequestError(RequestError.INVALID_FORM, "http: POST too large");
         }
         return new String(body, StandardCharsets.ISO_8859_1);
     }
 
-    private void add(String pairs) {
+    private void addPairs(String pairs) {
         for (String pair : pairs.split("&")) {
             if (pair.contains(";")) {
-                throw KeyException.request(
+                throw KeyException.ofRequestError(
                         RequestError.INVALID_FORM, "invalid semicolon separator in query");
             }
             if (!pair.isEmpty()) {
@@ -100,7 +101,7 @@ public final class FormParameters {
         }
         Boolean value = BOOLEANS.get(text(name));
         if (value == null) {
-            throw KeyException.request(RequestError.INVALID_FIELD, cause);
+            throw KeyException.ofRequestError(RequestError.INVALID_FIELD, cause);
         }
         return Optional.of(value);
     }
@@ -129,6 +130,6 @@ public final class FormParameters {
         } catch (NumberFormatException e) {
             // Reported below.
         }
-        throw KeyException.request(error, "invalid value for \"" + name + "\"");
+        throw KeyException.ofRequestError(error, "invalid value for \"" + name + "\"");
     }
 }

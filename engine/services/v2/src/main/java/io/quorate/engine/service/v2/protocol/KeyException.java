@@ -21,18 +21,18 @@ public final class KeyException extends RuntimeException {
         this.index = index;
     }
 
-    public static KeyException request(RequestError error, String reason) {
+    public static KeyException ofRequestError(RequestError error, String reason) {
         return new KeyException(error.code, error.text, reason, 0);
     }
 
     public static KeyException of(Rejection rejection) {
         V2StoreError error = rejection.error();
         String cause = rejection.cause();
-        String displayed =
+        String displayedCause =
                 cause.startsWith(V2Store.KEYS_ROOT)
                         ? cause.substring(V2Store.KEYS_ROOT.length())
                         : cause;
-        return new KeyException(error.code(), error.message(), displayed, rejection.index());
+        return new KeyException(error.code(), error.message(), displayedCause, rejection.index());
     }
 
     public int status() {

@@ -52,7 +52,7 @@ public record KeyRequest(
      * @param nowNanos the current time in nanoseconds since the epoch
      * @throws KeyException for the first invalid parameter
      */
-    public static KeyRequest of(V2Call call, long nowNanos) {
+    public static KeyRequest of(V2RequestContext call, long nowNanos) {
         FormParameters parameters = FormParameters.of(call);
         String key = key(call.head().path());
         long prevIndex = parameters.unsignedLong("prevIndex", INDEX_NOT_A_NUMBER);
@@ -64,12 +64,13 @@ public record KeyRequest(
         boolean quorum = parameters.flag("quorum");
         boolean stream = parameters.flag("stream");
         if (wait && !call.head().method().equals("GET")) {
-            throw KeyException.request(
+            throw KeyException.ofRequestError(
                     INVALID_FIELD, "\"wait\" can only be used with GET requests");
         }
         String prevValue = parameters.text("prevValue");
         if (parameters.has("prevValue") && prevValue.isEmpty()) {
-            throw KeyException.request(PREVIOUS_VALUE_EMPTY, "\"prevValue\" cannot be empty");
+            throw KeyException.ofRequestError(
+                    PREVIOUS_VALUE_EMPTY, "\"prevValue\" cannot be empty");
         }
         boolean noValueOnSuccess = parameters.flag("noValueOnSuccess");
         boolean hasTtl = !parameters.text("ttl").isEmpty();
@@ -79,10 +80,11 @@ public record KeyRequest(
         boolean refresh =
                 parameters.optionalBoolean("refresh", "invalid value for refresh").orElse(false);
         if (refresh && !parameters.text("value").isEmpty()) {
-            throw KeyException.request(VALUE_ON_REFRESH, "A value was provided on a refresh");
+            throw KeyException.ofRequestError(
+                    VALUE_ON_REFRESH, "A value was provided on a refresh");
         }
         if (refresh && !hasTtl) {
-            throw KeyException.request(NO_TTL_ON_REFRESH, "No TTL value set");
+            throw KeyException.ofRequestError(NO_TTL_ON_REFRESH, "No TTL value set");
         }
         return new KeyRequest(
                 key,
@@ -102,15 +104,15 @@ public record KeyRequest(
                 nowNanos);
     }
 
-    private static String key(String raw) {
-        String key = PercentEncoding.decodePath(raw.substring(PREFIX.length()));
+    private static String key(String rawPath) {
+        String key = PercentEncoding.decodePath(rawPath.substring(PREFIX.length()));
         // Jersey treats anything after a semicolon as a matrix parameter, so /v2/keys;a is routed
         // here.
         if (!key.isEmpty() && !key.startsWith("/")) throw new NotFoundException();
         if (key.length() <= V2Path.MAX_KEY_SEGMENTS) return key;
         long segments = key.chars().filter(c -> c == '/').count();
         if (key.length() > V2Path.MAX_KEY_CHARS || segments > V2Path.MAX_KEY_SEGMENTS) {
-            throw KeyException.request(
+            throw KeyException.ofRequestError(
                     RequestError.INVALID_FORM,
                     "key has %d characters and %d path segments; the limits are %d and %d"
                             .formatted(
@@ -127,16 +129,16 @@ public record KeyRequest(
         return isWait && !quorum;
     }
 
-    public V2Command put() {
+    public V2Command toPutCommand() {
         return V2Command.put(
                 path, value, directory, prevExist, expected, expiresNanos, refresh, nowNanos);
     }
 
-    public V2Command post() {
+    public V2Command toPostCommand() {
         return new V2Command.Create(path, value, directory, true, expiresNanos, nowNanos);
     }
 
-    public V2Command delete() {
+    public V2Command toDeleteCommand() {
         return V2Command.delete(path, directory, recursive, expected, nowNanos);
     }
 }

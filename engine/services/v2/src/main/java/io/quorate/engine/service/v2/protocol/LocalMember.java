@@ -93,7 +93,7 @@ public final class LocalMember {
         try {
             node.reconfigure(change).join();
         } catch (CompletionException e) {
-            throw e.getCause() instanceof EtcdException rejected ? rejected : e;
+            throw e.getCause() instanceof EtcdException rejection ? rejection : e;
         }
     }
 
@@ -101,13 +101,13 @@ public final class LocalMember {
         try {
             return future.join();
         } catch (CompletionException e) {
-            if (e.getCause() instanceof EtcdException rejected) {
+            if (e.getCause() instanceof EtcdException rejection) {
                 RequestError error =
-                        switch (rejected.error()) {
+                        switch (rejection.error()) {
                             case PATH_TOO_LONG, UNPAIRED_SURROGATE -> RequestError.INVALID_FORM;
                             default -> RequestError.RAFT;
                         };
-                throw KeyException.request(error, rejected.error().message());
+                throw KeyException.ofRequestError(error, rejection.error().message());
             }
             throw e;
         }

@@ -29,13 +29,15 @@ public final class PercentEncoding {
         return decode(encoded, false);
     }
 
-    private static String decode(String encoded, boolean form) {
-        return isPlain(encoded, form) ? encoded : decodeUtf8(bytes(encoded, form));
+    private static String decode(String encoded, boolean isForm) {
+        return needsNoDecoding(encoded, isForm)
+                ? encoded
+                : decodeUtf8(decodeToBytes(encoded, isForm));
     }
 
     /** Decodes a path to its bytes, represented as one character each. */
-    public static String pathBytes(String encoded) {
-        return new String(bytes(encoded, false), StandardCharsets.ISO_8859_1);
+    public static String decodePathToBytes(String encoded) {
+        return new String(decodeToBytes(encoded, false), StandardCharsets.ISO_8859_1);
     }
 
     /** Encodes the bytes of a path as Go does. */
@@ -43,12 +45,12 @@ public final class PercentEncoding {
         StringBuilder encoded = new StringBuilder(bytes.length());
         for (int i = 0; i < bytes.length(); i++) {
             char c = bytes.charAt(i);
-            boolean plain =
+            boolean unescaped =
                     c >= 'a' && c <= 'z'
                             || c >= 'A' && c <= 'Z'
                             || c >= '0' && c <= '9'
                             || UNESCAPED_IN_PATHS.indexOf(c) >= 0;
-            if (plain) {
+            if (unescaped) {
                 encoded.append(c);
             } else {
                 encoded.append('%').append(HexFormat.of().withUpperCase().toHexDigits((byte) c));
@@ -66,38 +68,44 @@ public final class PercentEncoding {
         return encoded.toString();
     }
 
-    private static byte[] bytes(String encoded, boolean form) {
+    private static byte[] decodeToBytes(String encoded, boolean isForm) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(encoded.length());
         for (int i = 0; i < encoded.length(); i++) {
             char c = encoded.charAt(i);
             if (c == '%') {
-                bytes.write(hex(encoded, i));
+                bytes.write(parseEscape(encoded, i));
                 i += 2;
             } else {
-                bytes.write(form && c == '+' ? ' ' : c);
+                bytes.write(isForm && c == '+' ? ' ' : c);
             }
         }
         return bytes.toByteArray();
     }
 
-    private static boolean isPlain(String encoded, boolean form) {
+    private static boolean needsNoDecoding(String encoded, boolean isForm) {
         for (int i = 0; i < encoded.length(); i++) {
             char c = encoded.charAt(i);
-            if (c == '%' || form && c == '+' || c > '~') {
+            if (c == '%' || isForm && c == '+' || c > '~') {
                 return false;
             }
         }
         return true;
     }
 
-    private static int hex(String encoded, int percent) {
-        int end = Math.min(percent + 3, encoded.length());
-        int high = end == percent + 3 ? Character.digit(encoded.charAt(percent + 1), 16) : -1;
-        int low = end == percent + 3 ? Character.digit(encoded.charAt(percent + 2), 16) : -1;
+    private static int parseEscape(String encoded, int percentIndex) {
+        int end = Math.min(percentIndex + 3, encoded.length());
+        int high =
+                end == percentIndex + 3
+                        ? Character.digit(encoded.charAt(percentIndex + 1), 16)
+                        : -1;
+        int low =
+                end == percentIndex + 3
+                        ? Character.digit(encoded.charAt(percentIndex + 2), 16)
+                        : -1;
         if (high < 0 || low < 0) {
-            throw KeyException.request(
+            throw KeyException.ofRequestError(
                     RequestError.INVALID_FORM,
-                    "invalid URL escape \"" + encoded.substring(percent, end) + "\"");
+                    "invalid URL escape \"" + encoded.substring(percentIndex, end) + "\"");
         }
         return high << 4 | low;
     }

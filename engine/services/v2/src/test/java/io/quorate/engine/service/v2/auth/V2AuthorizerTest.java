@@ -40,7 +40,7 @@ class V2AuthorizerTest {
     }
 
     @Test
-    void onlyV3RootIsAdmittedWithoutV2Auth() {
+    void onlyV3RootIsAuthorizedWithoutV2Auth() {
         enableV3Auth();
         for (String request :
                 List.of(
@@ -64,7 +64,7 @@ class V2AuthorizerTest {
     }
 
     @Test
-    void v2UsersButNotGuestsAreAdmittedOnceV2AuthIsEnabled() {
+    void v2UsersButNotGuestsAreAuthorizedOnceV2AuthIsEnabled() {
         enableV3Auth();
         member.send("PUT@root:r /v2/auth/users/root {\"user\":\"root\",\"password\":\"2\"}");
         member.send("PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"password\":\"2\"}");
@@ -77,7 +77,7 @@ class V2AuthorizerTest {
     }
 
     /** Creates the v2 users "root" and "x", the latter with the role "all", and enables v2 auth. */
-    private void createV2Accounts(String admin) {
+    private void createV2Accounts(String adminCredentials) {
         for (String request :
                 List.of(
                         "PUT%s /v2/auth/users/root {\"user\":\"root\",\"password\":\"2\"}",
@@ -86,13 +86,13 @@ class V2AuthorizerTest {
                         "PUT%s /v2/auth/users/x"
                                 + " {\"user\":\"x\",\"password\":\"2\",\"roles\":[\"all\"]}",
                         "PUT%s /v2/auth/enable")) {
-            assertEquals(2, status(request.formatted(admin)) / 100, request);
+            assertEquals(2, status(request.formatted(adminCredentials)) / 100, request);
         }
         assertEquals(200, status("GET@x:2 /v2/keys/"));
     }
 
     private void assertV2AccountsGrantNothing() {
-        for (String login : List.of("", "@root:2", "@x:2")) {
+        for (String credentials : List.of("", "@root:2", "@x:2")) {
             for (String request :
                     List.of(
                             "GET%s /v2/keys/",
@@ -107,7 +107,10 @@ class V2AuthorizerTest {
                             "GET%s /v2/auth/users",
                             "PUT%s /v2/auth/users/y {\"user\":\"y\",\"password\":\"y\"}",
                             "DELETE%s /v2/auth/enable")) {
-                assertEquals(401, status(request.formatted(login)), request.formatted(login));
+                assertEquals(
+                        401,
+                        status(request.formatted(credentials)),
+                        request.formatted(credentials));
             }
         }
     }
@@ -188,9 +191,9 @@ class V2AuthorizerTest {
 
     @Test
     void watchEndsWhenReadPermissionIsLost() throws Exception {
-        TestMember.Reply watch = member.send("GET /v2/keys/a?wait=true");
+        TestMember.RecordedResponse watch = member.send("GET /v2/keys/a?wait=true");
         enableV3Auth();
         member.send("PUT@root:r /v2/keys/a value=secret");
-        assertEquals("END", watch.next());
+        assertEquals("END", watch.nextChunk());
     }
 }

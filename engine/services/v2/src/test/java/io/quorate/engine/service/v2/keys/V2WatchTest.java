@@ -24,7 +24,7 @@ class V2WatchTest {
     @Tag("V2-41")
     void watchReturnsNextChange() throws Exception {
         member.send("PUT /v2/keys/a value=1");
-        TestMember.Reply watch = member.send("GET /v2/keys/a?wait=true");
+        TestMember.RecordedResponse watch = member.send("GET /v2/keys/a?wait=true");
         assertEquals(200, watch.head.status());
         assertEquals("4", watch.header("X-Etcd-Index"));
         assertTrue(watch.chunks.isEmpty());
@@ -33,22 +33,22 @@ class V2WatchTest {
                 "{\"action\":\"set\",\"node\":{\"key\":\"/a\",\"value\":\"2\",\"modifiedIndex\":5,"
                         + "\"createdIndex\":5},\"prevNode\":{\"key\":\"/a\",\"value\":\"1\","
                         + "\"modifiedIndex\":4,\"createdIndex\":4}}\n",
-                watch.next());
-        assertEquals("END", watch.next());
+                watch.nextChunk());
+        assertEquals("END", watch.nextChunk());
         assertEquals(0, member.node.state().v2Store().watcherCount());
     }
 
     @Test
     @Tag("V2-35")
     void streamContinuesUntilClientDisconnects() throws Exception {
-        TestMember.Reply stream =
+        TestMember.RecordedResponse stream =
                 member.send("GET /v2/keys/d?wait=true&stream=true&recursive=true");
         for (String value : new String[] {"1", "2", "3"}) {
             member.send("PUT /v2/keys/d/a value=" + value);
-            assertTrue(stream.next().contains("\"value\":\"" + value + "\""));
+            assertTrue(stream.nextChunk().contains("\"value\":\"" + value + "\""));
         }
         assertEquals(1, member.node.state().v2Store().watcherCount());
-        stream.call.onCancel();
+        stream.requestListener.onCancel();
         while (member.node.state().v2Store().watcherCount() > 0) {
             Thread.onSpinWait();
         }
@@ -61,7 +61,7 @@ class V2WatchTest {
         for (int i = 0; i < 1000; i++) {
             member.send("PUT /v2/keys/a value=" + i);
         }
-        TestMember.Reply reply = member.send("GET /v2/keys/a?wait=true&waitIndex=3");
+        TestMember.RecordedResponse reply = member.send("GET /v2/keys/a?wait=true&waitIndex=3");
         assertEquals(
                 "{\"errorCode\":401,\"message\":\"The event in requested index is outdated and"
                         + " cleared\",\"cause\":\"the requested history has been cleared [4/3]\","
@@ -74,10 +74,10 @@ class V2WatchTest {
     @Tag("V2-19")
     @Tag("V2-21")
     void keyExpiresAfterTtl() throws Exception {
-        TestMember.Reply watch = member.send("GET /v2/keys/a?wait=true&stream=true");
+        TestMember.RecordedResponse watch = member.send("GET /v2/keys/a?wait=true&stream=true");
         member.send("PUT /v2/keys/a value=1&ttl=0");
-        assertTrue(watch.next().startsWith("{\"action\":\"set\""));
-        assertTrue(watch.next().startsWith("{\"action\":\"expire\""));
+        assertTrue(watch.nextChunk().startsWith("{\"action\":\"set\""));
+        assertTrue(watch.nextChunk().startsWith("{\"action\":\"expire\""));
         assertEquals(404, member.send("GET /v2/keys/a").head.status());
     }
 }

@@ -24,7 +24,7 @@ class RequestFuzzTest {
     /** Treats each input line as a PUT: the request target, a space and the form. */
     @FuzzTarget(rejects = KeyException.class)
     void keys(byte[] input) {
-        var tree = new V2Store();
+        var store = new V2Store();
         for (String line : new String(input, ISO_8859_1).split("\n")) {
             String[] parts = line.split(" ", 2);
             var head =
@@ -33,12 +33,14 @@ class RequestFuzzTest {
                             KeyRequest.PREFIX + "/" + parts[0],
                             List.of("content-type", "application/x-www-form-urlencoded"),
                             Attributes.EMPTY);
-            String path = PercentEncoding.pathBytes(head.path());
-            assertEquals(path, PercentEncoding.pathBytes(PercentEncoding.encodePath(path)));
+            String path = PercentEncoding.decodePathToBytes(head.path());
+            assertEquals(path, PercentEncoding.decodePathToBytes(PercentEncoding.encodePath(path)));
             byte[] form = parts.length == 2 ? parts[1].getBytes(ISO_8859_1) : new byte[0];
-            KeyRequest request = KeyRequest.of(new V2Call(new RawRequest(head, form)), 1L << 60);
-            tree.apply(
-                    request.recursive() ? request.delete() : request.put(), V2RecordSink.DISCARD);
+            KeyRequest request =
+                    KeyRequest.of(new V2RequestContext(new RawRequest(head, form)), 1L << 60);
+            store.apply(
+                    request.recursive() ? request.toDeleteCommand() : request.toPutCommand(),
+                    V2RecordSink.DISCARD);
         }
     }
 
@@ -50,7 +52,7 @@ class RequestFuzzTest {
 
     @FuzzTarget(rejects = IllegalArgumentException.class, maxLength = 256, saveGenerated = false)
     void member(byte[] input) {
-        MembersResource.urls(new String(input, UTF_8));
+        MembersResource.parsePeerUrls(new String(input, UTF_8));
     }
 
     static List<String> memberSeeds() {

@@ -6,9 +6,9 @@ import io.grpc.Status;
 import java.util.concurrent.Semaphore;
 
 /**
- * Lets a call wait for a signal from other threads, and wakes it if the call is cancelled. Must be
- * created in the call's context. Only one thread may call {@link #await}; {@link #signals} is
- * thread-safe.
+ * Lets a gRPC call wait for a signal from other threads, and wakes it if the call is cancelled.
+ * Must be created in the call's context. Only one thread may call {@link #await}; {@link #signal}
+ * is thread-safe.
  */
 final class CancellableWait implements AutoCloseable {
     private final Semaphore signals = new Semaphore(0);

@@ -60,7 +60,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                         updateCandidateValue(entry, value);
                     }
                     if (!entry.isFirst()) {
-                        await(entry);
+                        awaitElected(entry);
                     }
                     return CampaignResponse.newBuilder()
                             .setHeader(responses.header(entry.revision()))
@@ -68,7 +68,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                                     LeaderKey.newBuilder()
                                             .setName(request.getName())
                                             .setKey(ZeroCopyBytes.of(entry.key()))
-                                            .setRev(entry.createRevisionEquals())
+                                            .setRev(entry.createRevision())
                                             .setLease(entry.lease()))
                             .build();
                 });
@@ -77,7 +77,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     /** Updates the value of an entry that the lease created in an earlier campaign. */
     private void updateCandidateValue(LockQueue.Entry entry, byte[] value) {
         try {
-            proclaim(entry.key(), entry.createRevisionEquals(), entry.lease(), value);
+            proclaim(entry.key(), entry.createRevision(), entry.lease(), value);
         } catch (RuntimeException failure) {
             queue.leave(entry, failure);
             throw failure;
@@ -89,10 +89,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
      * never elected. etcd reports success in that case, and the candidate's first proclaim then
      * fails.
      */
-    private void await(LockQueue.Entry entry) {
+    private void awaitElected(LockQueue.Entry entry) {
         try (CancellableWait wakeup = new CancellableWait()) {
-            queue.await(entry, wakeup);
-        } catch (LockQueue.EntryLostException lost) {
+            queue.awaitHead(entry, wakeup);
+        } catch (LockQueue.EntryLostException e) {
             throw LockQueue.unknownError(NOT_LEADER);
         } catch (RuntimeException failure) {
             queue.leave(entry, failure);
@@ -120,11 +120,11 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     private long proclaim(byte[] key, long createRevision, long lease, byte[] value) {
-        Result.Txn replaced = queue.replace(key, createRevision, lease, value);
-        if (!replaced.succeeded()) {
+        Result.Txn txnResult = queue.updateValue(key, createRevision, lease, value);
+        if (!txnResult.succeeded()) {
             throw LockQueue.unknownError(NOT_LEADER);
         }
-        return replaced.revision();
+        return txnResult.revision();
     }
 
     /** Gives up the leadership. */
@@ -184,9 +184,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     /**
-     * Streams the leaders of one election and their proclaimed values. No value of an observed
-     * leader is skipped, but a leader that is replaced before the observer reads the queue again
-     * may be.
+     * Streams the leaders of one election and their proclaimed values. Every value of an observed
+     * leader is sent. A leader may be skipped entirely if it is replaced before the observer reads
+     * the queue again.
      */
     private final class LeaderObserver implements Runnable {
         private final byte[] prefix;
@@ -207,7 +207,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                     observeNextLeader();
                 }
             } catch (RuntimeException failure) {
-                Status status = LockQueue.status(failure);
+                Status status = LockQueue.toStatus(failure);
                 if (status.getCode() != Status.Code.CANCELLED) {
                     observer.onError(status.asRuntimeException());
                 }
@@ -219,12 +219,12 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             if (!result.kvs().isEmpty()) {
                 KeyValue leader = result.kvs().getFirst();
                 send(result.revision(), leader);
-                follow(leader.key(), result.revision() + 1);
+                streamProclaimedValues(leader.key(), result.revision() + 1);
                 return;
             }
             byte[] end = LockQueue.prefixEnd(prefix);
             WatchMessage.Events events =
-                    firstEvents(
+                    awaitFirstEvents(
                             new WatchQuery(
                                     prefix,
                                     end,
@@ -235,44 +235,44 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                                     false,
                                     false));
             if (events != null) {
-                KeyValue leader = events.events().getFirst().decoded();
+                KeyValue leader = events.events().getFirst().decodedKeyValue();
                 send(leader.modRevision(), leader);
-                follow(leader.key(), leader.modRevision() + 1);
+                streamProclaimedValues(leader.key(), leader.modRevision() + 1);
             }
         }
 
         /**
          * Waits for the first events of a watch. Returns null if its start revision is compacted.
          */
-        private WatchMessage.@Nullable Events firstEvents(WatchQuery query) {
+        private WatchMessage.@Nullable Events awaitFirstEvents(WatchQuery query) {
             try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
                 stream.create(0, query);
-                WatchMessage message = next(stream);
+                WatchMessage message = awaitNextMessage(stream);
                 return message instanceof WatchMessage.Events events ? events : null;
             }
         }
 
         /** Streams a leader's proclaimed values until its key is deleted. */
-        private void follow(byte[] key, long from) {
+        private void streamProclaimedValues(byte[] key, long startRevision) {
             try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
-                stream.create(0, WatchQuery.key(key, from));
-                while (next(stream) instanceof WatchMessage.Events events) {
+                stream.create(0, WatchQuery.key(key, startRevision));
+                while (awaitNextMessage(stream) instanceof WatchMessage.Events events) {
                     for (WatchEvent event : events.events()) {
                         if (event.isDelete()) {
                             return;
                         }
-                        send(events.revision(), event.decoded());
+                        send(events.revision(), event.decodedKeyValue());
                     }
                 }
             }
         }
 
-        private WatchMessage next(WatchStream stream) {
+        private WatchMessage awaitNextMessage(WatchStream stream) {
             while (true) {
                 WatchMessage message = stream.next();
                 if (message == null) {
                     wakeup.await();
-                } else if (LockQueue.mayHaveChanged(message)) {
+                } else if (LockQueue.queueMayHaveChanged(message)) {
                     return message;
                 }
             }

@@ -29,11 +29,11 @@ import java.util.function.Supplier;
  * libraries use the same key layout and can share a queue with these services.
  *
  * <p>A waiter watches only its predecessor, which avoids a thundering herd, and its own key, so
- * that it fails immediately if that is deleted. It reaches the head only if, at a single revision,
- * it has no predecessor and its key still has the original create revision.
+ * that it fails immediately if that key is deleted. A waiter reaches the head only if, at a single
+ * revision, it has no predecessor and its key still has the original create revision.
  */
 public final class LockQueue {
-    private static final byte[] NONE = {};
+    private static final byte[] EMPTY = {};
     private static final long DEFAULT_LEASE_TTL_SECONDS = 60;
 
     private final Node node;
@@ -60,7 +60,7 @@ public final class LockQueue {
             byte[] prefix,
             byte[] key,
             long lease,
-            long createRevisionEquals,
+            long createRevision,
             long revision,
             boolean isFirst,
             byte[] value) {}
@@ -80,36 +80,36 @@ public final class LockQueue {
      * @param lease 0 to grant a new 60-second lease
      */
     Entry join(byte[] name, long lease, byte[] value) {
-        long session = lease == 0 ? newSession() : lease;
+        long leaseId = lease == 0 ? grantSessionLease() : lease;
         byte[] prefix = prefix(name);
-        byte[] key = key(prefix, session);
-        var put = new Command.Put(key, value, session, false, false, false);
-        Command.Op first = new Command.RangeOp(first(prefix));
+        byte[] key = key(prefix, leaseId);
+        var put = new Command.Put(key, value, leaseId, false, false, false);
+        Command.Op headQuery = new Command.RangeOp(headQuery(prefix));
         Result.Txn result =
                 txn(
                         new Command.Txn(
                                 List.of(createRevisionEquals(key, 0)),
-                                List.of(new Command.PutOp(put), first),
-                                List.of(new Command.RangeOp(RangeQuery.single(key)), first)));
-        KeyValue own =
+                                List.of(new Command.PutOp(put), headQuery),
+                                List.of(new Command.RangeOp(RangeQuery.single(key)), headQuery)));
+        KeyValue ownKey =
                 result.succeeded()
-                        ? new KeyValue(key, result.revision(), 0, 1, value, session)
-                        : range(result, 0).kvs().getFirst();
+                        ? new KeyValue(key, result.revision(), 0, 1, value, leaseId)
+                        : rangeResult(result, 0).kvs().getFirst();
         boolean isFirst =
-                range(result, 1).kvs().getFirst().createRevision() == own.createRevision();
+                rangeResult(result, 1).kvs().getFirst().createRevision() == ownKey.createRevision();
         return new Entry(
                 prefix,
                 key,
-                session,
-                own.createRevision(),
+                leaseId,
+                ownKey.createRevision(),
                 result.revision(),
                 isFirst,
-                own.value());
+                ownKey.value());
     }
 
-    private long newSession() {
-        Caller caller = authenticator.linearizable();
-        authenticator.auth().requireUser(caller);
+    private long grantSessionLease() {
+        Caller caller = authenticator.linearizableCaller();
+        authenticator.authState().requireUser(caller);
         return ((Result.LeaseGrant) node.grantLease(0, DEFAULT_LEASE_TTL_SECONDS, caller).join())
                 .id();
     }
@@ -121,19 +121,19 @@ public final class LockQueue {
      * @throws EntryLostException if the entry no longer exists
      * @throws io.grpc.StatusRuntimeException {@code CANCELLED} if the call is cancelled
      */
-    long await(Entry entry, CancellableWait wakeup) {
+    long awaitHead(Entry entry, CancellableWait wakeup) {
         while (true) {
             node.readBarrier().join();
             Command.Txn query = positionQuery(entry);
-            Caller caller = authenticator.current();
+            Caller caller = authenticator.currentCaller();
             node.state().requirePermission(caller, query);
             Result.Txn result = node.state().txn(query);
-            authenticator.auth().requireCurrentRevision(caller);
-            List<KeyValue> own = range(result, 0).kvs();
-            if (own.isEmpty() || own.getFirst().createRevision() != entry.createRevisionEquals) {
+            authenticator.authState().requireCurrentRevision(caller);
+            List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
+            if (ownKeys.isEmpty() || ownKeys.getFirst().createRevision() != entry.createRevision) {
                 throw new EntryLostException();
             }
-            List<KeyValue> predecessors = range(result, 1).kvs();
+            List<KeyValue> predecessors = rangeResult(result, 1).kvs();
             if (predecessors.isEmpty()) {
                 return result.revision();
             }
@@ -153,20 +153,23 @@ public final class LockQueue {
                                 byCreateRevision(
                                         entry.prefix,
                                         RangeQuery.Order.DESCEND,
-                                        entry.createRevisionEquals - 1))),
+                                        entry.createRevision - 1))),
                 List.of());
     }
 
-    private void awaitDelete(List<byte[]> keys, long from, CancellableWait wakeup) {
+    private void awaitDelete(List<byte[]> keys, long startRevision, CancellableWait wakeup) {
         try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
             for (byte[] key : keys) {
-                stream.create(0, new WatchQuery(key, NONE, from, true, false, false, false, false));
+                stream.create(
+                        0,
+                        new WatchQuery(
+                                key, EMPTY, startRevision, true, false, false, false, false));
             }
             while (true) {
                 for (WatchMessage message = stream.next();
                         message != null;
                         message = stream.next()) {
-                    if (mayHaveChanged(message)) {
+                    if (queueMayHaveChanged(message)) {
                         return;
                     }
                 }
@@ -176,7 +179,7 @@ public final class LockQueue {
     }
 
     /** Returns whether a watch message means that the queue must be read again. */
-    static boolean mayHaveChanged(WatchMessage message) {
+    static boolean queueMayHaveChanged(WatchMessage message) {
         return switch (message) {
             case WatchMessage.Events events -> true;
             // The events are lost, but the keys can be read again.
@@ -184,7 +187,7 @@ public final class LockQueue {
             case WatchMessage.Closed closed -> throw EtcdError.STOPPED.exception();
             case WatchMessage.Rejected rejected ->
                     throw new IllegalStateException("watch was rejected: " + rejected.reason());
-            case WatchMessage.Created createRevision -> false;
+            case WatchMessage.Created created -> false;
             case WatchMessage.Canceled canceled -> false;
             case WatchMessage.Progress progress -> false;
         };
@@ -192,7 +195,7 @@ public final class LockQueue {
 
     /** Removes an entry if it still exists, and returns the resulting revision. */
     long leave(byte[] key, long createRevision) {
-        var delete = new Command.DeleteRangeOp(new Command.DeleteRange(key, NONE, false));
+        var delete = new Command.DeleteRangeOp(new Command.DeleteRange(key, EMPTY, false));
         return txn(new Command.Txn(
                         List.of(createRevisionEquals(key, createRevision)),
                         List.of(delete),
@@ -205,7 +208,7 @@ public final class LockQueue {
      */
     void leave(Entry entry, RuntimeException cause) {
         try {
-            leave(entry.key, entry.createRevisionEquals);
+            leave(entry.key, entry.createRevision);
         } catch (RuntimeException e) {
             // The key is deleted anyway when its lease expires.
             cause.addSuppressed(e);
@@ -216,7 +219,7 @@ public final class LockQueue {
      * Updates the value of an entry. The transaction does not succeed if the entry no longer
      * exists.
      */
-    Result.Txn replace(byte[] key, long createRevision, long lease, byte[] value) {
+    Result.Txn updateValue(byte[] key, long createRevision, long lease, byte[] value) {
         var put = new Command.PutOp(new Command.Put(key, value, lease, false, false, false));
         return txn(
                 new Command.Txn(
@@ -227,37 +230,37 @@ public final class LockQueue {
 
     /** Deletes a key, even if it belongs to another client. */
     Result.DeleteRange delete(byte[] key) {
-        var delete = new Command.DeleteRange(key, NONE, false);
+        var delete = new Command.DeleteRange(key, EMPTY, false);
         RequestValidator.check(delete);
-        return (Result.DeleteRange) node.propose(delete, authenticator.current()).join();
+        return (Result.DeleteRange) node.propose(delete, authenticator.currentCaller()).join();
     }
 
     /** Returns the key at the head of the queue, if any, with a linearizable read. */
     RangeResult head(byte[] prefix) {
         node.readBarrier().join();
-        RangeQuery first = first(prefix);
-        Caller caller = authenticator.current();
-        authenticator.auth().requireRead(caller, first);
-        RangeResult leader = node.state().range(first);
-        authenticator.auth().requireCurrentRevision(caller);
+        RangeQuery headQuery = headQuery(prefix);
+        Caller caller = authenticator.currentCaller();
+        authenticator.authState().requireRead(caller, headQuery);
+        RangeResult leader = node.state().range(headQuery);
+        authenticator.authState().requireCurrentRevision(caller);
         return leader;
     }
 
     private Result.Txn txn(Command.Txn txn) {
         RequestValidator.check(txn, maxTxnOps);
-        return (Result.Txn) node.propose(txn, authenticator.current()).join();
+        return (Result.Txn) node.propose(txn, authenticator.currentCaller()).join();
     }
 
-    private static RangeResult range(Result.Txn result, int op) {
-        return ((Result.RangeOpResult) result.results().get(op)).range();
+    private static RangeResult rangeResult(Result.Txn result, int opIndex) {
+        return ((Result.RangeOpResult) result.results().get(opIndex)).range();
     }
 
     private static Command.Compare createRevisionEquals(byte[] key, long revision) {
         return new Command.Compare(
-                key, NONE, Command.Target.CREATE, Command.Relation.EQUAL, revision, NONE);
+                key, EMPTY, Command.Target.CREATE, Command.Relation.EQUAL, revision, EMPTY);
     }
 
-    private static RangeQuery first(byte[] prefix) {
+    private static RangeQuery headQuery(byte[] prefix) {
         return byCreateRevision(prefix, RangeQuery.Order.ASCEND, 0);
     }
 
@@ -306,23 +309,23 @@ public final class LockQueue {
     }
 
     /**
-     * Responds to a call, reporting errors with code {@code UNKNOWN} and their original message. In
-     * etcd, these services are clients of the KV and Lease services, and the status code is lost on
-     * the way.
+     * Responds to a call, reporting errors with code {@code UNKNOWN} and their original message.
+     * This matches etcd, where the Lock and Election services are clients of the KV and Lease
+     * services and do not preserve the status code.
      */
-    static <A> void respond(StreamObserver<A> observer, Supplier<A> work) {
+    static <RespT> void respond(StreamObserver<RespT> observer, Supplier<RespT> handler) {
         UnaryCalls.respond(
                 observer,
                 () -> {
                     try {
-                        return work.get();
+                        return handler.get();
                     } catch (RuntimeException failure) {
-                        throw status(failure).asRuntimeException();
+                        throw toStatus(failure).asRuntimeException();
                     }
                 });
     }
 
-    static Status status(RuntimeException failure) {
+    static Status toStatus(RuntimeException failure) {
         Status status = GrpcStatuses.status(failure);
         return switch (status.getCode()) {
             case INTERNAL, CANCELLED -> status;

@@ -34,7 +34,7 @@ public final class LockService extends LockGrpc.LockImplBase {
                                     ZeroCopyBytes.of(request.getName()),
                                     request.getLease(),
                                     NO_VALUE);
-                    long revision = entry.isFirst() ? entry.revision() : await(entry);
+                    long revision = entry.isFirst() ? entry.revision() : awaitLock(entry);
                     return LockResponse.newBuilder()
                             .setHeader(responses.header(revision))
                             .setKey(ZeroCopyBytes.of(entry.key()))
@@ -43,10 +43,10 @@ public final class LockService extends LockGrpc.LockImplBase {
     }
 
     /** Waits until all earlier keys are deleted, or until this key's lease ends. */
-    private long await(LockQueue.Entry entry) {
+    private long awaitLock(LockQueue.Entry entry) {
         try (CancellableWait wakeup = new CancellableWait()) {
-            return queue.await(entry, wakeup);
-        } catch (LockQueue.EntryLostException lost) {
+            return queue.awaitHead(entry, wakeup);
+        } catch (LockQueue.EntryLostException e) {
             throw LockQueue.unknownError("mutex: session is expired");
         } catch (RuntimeException failure) {
             queue.leave(entry, failure);

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionException;
 /** Maps failures to gRPC statuses with the exact codes and messages that etcd clients match on. */
 public final class GrpcStatuses {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
-    private static final Map<EtcdError, Status> STATUSES = statuses();
+    private static final Map<EtcdError, Status> STATUSES = buildStatuses();
 
     private GrpcStatuses() {}
 
@@ -44,7 +44,7 @@ public final class GrpcStatuses {
         };
     }
 
-    private static Map<EtcdError, Status> statuses() {
+    private static Map<EtcdError, Status> buildStatuses() {
         Map<EtcdError, Status> statuses = new EnumMap<>(EtcdError.class);
         for (EtcdError error : EtcdError.values()) {
             statuses.put(

@@ -21,7 +21,7 @@ import java.util.List;
  * other validation.
  */
 public final class Requests {
-    private static final Command.Op EMPTY = new Command.EmptyOp();
+    private static final Command.Op EMPTY_OP = new Command.EmptyOp();
 
     private Requests() {}
 
@@ -85,12 +85,12 @@ public final class Requests {
      * Returns whether every operation is a serializable range, so that the transaction can use
      * local state.
      */
-    public static boolean serializable(TxnRequest request) {
-        return request.getSuccessList().stream().allMatch(Requests::serializable)
-                && request.getFailureList().stream().allMatch(Requests::serializable);
+    public static boolean isSerializable(TxnRequest request) {
+        return request.getSuccessList().stream().allMatch(Requests::isSerializable)
+                && request.getFailureList().stream().allMatch(Requests::isSerializable);
     }
 
-    private static boolean serializable(RequestOp op) {
+    private static boolean isSerializable(RequestOp op) {
         return op.getRequestRange().getSerializable();
     }
 
@@ -109,7 +109,7 @@ public final class Requests {
             case REQUEST_DELETE_RANGE ->
                     new Command.DeleteRangeOp(deleteRange(request.getRequestDeleteRange()));
             case REQUEST_TXN -> new Command.TxnOp(txn(request.getRequestTxn()));
-            case REQUEST_NOT_SET -> EMPTY;
+            case REQUEST_NOT_SET -> EMPTY_OP;
         };
     }
 
@@ -119,12 +119,12 @@ public final class Requests {
                 ZeroCopyBytes.of(compare.getRangeEnd()),
                 target(compare),
                 relation(compare),
-                number(compare),
+                numericOperand(compare),
                 ZeroCopyBytes.of(compare.getValue()));
     }
 
     /** Returns the numeric operand. An unset {@code oneof} field reads as 0, which matches etcd. */
-    private static long number(io.quorate.api.proto.Compare compare) {
+    private static long numericOperand(io.quorate.api.proto.Compare compare) {
         return switch (compare.getTarget()) {
             case VERSION -> compare.getVersion();
             case CREATE -> compare.getCreateRevision();
@@ -141,7 +141,8 @@ public final class Requests {
             case MOD -> Command.Target.MOD;
             case VALUE -> Command.Target.VALUE;
             case LEASE -> Command.Target.LEASE;
-            case UNRECOGNIZED -> throw unknown("target", compare.getTargetValue(), compare);
+            case UNRECOGNIZED ->
+                    throw unknownEnumValue("target", compare.getTargetValue(), compare);
         };
     }
 
@@ -151,7 +152,8 @@ public final class Requests {
             case GREATER -> Command.Relation.GREATER;
             case LESS -> Command.Relation.LESS;
             case NOT_EQUAL -> Command.Relation.NOT_EQUAL;
-            case UNRECOGNIZED -> throw unknown("result", compare.getResultValue(), compare);
+            case UNRECOGNIZED ->
+                    throw unknownEnumValue("result", compare.getResultValue(), compare);
         };
     }
 
@@ -159,7 +161,7 @@ public final class Requests {
      * Returns the error for an unknown enum value in a compare. etcd treats such a compare as true,
      * which turns a newer client's conditional write into an unconditional one; we reject it.
      */
-    private static RuntimeException unknown(String field, int number, Message message) {
+    private static RuntimeException unknownEnumValue(String field, int number, Message message) {
         return Status.INVALID_ARGUMENT
                 .withDescription(
                         message.getDescriptorForType().getFullName()
@@ -167,7 +169,7 @@ public final class Requests {
                                 + field
                                 + " "
                                 + number
-                                + " is not known to this server; use one of those in its API")
+                                + " is not known to this server; use a value that its API defines")
                 .asRuntimeException();
     }
 }

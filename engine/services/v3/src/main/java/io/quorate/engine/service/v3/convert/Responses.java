@@ -53,7 +53,7 @@ public final class Responses {
     }
 
     /** Returns a range response with only the key-value pairs set. */
-    public static RangeResponse.Builder keys(RangeResult result) {
+    public static RangeResponse.Builder rangeBuilder(RangeResult result) {
         RangeResponse.Builder response = RangeResponse.newBuilder();
         for (io.quorate.engine.state.model.KeyValue kv : result.kvs()) {
             response.addKvs(keyValue(kv));
@@ -62,7 +62,7 @@ public final class Responses {
     }
 
     private static RangeResponse range(RangeResult result, ResponseHeader header) {
-        return keys(result)
+        return rangeBuilder(result)
                 .setHeader(header)
                 .setMore(result.more())
                 .setCount(result.count())

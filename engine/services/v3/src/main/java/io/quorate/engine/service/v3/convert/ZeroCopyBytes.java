@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
  * safe because neither protobuf nor the state machine modifies an array once it is shared.
  */
 public final class ZeroCopyBytes {
-    private static final byte[] NONE = {};
+    private static final byte[] EMPTY = {};
 
     private ZeroCopyBytes() {}
 
@@ -24,7 +24,7 @@ public final class ZeroCopyBytes {
      */
     public static byte[] of(ByteString field) {
         if (field.isEmpty()) {
-            return NONE;
+            return EMPTY;
         }
         ArrayCapture capture = new ArrayCapture(field.size());
         try {

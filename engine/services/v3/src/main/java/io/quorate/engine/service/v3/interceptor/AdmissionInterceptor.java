@@ -36,7 +36,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     /** Bounds the metric's cardinality, because clients choose the version string. */
     private static final int MAX_VERSION_LABELS = 100;
 
-    private final BooleanSupplier capable;
+    private final BooleanSupplier clusterVersionKnown;
     private final BooleanSupplier hasLeader;
     private final MetricRegistry metrics;
     private final Map<String, Counter> unaryCounters = new ConcurrentHashMap<>();
@@ -45,19 +45,21 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     /**
      * Creates the interceptor.
      *
-     * @param capable whether the cluster version is known
+     * @param clusterVersionKnown whether the cluster version is known
      * @param hasLeader whether this member knows a leader
      */
     public AdmissionInterceptor(
-            BooleanSupplier capable, BooleanSupplier hasLeader, MetricRegistry metrics) {
-        this.capable = capable;
+            BooleanSupplier clusterVersionKnown,
+            BooleanSupplier hasLeader,
+            MetricRegistry metrics) {
+        this.clusterVersionKnown = clusterVersionKnown;
         this.hasLeader = hasLeader;
         this.metrics = metrics;
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         EtcdError rejection = check(call.getMethodDescriptor(), headers);
         if (rejection == null) {
             return next.startCall(call, headers);
@@ -67,15 +69,15 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     }
 
     private @Nullable EtcdError check(MethodDescriptor<?, ?> method, Metadata headers) {
-        if (!capable.getAsBoolean()) {
+        if (!clusterVersionKnown.getAsBoolean()) {
             return EtcdError.NOT_CAPABLE;
         }
-        byte[] raw = headers.get(CLIENT_VERSION);
-        String version = raw == null ? UNKNOWN : decodeUtf8(raw);
+        byte[] versionBytes = headers.get(CLIENT_VERSION);
+        String version = versionBytes == null ? UNKNOWN : decodeUtf8(versionBytes);
         if (version == null) {
             return EtcdError.INVALID_CLIENT_API_VERSION;
         }
-        count(method.getType() == MethodDescriptor.MethodType.UNARY, version);
+        countRequest(method.getType() == MethodDescriptor.MethodType.UNARY, version);
         return requiresLeader(headers) && !hasLeader.getAsBoolean() ? EtcdError.NO_LEADER : null;
     }
 
@@ -84,15 +86,18 @@ public final class AdmissionInterceptor implements ServerInterceptor {
         return "true".equals(headers.get(HAS_LEADER));
     }
 
-    private static @Nullable String decodeUtf8(byte[] raw) {
+    private static @Nullable String decodeUtf8(byte[] versionBytes) {
         try {
-            return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(raw)).toString();
+            return StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(versionBytes))
+                    .toString();
         } catch (CharacterCodingException e) {
             return null; // the caller rejects the request
         }
     }
 
-    private void count(boolean isUnary, String version) {
+    private void countRequest(boolean isUnary, String version) {
         Map<String, Counter> counters = isUnary ? unaryCounters : streamCounters;
         Counter counter = counters.get(version);
         if (counter == null) {

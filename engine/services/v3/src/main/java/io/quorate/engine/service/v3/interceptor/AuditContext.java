@@ -32,7 +32,10 @@ public final class AuditContext {
         if (context != null) context.user = name;
     }
 
-    /** Audits a request within a stream that was accepted or rejected. */
+    /**
+     * Audits a single request within a stream, with the status that it was accepted or rejected
+     * with.
+     */
     public static void recordStreamRequest(Object request, Status status) {
         AuditContext context = KEY.get();
         if (context != null) context.streamAuditor.accept(request, status);

@@ -43,21 +43,21 @@ public final class AuditInterceptor implements ServerInterceptor {
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        AuditedCall<Q, A> audited = new AuditedCall<>(call, Context.current());
-        Context context = Context.current().withValue(AuditContext.KEY, audited.auditContext);
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+        AuditedCall<ReqT, RespT> auditedCall = new AuditedCall<>(call, Context.current());
+        Context context = Context.current().withValue(AuditContext.KEY, auditedCall.auditContext);
         return new SimpleForwardingServerCallListener<>(
-                Contexts.interceptCall(context, audited, headers, next)) {
+                Contexts.interceptCall(context, auditedCall, headers, next)) {
             @Override
-            public void onMessage(Q message) {
-                if (audited.request == null) audited.request = message;
+            public void onMessage(ReqT message) {
+                if (auditedCall.request == null) auditedCall.request = message;
                 super.onMessage(message);
             }
 
             @Override
             public void onCancel() {
-                audited.complete(Status.CANCELLED);
+                auditedCall.complete(Status.CANCELLED);
                 super.onCancel();
             }
         };
@@ -72,20 +72,20 @@ public final class AuditInterceptor implements ServerInterceptor {
     }
 
     /** A call that is audited once, with its first request message. */
-    private final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final class AuditedCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT> {
         final AuditContext auditContext = new AuditContext(this::audit);
         private final Context context;
         private final AtomicBoolean completed = new AtomicBoolean();
-        volatile @Nullable Q request;
-        private volatile @Nullable A response;
+        volatile @Nullable ReqT request;
+        private volatile @Nullable RespT response;
 
-        AuditedCall(ServerCall<Q, A> call, Context context) {
+        AuditedCall(ServerCall<ReqT, RespT> call, Context context) {
             super(call);
             this.context = context;
         }
 
         @Override
-        public void sendMessage(A message) {
+        public void sendMessage(RespT message) {
             if (getMethodDescriptor().getType().serverSendsOneMessage()) response = message;
             super.sendMessage(message);
         }
@@ -141,11 +141,11 @@ public final class AuditInterceptor implements ServerInterceptor {
          * so.
          */
         private String user() {
-            String known = auditContext.user();
-            if (known != null) return known;
+            String recordedUser = auditContext.user();
+            if (recordedUser != null) return recordedUser;
             try {
-                return context.call(() -> authenticator.current().user());
-            } catch (Exception unknown) {
+                return context.call(() -> authenticator.currentCaller().user());
+            } catch (Exception e) {
                 return "";
             }
         }

@@ -29,7 +29,7 @@ import java.util.function.Function;
  */
 public final class AuthInterceptor implements ServerInterceptor {
     private static final Context.Key<String> TOKEN = Context.key("token");
-    private static final String BEARER = "Bearer ";
+    private static final String BEARER_PREFIX = "Bearer ";
 
     private static final Metadata.Key<String> TOKEN_HEADER =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
@@ -59,8 +59,8 @@ public final class AuthInterceptor implements ServerInterceptor {
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         String token = token(headers);
         if (token != null) {
             Context context = Context.current().withValue(TOKEN, token);
@@ -77,14 +77,16 @@ public final class AuthInterceptor implements ServerInterceptor {
     }
 
     private static @Nullable String token(Metadata headers) {
-        String token = first(headers, TOKEN_HEADER);
+        String token = firstValue(headers, TOKEN_HEADER);
         if (token == null) {
-            token = first(headers, AUTHORIZATION_HEADER);
+            token = firstValue(headers, AUTHORIZATION_HEADER);
         }
-        return token != null && token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
+        return token != null && token.startsWith(BEARER_PREFIX)
+                ? token.substring(BEARER_PREFIX.length())
+                : token;
     }
 
-    private static @Nullable String first(Metadata headers, Metadata.Key<String> key) {
+    private static @Nullable String firstValue(Metadata headers, Metadata.Key<String> key) {
         Iterable<String> values = headers.getAll(key);
         if (values == null) {
             return null;
@@ -99,31 +101,31 @@ public final class AuthInterceptor implements ServerInterceptor {
      *
      * @throws java.util.concurrent.CompletionException with cause {@code INVALID_AUTH_TOKEN}
      */
-    public Caller current() {
+    public Caller currentCaller() {
         Caller caller = resolveCaller();
         AuditContext.recordUser(caller.user());
         return caller;
     }
 
     /**
-     * Like {@link #current}, but first waits until this member has applied every acknowledged
+     * Like {@link #currentCaller}, but first waits until this member has applied every acknowledged
      * change to users and roles. Use this for proposals whose auth revision is not checked at apply
      * time (etcd does not check it either), so that the check precedes the proposal. Requires a
      * quorum while auth is enabled.
      */
-    public Caller linearizable() {
-        if (auth().enabled()) node.readBarrier().join();
-        return current();
+    public Caller linearizableCaller() {
+        if (authState().enabled()) node.readBarrier().join();
+        return currentCaller();
     }
 
-    /** Like {@link #requireRoot}, but resolves the caller with {@link #linearizable}. */
+    /** Like {@link #requireRoot}, but resolves the caller with {@link #linearizableCaller}. */
     public void requireRootToPropose() {
-        Caller caller = linearizable();
-        auth().requireRoot(caller);
+        Caller caller = linearizableCaller();
+        authState().requireRoot(caller);
     }
 
     private Caller resolveCaller() {
-        AuthState auth = auth();
+        AuthState auth = authState();
         if (!auth.enabled()) {
             return Caller.ANONYMOUS;
         }
@@ -134,7 +136,7 @@ public final class AuthInterceptor implements ServerInterceptor {
                     .map(user -> new Caller(user, auth.revision()))
                     .orElse(Caller.ANONYMOUS);
         }
-        return node.authentication().caller(token).join();
+        return node.authentication().resolveCaller(token).join();
     }
 
     /** Returns the caller's token, for forwarding to another member; empty if there is none. */
@@ -144,21 +146,21 @@ public final class AuthInterceptor implements ServerInterceptor {
     }
 
     /** Returns the current users and roles. */
-    public AuthState auth() {
+    public AuthState authState() {
         return node.state().auth();
     }
 
     /** Requires an authenticated user while auth is enabled, regardless of permissions. */
     public void requireUser() {
-        if (auth().enabled()) {
-            auth().requireUser(current());
+        if (authState().enabled()) {
+            authState().requireUser(currentCaller());
         }
     }
 
     /** Requires the root role and returns the caller. */
     public Caller requireRoot() {
-        Caller caller = current();
-        auth().requireRoot(caller);
+        Caller caller = currentCaller();
+        authState().requireRoot(caller);
         return caller;
     }
 }

@@ -38,12 +38,12 @@ public final class LearnerInterceptor implements ServerInterceptor {
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         if (!isLearner.getAsBoolean()) {
             return next.startCall(call, headers);
         }
-        MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+        MethodDescriptor<ReqT, RespT> method = call.getMethodDescriptor();
         if (!ALLOWED_METHODS.contains(method.getFullMethodName())) {
             reject(call);
             return new ServerCall.Listener<>() {};
@@ -56,18 +56,18 @@ public final class LearnerInterceptor implements ServerInterceptor {
     }
 
     /** Rejects linearizable range requests, which need the leader. */
-    private static final class SerializableOnlyListener<Q>
-            extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q> {
-        private final ServerCall<Q, ?> call;
+    private static final class SerializableOnlyListener<ReqT>
+            extends ForwardingServerCallListener.SimpleForwardingServerCallListener<ReqT> {
+        private final ServerCall<ReqT, ?> call;
         private boolean rejected;
 
-        SerializableOnlyListener(ServerCall<Q, ?> call, ServerCall.Listener<Q> next) {
+        SerializableOnlyListener(ServerCall<ReqT, ?> call, ServerCall.Listener<ReqT> next) {
             super(next);
             this.call = call;
         }
 
         @Override
-        public void onMessage(Q request) {
+        public void onMessage(ReqT request) {
             if (request instanceof RangeRequest range && !range.getSerializable()) {
                 rejected = true;
                 reject(call);

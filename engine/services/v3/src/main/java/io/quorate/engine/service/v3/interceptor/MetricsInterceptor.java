@@ -61,16 +61,17 @@ public final class MetricsInterceptor implements ServerInterceptor {
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         MethodMetrics methodMetrics =
                 Objects.requireNonNull(
                         byMethod.get(call.getMethodDescriptor().getFullMethodName()));
         methodMetrics.started.increment();
-        MeteredCall<Q, A> metered = new MeteredCall<>(call, methodMetrics, nanoClock.getAsLong());
-        return new SimpleForwardingServerCallListener<>(next.startCall(metered, headers)) {
+        MeteredCall<ReqT, RespT> meteredCall =
+                new MeteredCall<>(call, methodMetrics, nanoClock.getAsLong());
+        return new SimpleForwardingServerCallListener<>(next.startCall(meteredCall, headers)) {
             @Override
-            public void onMessage(Q message) {
+            public void onMessage(ReqT message) {
                 methodMetrics.received.increment();
                 super.onMessage(message);
             }
@@ -81,7 +82,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
                 if (status.getCode() != Status.Code.CANCELLED) {
                     methodMetrics.countFailure("receive");
                 }
-                metered.handled(status);
+                meteredCall.recordCompletion(status);
                 super.onCancel();
             }
 
@@ -89,7 +90,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
             public void onComplete() {
                 // If the service did not close the call, the transport did, because a request was
                 // unreadable.
-                if (metered.handled(Status.INTERNAL)) {
+                if (meteredCall.recordCompletion(Status.INTERNAL)) {
                     methodMetrics.countFailure("receive");
                 }
                 super.onComplete();
@@ -107,20 +108,20 @@ public final class MetricsInterceptor implements ServerInterceptor {
                 : Status.CANCELLED;
     }
 
-    /** A call that counts its sent messages and, once, its completion. */
-    private final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    /** A call that counts each sent message and records its completion exactly once. */
+    private final class MeteredCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT> {
         private final MethodMetrics methodMetrics;
         private final long startNanos;
-        private final AtomicBoolean ended = new AtomicBoolean();
+        private final AtomicBoolean completed = new AtomicBoolean();
 
-        MeteredCall(ServerCall<Q, A> call, MethodMetrics methodMetrics, long startNanos) {
+        MeteredCall(ServerCall<ReqT, RespT> call, MethodMetrics methodMetrics, long startNanos) {
             super(call);
             this.methodMetrics = methodMetrics;
             this.startNanos = startNanos;
         }
 
         @Override
-        public void sendMessage(A message) {
+        public void sendMessage(RespT message) {
             try {
                 super.sendMessage(message);
             } catch (RuntimeException e) {
@@ -132,18 +133,18 @@ public final class MetricsInterceptor implements ServerInterceptor {
 
         @Override
         public void close(Status status, Metadata trailers) {
-            handled(status);
+            recordCompletion(status);
             super.close(status, trailers);
         }
 
         /** Counts the completion of the call. Returns false if it was already counted. */
-        boolean handled(Status status) {
-            if (!ended.compareAndSet(false, true)) {
+        boolean recordCompletion(Status status) {
+            if (!completed.compareAndSet(false, true)) {
                 return false;
             }
-            methodMetrics.handled[status.getCode().value()].increment();
-            if (methodMetrics.seconds != null) {
-                methodMetrics.seconds.observeNanos(nanoClock.getAsLong() - startNanos);
+            methodMetrics.handledByCode[status.getCode().value()].increment();
+            if (methodMetrics.latencyHistogram != null) {
+                methodMetrics.latencyHistogram.observeNanos(nanoClock.getAsLong() - startNanos);
             }
             return true;
         }
@@ -167,10 +168,10 @@ public final class MetricsInterceptor implements ServerInterceptor {
         final Counter started;
         final Counter received;
         final Counter sent;
-        final Counter[] handled = new Counter[Status.Code.values().length];
+        final Counter[] handledByCode = new Counter[Status.Code.values().length];
 
         /** Null unless latency is recorded. */
-        final @Nullable Histogram seconds;
+        final @Nullable Histogram latencyHistogram;
 
         MethodMetrics(
                 MethodDescriptor<?, ?> method, boolean recordLatency, MetricRegistry metrics) {
@@ -179,7 +180,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
             String[] labels = {
                 "grpc_method", method.getBareMethodName(),
                 "grpc_service", method.getServiceName(),
-                "grpc_type", type(method.getType())
+                "grpc_type", typeLabel(method.getType())
             };
             started =
                     metrics.counter(
@@ -197,14 +198,14 @@ public final class MetricsInterceptor implements ServerInterceptor {
                             "Total number of gRPC stream messages sent by the server.",
                             labels);
             for (Status.Code code : Status.Code.values()) {
-                handled[code.value()] =
+                handledByCode[code.value()] =
                         metrics.counter(
                                 "grpc_server_handled_total",
                                 "Total number of RPCs completed on the server, regardless of"
                                         + " success or failure.",
                                 withCode(code, labels));
             }
-            seconds =
+            latencyHistogram =
                     recordLatency
                             ? metrics.histogram(
                                     "grpc_server_handling_seconds",
@@ -240,7 +241,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
             return all;
         }
 
-        private static String type(MethodDescriptor.MethodType type) {
+        private static String typeLabel(MethodDescriptor.MethodType type) {
             return switch (type) {
                 case UNARY -> "unary";
                 case CLIENT_STREAMING -> "client_stream";

@@ -52,17 +52,17 @@ public final class RateLimitInterceptor implements ServerInterceptor {
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         if (!LIMITED_METHODS.contains(call.getMethodDescriptor().getFullMethodName())) {
             return next.startCall(call, headers);
         }
-        LimitedCall<Q, A> limited = new LimitedCall<>(call);
-        return new SimpleForwardingServerCallListener<>(next.startCall(limited, headers)) {
-            private @Nullable Q request;
+        LimitedCall<ReqT, RespT> limitedCall = new LimitedCall<>(call);
+        return new SimpleForwardingServerCallListener<>(next.startCall(limitedCall, headers)) {
+            private @Nullable ReqT request;
 
             @Override
-            public void onMessage(Q message) {
+            public void onMessage(ReqT message) {
                 request = message;
                 super.onMessage(message);
             }
@@ -75,8 +75,8 @@ public final class RateLimitInterceptor implements ServerInterceptor {
             public void onHalfClose() {
                 // The service itself rejects a call with no request or more than one.
                 if (request == null
-                        || limited.ended
-                        || limited.admit(limiter.acquire(new GrpcRequestInfo(request)))) {
+                        || limitedCall.ended
+                        || limitedCall.admit(limiter.acquire(new GrpcRequestInfo(request)))) {
                     super.onHalfClose();
                 } else {
                     call.close(TOO_MANY_REQUESTS, new Metadata());
@@ -85,13 +85,13 @@ public final class RateLimitInterceptor implements ServerInterceptor {
 
             @Override
             public void onCancel() {
-                limited.end();
+                limitedCall.end();
                 super.onCancel();
             }
 
             @Override
             public void onComplete() {
-                limited.end();
+                limitedCall.end();
                 super.onComplete();
             }
         };
@@ -107,14 +107,15 @@ public final class RateLimitInterceptor implements ServerInterceptor {
         }
 
         /**
-         * Also returns an empty string for invalid credentials, which the service rejects later.
+         * Returns the user name, or an empty string if the client is anonymous or its credentials
+         * are invalid. The service rejects invalid credentials later.
          */
         @Override
         public String user() {
             if (user == null) {
                 try {
-                    user = authenticator.current().user();
-                } catch (RuntimeException unknown) {
+                    user = authenticator.currentCaller().user();
+                } catch (RuntimeException e) {
                     user = "";
                 }
             }
@@ -123,13 +124,14 @@ public final class RateLimitInterceptor implements ServerInterceptor {
 
         @Override
         public boolean hasRole(String role) {
-            return authenticator.auth().hasRole(user(), role);
+            return authenticator.authState().hasRole(user(), role);
         }
 
         @Override
         public boolean touchesPrefix(byte[] prefix) {
             ByteString prefixBytes = ByteString.copyFrom(prefix);
-            return RequestInspector.anyKey(request, (key, end) -> key.startsWith(prefixBytes));
+            return RequestInspector.anyKeyMatches(
+                    request, (key, end) -> key.startsWith(prefixBytes));
         }
 
         @Override
@@ -145,16 +147,17 @@ public final class RateLimitInterceptor implements ServerInterceptor {
     }
 
     /** A call that charges its responses to the limiter and releases its permit on completion. */
-    private static final class LimitedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private static final class LimitedCall<ReqT, RespT>
+            extends SimpleForwardingServerCall<ReqT, RespT> {
         private volatile Optional<Permit> permit = Optional.empty();
         private volatile boolean ended;
 
-        LimitedCall(ServerCall<Q, A> call) {
+        LimitedCall(ServerCall<ReqT, RespT> call) {
             super(call);
         }
 
         @Override
-        public void sendMessage(A response) {
+        public void sendMessage(RespT response) {
             permit.ifPresent(acquired ->
                     acquired.recordResponse(((MessageLite) response).getSerializedSize()));
             super.sendMessage(response);
@@ -167,10 +170,10 @@ public final class RateLimitInterceptor implements ServerInterceptor {
         }
 
         /** Stores the permit and returns whether the request was admitted. */
-        boolean admit(Optional<Permit> granted) {
-            permit = granted;
+        boolean admit(Optional<Permit> acquiredPermit) {
+            permit = acquiredPermit;
             if (ended) end();
-            return granted.isPresent();
+            return acquiredPermit.isPresent();
         }
 
         void end() {

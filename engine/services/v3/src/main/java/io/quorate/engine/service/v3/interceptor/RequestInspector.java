@@ -94,17 +94,17 @@ final class RequestInspector {
      */
     static boolean isWrite(String method, @Nullable Object request) {
         return switch (request) {
-            case TxnRequest txn -> ops(txn).anyMatch(op -> !op.hasRequestRange());
+            case TxnRequest txn -> flattenOps(txn).anyMatch(op -> !op.hasRequestRange());
             case AlarmRequest alarm -> alarm.getAction() != AlarmRequest.AlarmAction.GET;
             case null, default -> !READ_ONLY_METHODS.contains(method);
         };
     }
 
     /** Returns the operations of both branches, including those of nested transactions. */
-    private static Stream<RequestOp> ops(TxnRequest txn) {
+    private static Stream<RequestOp> flattenOps(TxnRequest txn) {
         return Stream.of(txn.getSuccessList(), txn.getFailureList())
                 .flatMap(List::stream)
-                .flatMap(op -> op.hasRequestTxn() ? ops(op.getRequestTxn()) : Stream.of(op));
+                .flatMap(op -> op.hasRequestTxn() ? flattenOps(op.getRequestTxn()) : Stream.of(op));
     }
 
     /**
@@ -112,17 +112,18 @@ final class RequestInspector {
      *
      * @param predicate receives the key and the range end, which is empty for a single key
      */
-    static boolean anyKey(Object request, BiPredicate<ByteString, ByteString> predicate) {
+    static boolean anyKeyMatches(Object request, BiPredicate<ByteString, ByteString> predicate) {
         return switch (request) {
             case RangeRequest range -> predicate.test(range.getKey(), range.getRangeEnd());
             case PutRequest put -> predicate.test(put.getKey(), ByteString.EMPTY);
             case DeleteRangeRequest delete -> predicate.test(delete.getKey(), delete.getRangeEnd());
-            case TxnRequest txn -> ops(txn).anyMatch(op -> anyKey(operation(op), predicate));
+            case TxnRequest txn ->
+                    flattenOps(txn).anyMatch(op -> anyKeyMatches(unwrapRequest(op), predicate));
             default -> false;
         };
     }
 
-    private static Object operation(RequestOp op) {
+    private static Object unwrapRequest(RequestOp op) {
         return switch (op.getRequestCase()) {
             case REQUEST_RANGE -> op.getRequestRange();
             case REQUEST_PUT -> op.getRequestPut();
@@ -143,37 +144,40 @@ final class RequestInspector {
 
     private static AuditTargets targets(@Nullable Object request, AuditTargets targets) {
         return switch (request) {
-            case RangeRequest range -> keys(targets, range.getKey(), range.getRangeEnd());
-            case PutRequest put -> key(targets, put.getKey());
-            case DeleteRangeRequest delete -> keys(targets, delete.getKey(), delete.getRangeEnd());
+            case RangeRequest range -> addKeyRange(targets, range.getKey(), range.getRangeEnd());
+            case PutRequest put -> addKey(targets, put.getKey());
+            case DeleteRangeRequest delete ->
+                    addKeyRange(targets, delete.getKey(), delete.getRangeEnd());
             case TxnRequest txn -> {
                 // Writes come first, because the number of targets is limited.
-                ops(txn).sorted(Comparator.comparing(RequestOp::hasRequestRange))
-                        .forEach(op -> targets(operation(op), targets));
+                flattenOps(txn)
+                        .sorted(Comparator.comparing(RequestOp::hasRequestRange))
+                        .forEach(op -> targets(unwrapRequest(op), targets));
                 yield targets;
             }
 
-            case WatchCreateRequest create -> keys(targets, create.getKey(), create.getRangeEnd());
-            case LockRequest lock -> key(targets, lock.getName());
-            case UnlockRequest unlock -> key(targets, unlock.getKey());
-            case CampaignRequest campaign -> key(targets, campaign.getName());
-            case ProclaimRequest proclaim -> key(targets, proclaim.getLeader().getKey());
-            case ResignRequest resign -> key(targets, resign.getLeader().getKey());
-            case LeaderRequest leader -> key(targets, leader.getName());
-            case LeaseGrantRequest grant -> lease(targets, grant.getID());
-            case LeaseRevokeRequest revoke -> lease(targets, revoke.getID());
-            case LeaseKeepAliveRequest keepAlive -> lease(targets, keepAlive.getID());
-            case LeaseTimeToLiveRequest ttl -> lease(targets, ttl.getID());
-            case MemberRemoveRequest remove -> member(targets, remove.getID());
-            case MemberUpdateRequest update -> member(targets, update.getID());
-            case MemberPromoteRequest promote -> member(targets, promote.getID());
-            case MoveLeaderRequest move -> member(targets, move.getTargetID());
+            case WatchCreateRequest create ->
+                    addKeyRange(targets, create.getKey(), create.getRangeEnd());
+            case LockRequest lock -> addKey(targets, lock.getName());
+            case UnlockRequest unlock -> addKey(targets, unlock.getKey());
+            case CampaignRequest campaign -> addKey(targets, campaign.getName());
+            case ProclaimRequest proclaim -> addKey(targets, proclaim.getLeader().getKey());
+            case ResignRequest resign -> addKey(targets, resign.getLeader().getKey());
+            case LeaderRequest leader -> addKey(targets, leader.getName());
+            case LeaseGrantRequest grant -> addLease(targets, grant.getID());
+            case LeaseRevokeRequest revoke -> addLease(targets, revoke.getID());
+            case LeaseKeepAliveRequest keepAlive -> addLease(targets, keepAlive.getID());
+            case LeaseTimeToLiveRequest ttl -> addLease(targets, ttl.getID());
+            case MemberRemoveRequest remove -> addMember(targets, remove.getID());
+            case MemberUpdateRequest update -> addMember(targets, update.getID());
+            case MemberPromoteRequest promote -> addMember(targets, promote.getID());
+            case MoveLeaderRequest move -> addMember(targets, move.getTargetID());
             case AlarmRequest alarm -> targets.add("alarm", alarm.getAlarm().name());
-            case null, default -> authTargets(request, targets);
+            case null, default -> addAuthTargets(request, targets);
         };
     }
 
-    private static AuditTargets authTargets(@Nullable Object request, AuditTargets targets) {
+    private static AuditTargets addAuthTargets(@Nullable Object request, AuditTargets targets) {
         return switch (request) {
             case AuthenticateRequest login -> targets.add("user", login.getName());
             case AuthUserAddRequest add -> targets.add("user", add.getName());
@@ -188,12 +192,12 @@ final class RequestInspector {
             case AuthRoleGetRequest get -> targets.add("role", get.getRole());
             case AuthRoleDeleteRequest delete -> targets.add("role", delete.getRole());
             case AuthRoleGrantPermissionRequest grant ->
-                    keys(
+                    addKeyRange(
                             targets.add("role", grant.getName()),
                             grant.getPerm().getKey(),
                             grant.getPerm().getRangeEnd());
             case AuthRoleRevokePermissionRequest revoke ->
-                    keys(
+                    addKeyRange(
                             targets.add("role", revoke.getRole()),
                             revoke.getKey(),
                             revoke.getRangeEnd());
@@ -201,19 +205,19 @@ final class RequestInspector {
         };
     }
 
-    private static AuditTargets key(AuditTargets targets, ByteString key) {
-        return targets.key(ZeroCopyBytes.of(key));
+    private static AuditTargets addKey(AuditTargets targets, ByteString key) {
+        return targets.addKey(ZeroCopyBytes.of(key));
     }
 
-    private static AuditTargets keys(AuditTargets targets, ByteString key, ByteString end) {
-        return targets.keys(ZeroCopyBytes.of(key), ZeroCopyBytes.of(end));
+    private static AuditTargets addKeyRange(AuditTargets targets, ByteString key, ByteString end) {
+        return targets.addKeyRange(ZeroCopyBytes.of(key), ZeroCopyBytes.of(end));
     }
 
-    private static AuditTargets lease(AuditTargets targets, long id) {
+    private static AuditTargets addLease(AuditTargets targets, long id) {
         return targets.add("lease", Long.toHexString(id));
     }
 
-    private static AuditTargets member(AuditTargets targets, long id) {
+    private static AuditTargets addMember(AuditTargets targets, long id) {
         return targets.add("member", Long.toHexString(id));
     }
 }

@@ -24,19 +24,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Closes the streams of clients that require a leader once there has been none for three election
- * timeouts, so that they can reconnect to a member that is not partitioned. Polls for the leader
- * only while such streams are open.
+ * Closes the streams of clients that require a leader once this member has had no leader for three
+ * election timeouts, so that the clients can reconnect to a member that is not partitioned. Polls
+ * for the leader only while such streams are open.
  */
 public final class RequireLeaderInterceptor implements ServerInterceptor {
     private static final int MAX_LEADERLESS_TIMEOUTS = 3;
 
     private final BooleanSupplier hasLeader;
-    private final long timeoutNanos;
+    private final long electionTimeoutNanos;
     private final ScheduledExecutorService timer;
 
     /** Guarded by this, as are the following fields. */
-    private final Set<GuardedCall<?, ?>> calls = new HashSet<>();
+    private final Set<CloseableCall<?, ?>> calls = new HashSet<>();
 
     private @Nullable ScheduledFuture<?> periodicCheck;
     private int leaderlessChecks;
@@ -44,50 +44,53 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
     /**
      * Creates the interceptor.
      *
-     * @param timeoutNanos the election timeout
+     * @param electionTimeoutNanos the election timeout
      */
     public RequireLeaderInterceptor(
-            BooleanSupplier hasLeader, long timeoutNanos, ScheduledExecutorService timer) {
+            BooleanSupplier hasLeader, long electionTimeoutNanos, ScheduledExecutorService timer) {
         this.hasLeader = hasLeader;
-        this.timeoutNanos = timeoutNanos;
+        this.electionTimeoutNanos = electionTimeoutNanos;
         this.timer = timer;
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        boolean stream = call.getMethodDescriptor().getType() != MethodType.UNARY;
-        if (!stream || !AdmissionInterceptor.requiresLeader(headers)) {
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+        boolean isStream = call.getMethodDescriptor().getType() != MethodType.UNARY;
+        if (!isStream || !AdmissionInterceptor.requiresLeader(headers)) {
             return next.startCall(call, headers);
         }
-        GuardedCall<Q, A> guarded = new GuardedCall<>(call);
-        add(guarded);
-        return new SimpleForwardingServerCallListener<>(next.startCall(guarded, headers)) {
+        CloseableCall<ReqT, RespT> closeableCall = new CloseableCall<>(call);
+        add(closeableCall);
+        return new SimpleForwardingServerCallListener<>(next.startCall(closeableCall, headers)) {
             @Override
             public void onCancel() {
-                remove(guarded);
+                remove(closeableCall);
                 super.onCancel();
             }
 
             @Override
             public void onComplete() {
-                remove(guarded);
+                remove(closeableCall);
                 super.onComplete();
             }
         };
     }
 
-    private synchronized void add(GuardedCall<?, ?> call) {
+    private synchronized void add(CloseableCall<?, ?> call) {
         calls.add(call);
         if (periodicCheck == null) {
             leaderlessChecks = 0;
             periodicCheck =
                     timer.scheduleAtFixedRate(
-                            this::checkLeader, timeoutNanos, timeoutNanos, TimeUnit.NANOSECONDS);
+                            this::checkLeader,
+                            electionTimeoutNanos,
+                            electionTimeoutNanos,
+                            TimeUnit.NANOSECONDS);
         }
     }
 
-    private synchronized void remove(GuardedCall<?, ?> call) {
+    private synchronized void remove(CloseableCall<?, ?> call) {
         if (calls.remove(call) && calls.isEmpty()) {
             Objects.requireNonNull(periodicCheck).cancel(false);
             periodicCheck = null;
@@ -96,7 +99,7 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
 
     /** Runs once per election timeout. */
     void checkLeader() {
-        List<GuardedCall<?, ?>> toClose = List.of();
+        List<CloseableCall<?, ?>> toClose = List.of();
         synchronized (this) {
             leaderlessChecks = hasLeader.getAsBoolean() ? 0 : leaderlessChecks + 1;
             if (leaderlessChecks >= MAX_LEADERLESS_TIMEOUTS) {
@@ -109,10 +112,11 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
     }
 
     /** A call that another thread may close. After that, the handler's messages are discarded. */
-    private static final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private static final class CloseableCall<ReqT, RespT>
+            extends SimpleForwardingServerCall<ReqT, RespT> {
         private boolean closed;
 
-        GuardedCall(ServerCall<Q, A> call) {
+        CloseableCall(ServerCall<ReqT, RespT> call) {
             super(call);
         }
 
@@ -129,7 +133,7 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
         }
 
         @Override
-        public synchronized void sendMessage(A message) {
+        public synchronized void sendMessage(RespT message) {
             if (!closed) {
                 super.sendMessage(message);
             }

@@ -35,57 +35,57 @@ public final class SlowRequestInterceptor implements ServerInterceptor {
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+            ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         if (call.getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY) {
             return next.startCall(call, headers);
         }
-        TimedCall<Q, A> timed = new TimedCall<>(call, nanoClock.getAsLong());
-        return new SimpleForwardingServerCallListener<>(next.startCall(timed, headers)) {
+        TimedCall<ReqT, RespT> timedCall = new TimedCall<>(call, nanoClock.getAsLong());
+        return new SimpleForwardingServerCallListener<>(next.startCall(timedCall, headers)) {
             @Override
-            public void onMessage(Q message) {
-                timed.requestBytes = ((MessageLite) message).getSerializedSize();
+            public void onMessage(ReqT message) {
+                timedCall.requestBytes = ((MessageLite) message).getSerializedSize();
                 super.onMessage(message);
             }
         };
     }
 
     /** Times a unary call. Accessed by one thread at a time. */
-    private final class TimedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final class TimedCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT> {
         private final long startNanos;
         private int requestBytes;
         private int responseBytes;
 
-        TimedCall(ServerCall<Q, A> call, long startNanos) {
+        TimedCall(ServerCall<ReqT, RespT> call, long startNanos) {
             super(call);
             this.startNanos = startNanos;
         }
 
         @Override
-        public void sendMessage(A message) {
+        public void sendMessage(RespT message) {
             responseBytes = ((MessageLite) message).getSerializedSize();
             super.sendMessage(message);
         }
 
         @Override
         public void close(Status status, Metadata trailers) {
-            long nanos = nanoClock.getAsLong() - startNanos;
-            if (nanos > thresholdNanos) {
-                warn(nanos, status);
+            long elapsedNanos = nanoClock.getAsLong() - startNanos;
+            if (elapsedNanos > thresholdNanos) {
+                logSlowRequest(elapsedNanos, status);
             }
             super.close(status, trailers);
         }
 
-        private void warn(long nanos, Status status) {
-            SocketAddress remote = getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        private void logSlowRequest(long elapsedNanos, Status status) {
+            SocketAddress remoteAddress = getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
             logger.log(
                     Level.WARNING,
                     "request stats",
                     LogFields.of(
                             "time spent",
-                            Duration.ofNanos(nanos).toMillis() + "ms",
+                            Duration.ofNanos(elapsedNanos).toMillis() + "ms",
                             "remote",
-                            remote == null ? "unknown" : remote.toString(),
+                            remoteAddress == null ? "unknown" : remoteAddress.toString(),
                             "response type",
                             "/" + getMethodDescriptor().getFullMethodName(),
                             "response code",

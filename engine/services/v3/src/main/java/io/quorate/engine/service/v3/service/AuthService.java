@@ -116,13 +116,13 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     private AuthenticateResponse authenticate(String user, String password) {
         node.authentication().sync(node::readBarrier).join();
         while (true) {
-            AuthState checkedState = authenticator.auth();
-            requirePassword(checkedState, user, password);
-            AuthCommand.Authenticate command = node.authentication().authenticate(user);
+            AuthState checkedState = authenticator.authState();
+            verifyPassword(checkedState, user, password);
+            AuthCommand.Authenticate command = node.authentication().newLoginCommand(user);
             var result = (Result.Authenticated) node.propose(command).join();
-            String token = node.authentication().token(command, result);
+            String token = node.authentication().issueToken(command, result);
             // The password may have changed while it was being verified.
-            if (checkedState.revision() == authenticator.auth().revision()) {
+            if (checkedState.revision() == authenticator.authState().revision()) {
                 return AuthenticateResponse.newBuilder()
                         .setHeader(responses.header(result.revision()))
                         .setToken(token)
@@ -132,7 +132,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         }
     }
 
-    private void requirePassword(AuthState auth, String user, String password) {
+    private void verifyPassword(AuthState auth, String user, String password) {
         try {
             if (!passwords.matches(password, auth.passwordHash(user))) {
                 throw EtcdError.AUTH_FAILED.exception();
@@ -258,7 +258,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                     AuthRoleGetResponse.Builder response =
                             AuthRoleGetResponse.newBuilder()
                                     .setHeader(responses.header(role.revision()));
-                    role.permissions().forEach(granted -> response.addPerm(permission(granted)));
+                    role.permissions().forEach(granted -> response.addPerm(toProto(granted)));
                     return response.build();
                 });
     }
@@ -320,7 +320,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
     }
 
-    private static io.quorate.api.proto.auth.Permission permission(Permission permission) {
+    private static io.quorate.api.proto.auth.Permission toProto(Permission permission) {
         return io.quorate.api.proto.auth.Permission.newBuilder()
                 .setPermTypeValue(permission.type())
                 .setKey(ZeroCopyBytes.of(permission.key()))
@@ -328,10 +328,10 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 .build();
     }
 
-    private <A> void update(
-            StreamObserver<A> observer,
+    private <RespT> void update(
+            StreamObserver<RespT> observer,
             AuthCommand command,
-            Function<ResponseHeader, A> toResponse) {
+            Function<ResponseHeader, RespT> toResponse) {
         UnaryCalls.respond(observer, () -> toResponse.apply(update(command)));
     }
 
@@ -341,6 +341,6 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     }
 
     private Result propose(AuthCommand command) {
-        return node.propose(command, authenticator.linearizable()).join();
+        return node.propose(command, authenticator.linearizableCaller()).join();
     }
 }

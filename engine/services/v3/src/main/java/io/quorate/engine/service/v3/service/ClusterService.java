@@ -60,15 +60,15 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 observer,
                 () -> {
                     List<String> urls = validatedUrls(request.getPeerURLsList());
-                    long id = MemberIds.joiningMember(urls, clock.instant().getEpochSecond());
-                    var added =
+                    long id = MemberIds.joiningMemberId(urls, clock.instant().getEpochSecond());
+                    var newMember =
                             new io.quorate.engine.state.model.Member(
                                     id, "", urls, List.of(), request.getIsLearner());
                     authenticator.requireRootToPropose();
-                    node.reconfigure(new Command.MemberAdd(added)).join();
+                    node.reconfigure(new Command.MemberAdd(newMember)).join();
                     return MemberAddResponse.newBuilder()
                             .setHeader(header())
-                            .setMember(member(added))
+                            .setMember(toProto(newMember))
                             .addAllMembers(members())
                             .build();
                 });
@@ -148,7 +148,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     }
 
     private List<Member> members() {
-        return node.state().members().stream().map(ClusterService::member).toList();
+        return node.state().members().stream().map(ClusterService::toProto).toList();
     }
 
     /** Validates peer URLs and sorts them, as etcd does. */
@@ -160,7 +160,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         }
     }
 
-    private static Member member(io.quorate.engine.state.model.Member member) {
+    private static Member toProto(io.quorate.engine.state.model.Member member) {
         return Member.newBuilder()
                 .setID(member.id())
                 .setName(member.name())

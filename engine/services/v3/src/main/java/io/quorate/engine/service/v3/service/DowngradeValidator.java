@@ -51,12 +51,13 @@ final class DowngradeValidator {
      * @throws io.quorate.engine.state.model.EtcdException {@code INVALID_DOWNGRADE_TARGET} or
      *     {@code DOWNGRADE_IN_PROCESS}, checked in that order
      */
-    static void check(Version target, Optional<String> clusterVersion, DowngradeInfo inProgress) {
+    static void check(
+            Version target, Optional<String> clusterVersion, DowngradeInfo downgradeInfo) {
         Version current = parseClusterVersion(clusterVersion);
         if (!target.equals(new Version(current.major(), current.minor() - 1))) {
             throw EtcdError.INVALID_DOWNGRADE_TARGET.exception();
         }
-        if (inProgress.enabled()) {
+        if (downgradeInfo.enabled()) {
             throw EtcdError.DOWNGRADE_IN_PROCESS.exception();
         }
     }

@@ -14,16 +14,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
 /**
- * Serves one LeaseKeepAlive stream. Up to {@link #WINDOW} renewals run concurrently, and responses
- * are sent in request order, as in etcd: gRPC proxies match them by position. The first failed
- * renewal ends the stream, after the responses that precede it.
+ * Serves one LeaseKeepAlive stream. Up to {@link #MAX_IN_FLIGHT} renewals run concurrently, and
+ * responses are sent in request order, as in etcd, because gRPC proxies match them by position. The
+ * first failed renewal ends the stream, after the responses that precede it.
  *
- * <p>Backpressure: no further request is read while the window is full or the client does not read
- * its responses.
+ * <p>Backpressure: no further request is read while that limit is reached or the client does not
+ * read its responses.
  */
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /** Allows 10,000 renewals per second at a round-trip time of 100 ms to the leader. */
-    static final int WINDOW = 1024;
+    static final int MAX_IN_FLIGHT = 1024;
 
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> observer;
     private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
@@ -35,7 +35,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     // Guarded by this, as are the calls to the observer.
     private final Queue<CompletableFuture<LeaseKeepAliveResponse>> inFlight = new ArrayDeque<>();
-    private int credit;
+    private int freedSlots;
     private boolean halfClosed;
     private boolean ended;
 
@@ -58,7 +58,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         observer.setOnCancelHandler(this::end);
         observer.setOnReadyHandler(this::send);
         observer.disableAutoRequest();
-        observer.request(WINDOW);
+        observer.request(MAX_IN_FLIGHT);
     }
 
     @Override
@@ -113,9 +113,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         if (halfClosed && inFlight.isEmpty()) {
             end();
             observer.onCompleted();
-        } else if (credit > 0 && observer.isReady()) {
-            int requests = credit;
-            credit = 0;
+        } else if (freedSlots > 0 && observer.isReady()) {
+            int requests = freedSlots;
+            freedSlots = 0;
             observer.request(requests);
         }
     }
@@ -123,7 +123,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private void sendCompleted() {
         while (!inFlight.isEmpty() && inFlight.peek().isDone()) {
             observer.onNext(inFlight.remove().join());
-            credit++;
+            freedSlots++;
         }
     }
 }

@@ -62,14 +62,17 @@ public final class KvService extends KVGrpc.KVImplBase {
                 () -> {
                     RangeQuery query = Requests.range(request);
                     RequestValidator.check(query);
-                    BooleanSupplier cancelled = cancellation(observer);
+                    BooleanSupplier cancelled = cancellationCheck(observer);
                     return responses.range(
-                            readMetrics.range(() -> {
+                            readMetrics.timeRange(() -> {
                                 awaitReadable(request.getSerializable());
                                 return authorizedRead(
-                                        caller -> authenticator.auth().requireRead(caller, query),
+                                        caller ->
+                                                authenticator
+                                                        .authState()
+                                                        .requireRead(caller, query),
                                         () ->
-                                                readMetrics.lookup(() ->
+                                                readMetrics.timeLookup(() ->
                                                         node.state().range(query, cancelled)));
                             }));
                 });
@@ -79,18 +82,18 @@ public final class KvService extends KVGrpc.KVImplBase {
     public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> observer) {
         ServerCallStreamObserver<RangeStreamResponse> stream =
                 (ServerCallStreamObserver<RangeStreamResponse>) observer;
-        RangeStreamSender streaming = new RangeStreamSender(responses, stream);
+        RangeStreamSender sender = new RangeStreamSender(responses, stream);
         stream.setOnCancelHandler(() -> {});
-        stream.setOnReadyHandler(streaming);
+        stream.setOnReadyHandler(sender);
         try {
             RangeQuery query = Requests.range(request);
             RequestValidator.checkStream(query);
             awaitReadable(request.getSerializable());
-            Caller caller = authenticator.current();
-            authenticator.auth().requireRead(caller, query);
-            streaming.begin(
+            Caller caller = authenticator.currentCaller();
+            authenticator.authState().requireRead(caller, query);
+            sender.begin(
                     node.state().rangeStream(query, settings.maxRequestBytes()),
-                    () -> authenticator.auth().requireCurrentRevision(caller));
+                    () -> authenticator.authState().requireCurrentRevision(caller));
         } catch (RuntimeException failure) {
             observer.onError(GrpcStatuses.status(failure).asRuntimeException());
         }
@@ -141,10 +144,10 @@ public final class KvService extends KVGrpc.KVImplBase {
         if (!RequestValidator.isReadOnly(txn)) {
             return (Result.Txn) propose(txn);
         }
-        awaitReadable(Requests.serializable(request));
+        awaitReadable(Requests.isSerializable(request));
         return authorizedRead(
                 caller -> node.state().requirePermission(caller, txn),
-                () -> readMetrics.readOnlyTxn(() -> node.state().txn(txn)));
+                () -> readMetrics.timeReadOnlyTxn(() -> node.state().txn(txn)));
     }
 
     private Result.Compact compact(Command.Compact compact) {
@@ -156,7 +159,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
 
     private Result propose(Command command) {
-        return node.propose(command, authenticator.current()).join();
+        return node.propose(command, authenticator.currentCaller()).join();
     }
 
     /**
@@ -164,19 +167,20 @@ public final class KvService extends KVGrpc.KVImplBase {
      * is unchanged, because the read might otherwise have seen data written after the permission
      * was revoked.
      */
-    private <T> T authorizedRead(Consumer<Caller> check, Supplier<T> read) {
-        Caller caller = authenticator.current();
-        check.accept(caller);
+    private <T> T authorizedRead(Consumer<Caller> permissionCheck, Supplier<T> read) {
+        Caller caller = authenticator.currentCaller();
+        permissionCheck.accept(caller);
         T response = read.get();
-        authenticator.auth().requireCurrentRevision(caller);
+        authenticator.authState().requireCurrentRevision(caller);
         return response;
     }
 
     /**
-     * Returns a check for client cancellation. The context reflects it immediately; with some
-     * servers, the observer does so only once the call's thread is idle.
+     * Returns a check for whether the client has cancelled the call. The gRPC context reflects a
+     * cancellation immediately, whereas with some servers the observer reflects it only once the
+     * call's thread is idle.
      */
-    private static BooleanSupplier cancellation(StreamObserver<?> observer) {
+    private static BooleanSupplier cancellationCheck(StreamObserver<?> observer) {
         Context context = Context.current();
         ServerCallStreamObserver<?> call = (ServerCallStreamObserver<?>) observer;
         return () -> context.isCancelled() || call.isCancelled();

@@ -49,14 +49,14 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 observer,
                 () -> {
                     Caller caller = requireUserToPropose();
-                    Result.LeaseGrant granted =
+                    Result.LeaseGrant grant =
                             (Result.LeaseGrant)
                                     node.grantLease(request.getID(), request.getTTL(), caller)
                                             .join();
                     return LeaseGrantResponse.newBuilder()
-                            .setHeader(responses.header(granted.revision()))
-                            .setID(granted.id())
-                            .setTTL(granted.ttl())
+                            .setHeader(responses.header(grant.revision()))
+                            .setID(grant.id())
+                            .setTTL(grant.ttl())
                             .build();
                 });
     }
@@ -92,20 +92,20 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Caller caller = requireUser();
         // Listing the keys of a lease requires read permission on all of them.
         if (request.getKeys()) {
-            authenticator.auth().requireReads(caller, node.state().leaseKeys(request.getID()));
+            authenticator.authState().requireReads(caller, node.state().leaseKeys(request.getID()));
         }
-        Optional<LeaseTimeToLive> time = node.leaseTimeToLive(request.getID()).join();
+        Optional<LeaseTimeToLive> timeToLive = node.leaseTimeToLive(request.getID()).join();
         LeaseTimeToLiveResponse.Builder response =
                 LeaseTimeToLiveResponse.newBuilder()
                         .setHeader(responses.header(node.state().revision()))
                         .setID(request.getID())
-                        .setTTL(time.map(LeaseTimeToLive::remainingTtl).orElse(TTL_NOT_FOUND))
-                        .setGrantedTTL(time.map(LeaseTimeToLive::grantedTtl).orElse(0L));
+                        .setTTL(timeToLive.map(LeaseTimeToLive::remainingTtl).orElse(TTL_NOT_FOUND))
+                        .setGrantedTTL(timeToLive.map(LeaseTimeToLive::grantedTtl).orElse(0L));
         if (request.getKeys()) {
             List<byte[]> keys = node.state().leaseKeys(request.getID());
             // Keys may have been attached, or permissions revoked, in the meantime.
-            authenticator.auth().requireReads(caller, keys);
-            authenticator.auth().requireCurrentRevision(caller);
+            authenticator.authState().requireReads(caller, keys);
+            authenticator.authState().requireCurrentRevision(caller);
             keys.forEach(key -> response.addKeys(ZeroCopyBytes.of(key)));
         }
         return response.build();
@@ -128,14 +128,14 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     /** Returns the caller, who must be authenticated but needs no particular permission. */
     private Caller requireUser() {
-        Caller caller = authenticator.current();
-        authenticator.auth().requireUser(caller);
+        Caller caller = authenticator.currentCaller();
+        authenticator.authState().requireUser(caller);
         return caller;
     }
 
     private Caller requireUserToPropose() {
-        Caller caller = authenticator.linearizable();
-        authenticator.auth().requireUser(caller);
+        Caller caller = authenticator.linearizableCaller();
+        authenticator.authState().requireUser(caller);
         return caller;
     }
 
@@ -144,24 +144,24 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
      * whole request.
      */
     private void requireReads(Caller caller, List<Long> leases) {
-        AuthState auth = authenticator.auth();
+        AuthState auth = authenticator.authState();
         if (!auth.enabled()) {
             return;
         }
         for (long id : leases) {
             auth.requireReads(caller, node.state().leaseKeys(id));
         }
-        authenticator.auth().requireCurrentRevision(caller);
+        authenticator.authState().requireCurrentRevision(caller);
     }
 
     /** Requires write permission on all keys of a lease in order to renew it. */
     private void authorizeRenewal(long id) {
-        if (!authenticator.auth().enabled()) {
+        if (!authenticator.authState().enabled()) {
             return;
         }
         Caller caller = requireUser();
-        authenticator.auth().requireWrites(caller, node.state().leaseKeys(id));
-        authenticator.auth().requireCurrentRevision(caller);
+        authenticator.authState().requireWrites(caller, node.state().leaseKeys(id));
+        authenticator.authState().requireCurrentRevision(caller);
     }
 
     /**

@@ -96,11 +96,11 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                     } else {
                         authenticator.requireRootToPropose();
                     }
-                    return alarms(alarms(request));
+                    return toAlarmResponse(executeAlarmRequest(request));
                 });
     }
 
-    private Result.Alarms alarms(AlarmRequest request) {
+    private Result.Alarms executeAlarmRequest(AlarmRequest request) {
         Alarm alarm = new Alarm(request.getMemberID(), request.getAlarmValue());
         return switch (request.getAction()) {
             case GET -> activeAlarms(alarm.type());
@@ -126,7 +126,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         return new Result.Alarms(node.state().revision(), alarms);
     }
 
-    private AlarmResponse alarms(Result.Alarms result) {
+    private AlarmResponse toAlarmResponse(Result.Alarms result) {
         AlarmResponse.Builder response =
                 AlarmResponse.newBuilder().setHeader(responses.header(result.revision()));
         for (Alarm alarm : result.alarms()) {
@@ -218,13 +218,14 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             case ENABLE -> {
                 DowngradeValidator.Version target =
                         DowngradeValidator.parseTarget(request.getVersion());
-                String current = validateDowngrade(target);
+                String currentVersion = validateDowngrade(target);
                 propose(new Command.Downgrade(new DowngradeInfo(true, target.text())));
-                yield current;
+                yield currentVersion;
             }
             case CANCEL -> {
                 node.readBarrier().join();
-                String current = DowngradeValidator.majorMinor(node.state().clusterVersion());
+                String currentVersion =
+                        DowngradeValidator.majorMinor(node.state().clusterVersion());
                 if (node.state().downgrade().enabled()) {
                     propose(new Command.Downgrade(DowngradeInfo.NONE));
                 } else {
@@ -233,17 +234,17 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                             "failed to cancel downgrade",
                             LogFields.of("error", "etcdserver: no inflight downgrade job"));
                 }
-                yield current;
+                yield currentVersion;
             }
             case UNRECOGNIZED -> throw EtcdError.UNKNOWN_METHOD.exception();
         };
     }
 
     private String validateDowngrade(DowngradeValidator.Version target) {
-        String current = DowngradeValidator.majorMinor(node.state().clusterVersion());
+        String currentVersion = DowngradeValidator.majorMinor(node.state().clusterVersion());
         node.readBarrier().join();
         DowngradeValidator.check(target, node.state().clusterVersion(), node.state().downgrade());
-        return current;
+        return currentVersion;
     }
 
     /** Streams a snapshot of this member's current state. Does not need a leader. */

@@ -23,7 +23,7 @@ final class RangeStreamSender implements Runnable {
     /** Null before {@link #begin} and after the last chunk. */
     private @Nullable RangeStream chunks;
 
-    private Runnable finalCheck = () -> {};
+    private Runnable authorizationCheck = () -> {};
 
     RangeStreamSender(Responses responses, ServerCallStreamObserver<RangeStreamResponse> observer) {
         this.responses = responses;
@@ -38,7 +38,7 @@ final class RangeStreamSender implements Runnable {
      */
     void begin(RangeStream range, Runnable check) {
         chunks = range;
-        finalCheck = check;
+        authorizationCheck = check;
         run();
     }
 
@@ -59,7 +59,7 @@ final class RangeStreamSender implements Runnable {
         observer.onNext(
                 RangeStreamResponse.newBuilder().setRangeResponse(toResponse(chunk)).build());
         if (chunk.last()) {
-            finalCheck.run();
+            authorizationCheck.run();
             chunks = null;
             observer.onCompleted();
         }
@@ -70,7 +70,7 @@ final class RangeStreamSender implements Runnable {
      * fields.
      */
     private RangeResponse toResponse(RangeStream.Chunk chunk) {
-        RangeResult part = chunk.result();
-        return chunk.last() ? responses.range(part) : Responses.keys(part).build();
+        RangeResult result = chunk.result();
+        return chunk.last() ? responses.range(result) : Responses.rangeBuilder(result).build();
     }
 }

@@ -15,21 +15,23 @@ import java.util.function.Supplier;
  */
 public final class ReadMetrics {
     private final LongSupplier nanoClock;
-    private final OutcomeHistograms range;
-    private final OutcomeHistograms readOnlyTxn;
-    private final OutcomeHistograms lookup;
+    private final OutcomeHistograms rangeLatency;
+    private final OutcomeHistograms readOnlyTxnLatency;
+    private final OutcomeHistograms lookupLatency;
 
-    /** The node also increments this for ranges in write transactions. */
-    private final Counter ranges;
+    /**
+     * Counts range reads. The node also increments this counter for ranges in write transactions.
+     */
+    private final Counter rangeCounter;
 
     public ReadMetrics(MetricRegistry metrics, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
-        ranges =
+        rangeCounter =
                 metrics.counter(
                         "etcd_mvcc_range_total", "Total number of ranges seen by this member.");
-        range = requests(metrics, "Range");
-        readOnlyTxn = requests(metrics, "ReadonlyTxn");
-        lookup =
+        rangeLatency = requestHistograms(metrics, "Range");
+        readOnlyTxnLatency = requestHistograms(metrics, "ReadonlyTxn");
+        lookupLatency =
                 new OutcomeHistograms(success ->
                         metrics.histogram(
                                 "etcd_server_range_duration_seconds",
@@ -39,7 +41,7 @@ public final class ReadMetrics {
                                 success));
     }
 
-    private static OutcomeHistograms requests(MetricRegistry metrics, String type) {
+    private static OutcomeHistograms requestHistograms(MetricRegistry metrics, String type) {
         return new OutcomeHistograms(success ->
                 metrics.histogram(
                         "etcd_server_request_duration_seconds",
@@ -51,24 +53,24 @@ public final class ReadMetrics {
                         success));
     }
 
-    <T> T range(Supplier<T> work) {
-        return timed(range, work);
+    <T> T timeRange(Supplier<T> read) {
+        return timed(rangeLatency, read);
     }
 
-    <T> T readOnlyTxn(Supplier<T> work) {
-        return timed(readOnlyTxn, work);
+    <T> T timeReadOnlyTxn(Supplier<T> read) {
+        return timed(readOnlyTxnLatency, read);
     }
 
-    <T> T lookup(Supplier<T> work) {
-        ranges.increment();
-        return timed(lookup, work);
+    <T> T timeLookup(Supplier<T> read) {
+        rangeCounter.increment();
+        return timed(lookupLatency, read);
     }
 
-    private <T> T timed(OutcomeHistograms histograms, Supplier<T> work) {
+    private <T> T timed(OutcomeHistograms histograms, Supplier<T> read) {
         long start = nanoClock.getAsLong();
         boolean success = false;
         try {
-            T result = work.get();
+            T result = read.get();
             success = true;
             return result;
         } finally {
@@ -79,7 +81,7 @@ public final class ReadMetrics {
     /** The histograms for successes and failures. Each is registered on first use. */
     private static final class OutcomeHistograms {
         private final HistogramFactory factory;
-        private volatile @Nullable Histogram successes;
+        private volatile @Nullable Histogram successHistogram;
 
         OutcomeHistograms(HistogramFactory factory) {
             this.factory = factory;
@@ -90,10 +92,10 @@ public final class ReadMetrics {
                 factory.of("false").observeNanos(nanos);
                 return;
             }
-            if (successes == null) {
-                successes = factory.of("true");
+            if (successHistogram == null) {
+                successHistogram = factory.of("true");
             }
-            successes.observeNanos(nanos);
+            successHistogram.observeNanos(nanos);
         }
     }
 

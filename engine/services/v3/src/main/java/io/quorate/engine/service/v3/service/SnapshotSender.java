@@ -36,32 +36,32 @@ final class SnapshotSender extends OutputStream {
 
     private final StateMachine state;
     private final ServerCallStreamObserver<SnapshotResponse> observer;
-    private final Histogram duration;
-    private final MessageDigest sha = BoltFile.sha256();
+    private final Histogram durationHistogram;
+    private final MessageDigest sha256 = BoltFile.sha256();
     private String version = "";
-    private long remaining;
+    private long remainingBytes;
     private byte[] blob = new byte[BLOB_BYTES];
-    private int filled;
+    private int blobLength;
 
     private SnapshotSender(
             StateMachine state,
             ServerCallStreamObserver<SnapshotResponse> observer,
-            Histogram duration) {
+            Histogram durationHistogram) {
         this.state = state;
-        this.duration = duration;
+        this.durationHistogram = durationHistogram;
         this.observer = observer;
     }
 
     /**
      * Starts sending.
      *
-     * @param duration records the duration of completed transfers
+     * @param durationHistogram records the duration of completed transfers
      */
     static void start(
             StateMachine state,
             ServerCallStreamObserver<SnapshotResponse> observer,
-            Histogram duration) {
-        SnapshotSender sender = new SnapshotSender(state, observer, duration);
+            Histogram durationHistogram) {
+        SnapshotSender sender = new SnapshotSender(state, observer, durationHistogram);
         observer.setOnCancelHandler(sender::wakeUp);
         observer.setOnReadyHandler(sender::wakeUp);
         Thread.ofVirtual().name("snapshot").start(sender::run);
@@ -75,7 +75,7 @@ final class SnapshotSender extends OutputStream {
             LOG.log(
                     WARNING,
                     "client cancelled database snapshot",
-                    LogFields.of("remaining-bytes", remaining));
+                    LogFields.of("remaining-bytes", remainingBytes));
         } catch (IOException | RuntimeException | Error failure) {
             observer.onError(GrpcStatuses.status(failure).asRuntimeException());
         }
@@ -87,27 +87,27 @@ final class SnapshotSender extends OutputStream {
             SnapshotExporter snapshot = new SnapshotExporter(view);
             version = snapshot.storageVersion().orElse("");
             BoltWriter writer = BoltWriter.plan(snapshot);
-            remaining = writer.bytes();
+            remainingBytes = writer.sizeInBytes();
             LOG.log(
                     INFO,
                     "sending database snapshot to client",
-                    LogFields.of("total-bytes", remaining, "storage-version", version));
+                    LogFields.of("total-bytes", remainingBytes, "storage-version", version));
             writer.writeTo(this);
             sendBlob();
             long elapsedNanos = System.nanoTime() - start;
-            duration.observeNanos(elapsedNanos);
+            durationHistogram.observeNanos(elapsedNanos);
             LOG.log(
                     INFO,
                     "successfully sent database snapshot to client",
                     LogFields.of(
                             "total-bytes",
-                            writer.bytes(),
+                            writer.sizeInBytes(),
                             "took",
                             Duration.ofNanos(elapsedNanos),
                             "storage-version",
                             version));
         }
-        send(sha.digest());
+        send(sha256.digest());
     }
 
     @Override
@@ -120,30 +120,30 @@ final class SnapshotSender extends OutputStream {
         int position = offset;
         int end = offset + length;
         while (position < end) {
-            int count = Math.min(end - position, blob.length - filled);
-            System.arraycopy(bytes, position, blob, filled, count);
+            int count = Math.min(end - position, blob.length - blobLength);
+            System.arraycopy(bytes, position, blob, blobLength, count);
             position += count;
-            filled += count;
-            if (filled == blob.length) sendBlob();
+            blobLength += count;
+            if (blobLength == blob.length) sendBlob();
         }
     }
 
     private void sendBlob() throws IOException {
-        if (filled == 0) return;
-        byte[] full = filled == blob.length ? blob : Arrays.copyOf(blob, filled);
-        sha.update(full);
-        remaining -= full.length;
+        if (blobLength == 0) return;
+        byte[] payload = blobLength == blob.length ? blob : Arrays.copyOf(blob, blobLength);
+        sha256.update(payload);
+        remainingBytes -= payload.length;
         // The message takes ownership of the array.
         blob = new byte[BLOB_BYTES];
-        filled = 0;
-        send(full);
+        blobLength = 0;
+        send(payload);
     }
 
     private void send(byte[] bytes) throws IOException {
         awaitReady();
         observer.onNext(
                 SnapshotResponse.newBuilder()
-                        .setRemainingBytes(remaining)
+                        .setRemainingBytes(remainingBytes)
                         .setBlob(ZeroCopyBytes.of(bytes))
                         .setVersion(version)
                         .build());

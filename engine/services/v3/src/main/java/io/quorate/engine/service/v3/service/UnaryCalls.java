@@ -17,12 +17,12 @@ import java.util.function.Supplier;
 public final class UnaryCalls {
     private UnaryCalls() {}
 
-    public static <A> void respond(StreamObserver<A> observer, Supplier<A> work) {
+    public static <RespT> void respond(StreamObserver<RespT> observer, Supplier<RespT> handler) {
         // Without a handler, responding to a cancelled call would throw.
-        ((ServerCallStreamObserver<A>) observer).setOnCancelHandler(() -> {});
-        A response;
+        ((ServerCallStreamObserver<RespT>) observer).setOnCancelHandler(() -> {});
+        RespT response;
         try {
-            response = work.get();
+            response = handler.get();
         } catch (RuntimeException failure) {
             observer.onError(GrpcStatuses.status(failure).asRuntimeException());
             return;

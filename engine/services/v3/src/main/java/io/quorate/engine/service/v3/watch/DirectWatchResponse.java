@@ -32,7 +32,7 @@ import java.util.List;
 record DirectWatchResponse(
         WatchResponse head, boolean fragment, List<WatchEvent> events, boolean includePrevKv) {
     private static final int KV_TAG_BYTES = 1;
-    private static final int DELETE = 1;
+    private static final int DELETE_EVENT_TYPE = 1;
 
     /** Returns a response without events. */
     static DirectWatchResponse of(ResponseHeader header, WatchResponse.Builder fields) {
@@ -53,7 +53,7 @@ record DirectWatchResponse(
         int from = 0;
         long size = overhead;
         for (int index = 0; index < events.size(); index++) {
-            int bytes = fieldSize(events.get(index));
+            int bytes = eventFieldSize(events.get(index));
             if (index > from && size + bytes >= maxBytes) {
                 fragments.add(
                         new DirectWatchResponse(
@@ -76,12 +76,12 @@ record DirectWatchResponse(
             size += CodedOutputStream.computeBoolSize(7, true);
         }
         for (WatchEvent event : events) {
-            size += fieldSize(event);
+            size += eventFieldSize(event);
         }
         return Math.toIntExact(size);
     }
 
-    private int fieldSize(WatchEvent event) {
+    private int eventFieldSize(WatchEvent event) {
         int size = eventSize(event);
         return CodedOutputStream.computeTagSize(11)
                 + CodedOutputStream.computeUInt32SizeNoTag(size)
@@ -89,13 +89,13 @@ record DirectWatchResponse(
     }
 
     private int eventSize(WatchEvent event) {
-        int size = event.isDelete() ? CodedOutputStream.computeEnumSize(1, DELETE) : 0;
-        size += bytesSize(event.keyValue());
+        int size = event.isDelete() ? CodedOutputStream.computeEnumSize(1, DELETE_EVENT_TYPE) : 0;
+        size += bytesFieldSize(event.keyValue());
         byte[] prevKv = prevKv(event);
-        return prevKv == null ? size : size + bytesSize(prevKv);
+        return prevKv == null ? size : size + bytesFieldSize(prevKv);
     }
 
-    private static int bytesSize(byte[] bytes) {
+    private static int bytesFieldSize(byte[] bytes) {
         return KV_TAG_BYTES + CodedOutputStream.computeUInt32SizeNoTag(bytes.length) + bytes.length;
     }
 
@@ -113,7 +113,7 @@ record DirectWatchResponse(
             coded.writeTag(11, 2);
             coded.writeUInt32NoTag(eventSize(event));
             if (event.isDelete()) {
-                coded.writeEnum(1, DELETE);
+                coded.writeEnum(1, DELETE_EVENT_TYPE);
             }
             coded.writeByteArray(2, event.keyValue());
             byte[] prevKv = prevKv(event);
@@ -144,7 +144,7 @@ record DirectWatchResponse(
     private static final class EncodingStream extends InputStream
             implements Drainable, KnownLength {
         private final DirectWatchResponse response;
-        private @Nullable ByteArrayInputStream bytes;
+        private @Nullable ByteArrayInputStream encoded;
         private boolean drained;
 
         EncodingStream(DirectWatchResponse response) {
@@ -153,8 +153,8 @@ record DirectWatchResponse(
 
         @Override
         public int drainTo(OutputStream target) throws IOException {
-            if (bytes != null) {
-                return (int) bytes.transferTo(target);
+            if (encoded != null) {
+                return (int) encoded.transferTo(target);
             }
             if (drained) {
                 return 0;
@@ -166,24 +166,24 @@ record DirectWatchResponse(
 
         @Override
         public int available() {
-            if (bytes != null) {
-                return bytes.available();
+            if (encoded != null) {
+                return encoded.available();
             }
             return drained ? 0 : response.size();
         }
 
         @Override
         public int read() {
-            return bytes().read();
+            return encoded().read();
         }
 
         @Override
         public int read(byte[] to, int offset, int length) {
-            return bytes().read(to, offset, length);
+            return encoded().read(to, offset, length);
         }
 
-        private ByteArrayInputStream bytes() {
-            if (bytes == null) {
+        private ByteArrayInputStream encoded() {
+            if (encoded == null) {
                 var out = new ByteArrayOutputStream(response.size());
                 try {
                     if (!drained) {
@@ -192,9 +192,9 @@ record DirectWatchResponse(
                 } catch (IOException e) {
                     throw new UncheckedIOException(e); // in-memory streams do not fail
                 }
-                bytes = new ByteArrayInputStream(out.toByteArray());
+                encoded = new ByteArrayInputStream(out.toByteArray());
             }
-            return bytes;
+            return encoded;
         }
     }
 }

@@ -55,7 +55,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     // Confined to send().
     private boolean headersSent;
-    private boolean ended;
+    private boolean finished;
     private @Nullable ScheduledFuture<?> progressTimer;
 
     /**
@@ -101,14 +101,14 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
      * and the stream stays open.
      */
     private void create(WatchCreateRequest request) {
-        WatchQuery query = query(request);
+        WatchQuery query = toQuery(request);
         // A negative revision is rejected for every caller, so it needs no permission check.
         if (query.startRevision() >= 0) {
             try {
                 byte[] key = query.key().length == 0 ? SMALLEST_KEY : query.key();
                 service.authenticator
-                        .auth()
-                        .requireRead(service.authenticator.current(), key, query.rangeEnd());
+                        .authState()
+                        .requireRead(service.authenticator.currentCaller(), key, query.rangeEnd());
             } catch (RuntimeException rejection) {
                 Status status = GrpcStatuses.status(rejection);
                 AuditContext.recordStreamRequest(request, status);
@@ -133,7 +133,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         };
     }
 
-    private static WatchQuery query(WatchCreateRequest request) {
+    private static WatchQuery toQuery(WatchCreateRequest request) {
         List<FilterType> filters = request.getFiltersList();
         return new WatchQuery(
                 ZeroCopyBytes.of(request.getKey()),
@@ -175,7 +175,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     private void send() {
-        if (ended) {
+        if (finished) {
             return;
         }
         SendBatch.run(this::sendPending);
@@ -206,7 +206,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     private void finish() {
-        ended = true;
+        finished = true;
         stream.close();
         if (progressTimer != null) {
             progressTimer.cancel(false);
@@ -232,7 +232,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                     sendControl(
                             revision,
                             WatchResponse.newBuilder()
-                                    .setWatchId(WatchStream.ALL)
+                                    .setWatchId(WatchStream.ALL_WATCHES)
                                     .setCreated(true)
                                     .setCanceled(true)
                                     .setCancelReason(reason),
@@ -264,7 +264,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     private void sendControl(long revision, WatchResponse.Builder fields, long start) {
         sendResponse(DirectWatchResponse.of(service.responses.header(revision), fields));
-        service.sendMetrics.control.observeNanos(System.nanoTime() - start);
+        service.sendMetrics.controlLatency.observeNanos(System.nanoTime() - start);
     }
 
     private void sendEvents(WatchMessage.Events message, long start) {
@@ -281,8 +281,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         }
         idleByWatchId.computeIfPresent(message.watchId(), (id, wasIdle) -> false);
         long nanos = System.nanoTime() - start;
-        service.sendMetrics.events.observeNanos(nanos);
-        service.sendMetrics.perEvent.observeNanos(nanos / message.events().size());
+        service.sendMetrics.eventsLatency.observeNanos(nanos);
+        service.sendMetrics.perEventLatency.observeNanos(nanos / message.events().size());
     }
 
     private void sendResponse(DirectWatchResponse response) {
@@ -311,6 +311,6 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
             }
             watch.setValue(true);
         }
-        service.sendMetrics.progress.observeNanos(System.nanoTime() - start);
+        service.sendMetrics.progressLatency.observeNanos(System.nanoTime() - start);
     }
 }

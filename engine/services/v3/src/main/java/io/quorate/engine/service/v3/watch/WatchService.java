@@ -43,7 +43,7 @@ public final class WatchService implements BindableService {
     private final WatchHub watches;
     private final ScheduledExecutorService timer;
     private final RandomGenerator random;
-    private final long progressNanos;
+    private final long progressIntervalNanos;
     private final ThreadFactory threadFactory = Thread.ofVirtual().name("watch-", 0).factory();
 
     public WatchService(
@@ -61,16 +61,16 @@ public final class WatchService implements BindableService {
         this.fragmentBytes = (long) settings.maxRequestBytes() + GRPC_OVERHEAD_BYTES;
         this.timer = timer;
         this.random = random;
-        this.progressNanos = progressInterval(settings.watchProgressInterval()).toNanos();
+        this.progressIntervalNanos = progressInterval(settings.watchProgressInterval()).toNanos();
     }
 
-    private static Duration progressInterval(Duration configured) {
-        if (configured.isZero() || configured.isNegative()) {
+    private static Duration progressInterval(Duration configuredInterval) {
+        if (configuredInterval.isZero() || configuredInterval.isNegative()) {
             return ServiceSettings.DEFAULT_WATCH_PROGRESS_INTERVAL;
         }
         Duration min = ServiceSettings.MIN_WATCH_PROGRESS_INTERVAL;
-        if (configured.compareTo(min) >= 0) {
-            return configured;
+        if (configuredInterval.compareTo(min) >= 0) {
+            return configuredInterval;
         }
         LOG.log(
                 Level.WARNING,
@@ -81,10 +81,10 @@ public final class WatchService implements BindableService {
 
     @Override
     public ServerServiceDefinition bindService() {
-        MethodDescriptor<WatchRequest, WatchResponse> generated = WatchGrpc.getWatchMethod();
+        MethodDescriptor<WatchRequest, WatchResponse> generatedMethod = WatchGrpc.getWatchMethod();
         MethodDescriptor<WatchRequest, DirectWatchResponse> method =
-                generated.toBuilder(
-                                generated.getRequestMarshaller(),
+                generatedMethod.toBuilder(
+                                generatedMethod.getRequestMarshaller(),
                                 new DirectWatchResponse.Marshaller())
                         .build();
         ServiceDescriptor service =
@@ -104,7 +104,7 @@ public final class WatchService implements BindableService {
      * together do not report together.
      */
     ScheduledFuture<?> scheduleProgress(Runnable tick) {
-        long nanos = progressNanos + random.nextLong(progressNanos / 10);
+        long nanos = progressIntervalNanos + random.nextLong(progressIntervalNanos / 10);
         return timer.scheduleAtFixedRate(tick, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
@@ -112,31 +112,31 @@ public final class WatchService implements BindableService {
     static final class SendMetrics {
         private static final double[] BUCKETS = Histogram.exponential(0.001, 2, 14);
 
-        final Histogram events;
-        final Histogram perEvent;
-        final Histogram control;
-        final Histogram progress;
+        final Histogram eventsLatency;
+        final Histogram perEventLatency;
+        final Histogram controlLatency;
+        final Histogram progressLatency;
 
         SendMetrics(MetricRegistry metrics) {
-            events =
+            eventsLatency =
                     histogram(
                             metrics,
                             "watch_stream_duration_seconds",
                             "The total duration in seconds of running through the send loop watch"
                                     + " stream response all events.");
-            perEvent =
+            perEventLatency =
                     histogram(
                             metrics,
                             "watch_stream_duration_per_event_seconds",
                             "The average duration in seconds of running through the send loop"
                                     + " watch stream response, per event.");
-            control =
+            controlLatency =
                     histogram(
                             metrics,
                             "control_stream_duration_seconds",
                             "The total duration in seconds of running through the send loop"
                                     + " control stream response.");
-            progress =
+            progressLatency =
                     histogram(
                             metrics,
                             "progress_duration_seconds",

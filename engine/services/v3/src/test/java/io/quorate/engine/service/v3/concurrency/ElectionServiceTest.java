@@ -61,20 +61,20 @@ class ElectionServiceTest {
     void firstCandidateIsElectedImmediately() {
         assertRejected(Status.Code.UNKNOWN, "election: no leader", () -> getResult(leader("e")));
         grant(0x7b);
-        CampaignResponse elected = getResult(campaign("e", 0x7b, "v"));
-        LeaderKey key = elected.getLeader();
+        CampaignResponse campaignResponse = getResult(campaign("e", 0x7b, "v"));
+        LeaderKey key = campaignResponse.getLeader();
         assertEquals("e", key.getName().toStringUtf8());
         assertEquals("e/7b", key.getKey().toStringUtf8());
         assertEquals(2, key.getRev());
         assertEquals(0x7b, key.getLease());
-        assertEquals(2, elected.getHeader().getRevision());
+        assertEquals(2, campaignResponse.getHeader().getRevision());
         LeaderResponse leader = getResult(leader("e"));
         assertEquals(server.kv.range(get("e/7b")).getKvs(0), leader.getKv());
         assertEquals("v", leader.getKv().getValue().toStringUtf8());
         // Campaigning again with another value proclaims it and returns the existing leader key.
-        CampaignResponse again = getResult(campaign("e", 0x7b, "w"));
-        assertEquals(key, again.getLeader());
-        assertEquals(2, again.getHeader().getRevision());
+        CampaignResponse secondCampaign = getResult(campaign("e", 0x7b, "w"));
+        assertEquals(key, secondCampaign.getLeader());
+        assertEquals(2, secondCampaign.getHeader().getRevision());
         assertEquals("w", getResult(leader("e")).getKv().getValue().toStringUtf8());
         assertEquals(3, getResult(leader("e")).getHeader().getRevision());
     }
@@ -86,14 +86,14 @@ class ElectionServiceTest {
         grant(1);
         grant(2);
         LeaderKey first = getResult(campaign("e", 1, "one")).getLeader();
-        ListenableFuture<CampaignResponse> waiting = campaign("e", 2, "two");
+        ListenableFuture<CampaignResponse> pendingCampaign = campaign("e", 2, "two");
         awaitKeys(2);
-        assertFalse(waiting.isDone());
+        assertFalse(pendingCampaign.isDone());
         assertEquals("one", getResult(leader("e")).getKv().getValue().toStringUtf8());
         // Resigning with a stale create revision deletes nothing.
         assertEquals(3, resign(first.toBuilder().setRev(first.getRev() - 1).build()));
         assertEquals(4, resign(first));
-        assertEquals("e/2", getResult(waiting).getLeader().getKey().toStringUtf8());
+        assertEquals("e/2", getResult(pendingCampaign).getLeader().getKey().toStringUtf8());
         assertEquals("two", getResult(leader("e")).getKv().getValue().toStringUtf8());
         assertEquals(4, resign(first));
     }
@@ -108,14 +108,14 @@ class ElectionServiceTest {
         assertEquals(1, getResult(leader("e")).getKv().getLease());
         leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(1).build());
         assertRejected(Status.Code.UNKNOWN, NOT_LEADER, () -> getResult(proclaim(leader, "x")));
-        String missing = "\"leader\" field must be provided";
+        String missingLeaderMessage = "\"leader\" field must be provided";
         assertRejected(
                 Status.Code.UNKNOWN,
-                missing,
+                missingLeaderMessage,
                 () -> getResult(elections.proclaim(ProclaimRequest.getDefaultInstance())));
         assertRejected(
                 Status.Code.UNKNOWN,
-                missing,
+                missingLeaderMessage,
                 () -> getResult(elections.resign(ResignRequest.getDefaultInstance())));
         assertRejected(
                 Status.Code.UNKNOWN,
@@ -134,10 +134,10 @@ class ElectionServiceTest {
         grant(1);
         grant(2);
         LeaderKey leader = getResult(campaign("e", 1, "one")).getLeader();
-        ListenableFuture<CampaignResponse> waiting = campaign("e", 2, "two");
+        ListenableFuture<CampaignResponse> pendingCampaign = campaign("e", 2, "two");
         awaitKeys(2);
         leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(2).build());
-        assertRejected(Status.Code.UNKNOWN, NOT_LEADER, () -> getResult(waiting));
+        assertRejected(Status.Code.UNKNOWN, NOT_LEADER, () -> getResult(pendingCampaign));
         resign(leader);
         assertEquals(0, server.kv.range(all()).getCount());
     }
@@ -148,9 +148,9 @@ class ElectionServiceTest {
         grant(1);
         grant(2);
         getResult(campaign("e", 1, "one"));
-        ListenableFuture<CampaignResponse> waiting = campaign("e", 2, "two");
+        ListenableFuture<CampaignResponse> pendingCampaign = campaign("e", 2, "two");
         awaitKeys(2);
-        waiting.cancel(true);
+        pendingCampaign.cancel(true);
         awaitKeys(1);
     }
 
@@ -160,8 +160,8 @@ class ElectionServiceTest {
         grant(1);
         grant(2);
         LeaderRecorder leaders = new LeaderRecorder();
-        Context.CancellableContext call = Context.current().withCancellation();
-        call.run(() -> ElectionGrpc.newStub(server.channel).observe(request("e"), leaders));
+        Context.CancellableContext callContext = Context.current().withCancellation();
+        callContext.run(() -> ElectionGrpc.newStub(server.channel).observe(request("e"), leaders));
         awaitCondition(() -> server.node.state().watches().watcherCount() == 1);
         LeaderKey first = getResult(campaign("e", 1, "one")).getLeader();
         assertEquals("e/1=one@2", leaders.take());
@@ -176,7 +176,7 @@ class ElectionServiceTest {
         grant(3);
         getResult(campaign("e", 3, "three"));
         assertEquals("e/3=three@7", leaders.take());
-        call.cancel(null);
+        callContext.cancel(null);
         awaitCondition(() -> server.node.state().watches().watcherCount() == 0);
     }
 

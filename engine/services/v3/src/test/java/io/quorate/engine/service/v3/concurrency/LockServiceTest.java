@@ -58,17 +58,17 @@ class LockServiceTest {
     @Tag("LK-02")
     void freeLockIsAcquiredImmediately() {
         grant(0x7b);
-        LockResponse held = getResult(lock("n", 0x7b));
-        assertEquals("n/7b", held.getKey().toStringUtf8());
-        assertEquals(2, held.getHeader().getRevision());
-        assertEquals(server.node.memberId(), held.getHeader().getMemberId());
+        LockResponse lockResponse = getResult(lock("n", 0x7b));
+        assertEquals("n/7b", lockResponse.getKey().toStringUtf8());
+        assertEquals(2, lockResponse.getHeader().getRevision());
+        assertEquals(server.node.memberId(), lockResponse.getHeader().getMemberId());
         var kv = server.kv.range(get("n/7b")).getKvs(0);
         assertEquals(0x7b, kv.getLease());
         assertEquals(ByteString.EMPTY, kv.getValue());
         // Locking again with the same lease returns the same key.
-        LockResponse again = getResult(lock("n", 0x7b));
-        assertEquals(held.getKey(), again.getKey());
-        assertEquals(2, again.getHeader().getRevision());
+        LockResponse secondLock = getResult(lock("n", 0x7b));
+        assertEquals(lockResponse.getKey(), secondLock.getKey());
+        assertEquals(2, secondLock.getHeader().getRevision());
         grant(-5);
         assertEquals("m/-5", getResult(lock("m", -5)).getKey().toStringUtf8());
     }
@@ -165,17 +165,17 @@ class LockServiceTest {
         grant(2);
         String key = getResult(lock("n", 1)).getKey().toStringUtf8();
         long token = server.kv.range(get(key)).getKvs(0).getCreateRevision();
-        assertTrue(server.kv.txn(fenced(key, token, put("data", "1"))).getSucceeded());
+        assertTrue(server.kv.txn(fencedTxn(key, token, put("data", "1"))).getSucceeded());
         revoke(1);
         getResult(lock("n", 2));
-        assertFalse(server.kv.txn(fenced(key, token, put("data", "2"))).getSucceeded());
+        assertFalse(server.kv.txn(fencedTxn(key, token, put("data", "2"))).getSucceeded());
         grant(1);
-        ListenableFuture<LockResponse> again = lock("n", 1);
+        ListenableFuture<LockResponse> secondLock = lock("n", 1);
         awaitKeys(2);
-        assertFalse(server.kv.txn(fenced(key, token, put("data", "3"))).getSucceeded());
+        assertFalse(server.kv.txn(fencedTxn(key, token, put("data", "3"))).getSucceeded());
         unlock("n/2");
-        getResult(again);
-        assertFalse(server.kv.txn(fenced(key, token, put("data", "4"))).getSucceeded());
+        getResult(secondLock);
+        assertFalse(server.kv.txn(fencedTxn(key, token, put("data", "4"))).getSucceeded());
         assertEquals("1", server.kv.range(get("data")).getKvs(0).getValue().toStringUtf8());
     }
 
@@ -230,10 +230,10 @@ class LockServiceTest {
     }
 
     private void awaitKeys(int count) {
-        awaitCondition(() -> count(server) == count);
+        awaitCondition(() -> countLockKeys(server) == count);
     }
 
-    private static long count(TestServer server) {
+    private static long countLockKeys(TestServer server) {
         return server.kv
                 .range(
                         all().toBuilder()
@@ -252,15 +252,15 @@ class LockServiceTest {
         }
     }
 
-    private static TxnRequest fenced(
-            String key, long created, io.quorate.api.proto.PutRequest put) {
+    private static TxnRequest fencedTxn(
+            String key, long createRevision, io.quorate.api.proto.PutRequest put) {
         return TestRequests.txnOf(op(put)).toBuilder()
                 .addCompare(
                         Compare.newBuilder()
                                 .setKey(bytes(key))
                                 .setTarget(Compare.CompareTarget.CREATE)
                                 .setResult(Compare.CompareResult.EQUAL)
-                                .setCreateRevision(created))
+                                .setCreateRevision(createRevision))
                 .build();
     }
 

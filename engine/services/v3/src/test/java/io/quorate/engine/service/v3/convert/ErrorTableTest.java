@@ -39,13 +39,13 @@ final class ErrorTableTest {
         try (InputStream file = ErrorTableTest.class.getResourceAsStream(TABLE)) {
             table = new String(file.readAllBytes(), StandardCharsets.UTF_8);
         }
-        Set<String> listed =
+        Set<String> listedErrors =
                 table.lines()
                         .filter(line -> !line.startsWith("#"))
                         .map(line -> line.split("\t")[1])
                         .collect(Collectors.toSet());
-        Set<String> known =
+        Set<String> declaredErrors =
                 Arrays.stream(EtcdError.values()).map(Enum::name).collect(Collectors.toSet());
-        assertEquals(known, listed);
+        assertEquals(declaredErrors, listedErrors);
     }
 }

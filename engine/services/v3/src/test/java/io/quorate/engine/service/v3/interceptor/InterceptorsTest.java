@@ -48,9 +48,9 @@ class InterceptorsTest {
     private static final HealthCheckRequest CHECK_REQUEST = HealthCheckRequest.getDefaultInstance();
 
     private final MetricRegistry metrics = new MetricRegistry();
-    private final AtomicBoolean capable = new AtomicBoolean(true);
-    private final AtomicBoolean leader = new AtomicBoolean(true);
-    private final AtomicLong nanos = new AtomicLong();
+    private final AtomicBoolean clusterVersionKnown = new AtomicBoolean(true);
+    private final AtomicBoolean hasLeader = new AtomicBoolean(true);
+    private final AtomicLong nanoClock = new AtomicLong();
     private final CapturingLogger log = new CapturingLogger();
     private final ServerServiceDefinition service = new HealthService().bindService();
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -71,13 +71,13 @@ class InterceptorsTest {
     @Tag("GS-14")
     @Tag("ER-47")
     void callsAreRejectedUntilClusterVersionIsKnown() {
-        HealthGrpc.HealthBlockingStub client = clientWith(admission());
-        capable.set(false);
+        HealthGrpc.HealthBlockingStub client = clientWith(admissionInterceptor());
+        clusterVersionKnown.set(false);
         assertRejected(
                 Status.Code.FAILED_PRECONDITION,
                 "etcdserver: not capable",
                 () -> client.check(CHECK_REQUEST));
-        capable.set(true);
+        clusterVersionKnown.set(true);
         client.check(CHECK_REQUEST);
     }
 
@@ -85,8 +85,8 @@ class InterceptorsTest {
     @Tag("GS-09")
     @Tag("ER-44")
     void requireLeaderHeaderFailsWithoutLeader() {
-        HealthGrpc.HealthBlockingStub client = clientWith(admission());
-        leader.set(false);
+        HealthGrpc.HealthBlockingStub client = clientWith(admissionInterceptor());
+        hasLeader.set(false);
         client.check(CHECK_REQUEST);
         withHeader(client, "hasleader", "false").check(CHECK_REQUEST);
         assertRejected(
@@ -97,7 +97,7 @@ class InterceptorsTest {
                 Status.Code.UNAVAILABLE,
                 "etcdserver: no leader",
                 () -> withHeader(client, "hasleader", "true").watch(CHECK_REQUEST).next());
-        leader.set(true);
+        hasLeader.set(true);
         withHeader(client, "hasleader", "true").check(CHECK_REQUEST);
     }
 
@@ -105,25 +105,25 @@ class InterceptorsTest {
     @Tag("GS-11")
     @Tag("ME-11")
     void requestsAreCountedByClientApiVersion() throws IOException {
-        HealthGrpc.HealthBlockingStub client = clientWith(admission());
+        HealthGrpc.HealthBlockingStub client = clientWith(admissionInterceptor());
         client.check(CHECK_REQUEST);
         withHeader(client, "client-api-version", "3.7.1").check(CHECK_REQUEST);
         withHeader(client, "client-api-version", "3.7.1").watch(CHECK_REQUEST).next();
-        assertMetric(requests("unknown", "unary", 1));
-        assertMetric(requests("3.7.1", "unary", 1));
-        assertMetric(requests("3.7.1", "stream", 1));
+        assertMetric(requestsSample("unknown", "unary", 1));
+        assertMetric(requestsSample("3.7.1", "unary", 1));
+        assertMetric(requestsSample("3.7.1", "stream", 1));
     }
 
     @Test
     @Tag("GS-11")
     void clientVersionLabelsAreBounded() throws IOException {
-        HealthGrpc.HealthBlockingStub client = clientWith(admission());
+        HealthGrpc.HealthBlockingStub client = clientWith(admissionInterceptor());
         for (int i = 0; i < 150; i++) {
             withHeader(client, "client-api-version", "made-up-" + i).check(CHECK_REQUEST);
         }
-        assertMetric(requests("made-up-99", "unary", 1));
+        assertMetric(requestsSample("made-up-99", "unary", 1));
         assertFalse(metricsText().contains("made-up-100"), metricsText());
-        assertMetric(requests("unknown", "unary", 50));
+        assertMetric(requestsSample("unknown", "unary", 50));
     }
 
     /**
@@ -138,10 +138,10 @@ class InterceptorsTest {
         byte[] invalidUtf8 = {(byte) 0xc3, '('};
         assertEquals("etcdserver: invalid client api version", admissionResult(invalidUtf8));
         assertEquals("served", admissionResult("é".getBytes(StandardCharsets.UTF_8)));
-        leader.set(false);
+        hasLeader.set(false);
         assertEquals("etcdserver: invalid client api version", admissionResult(invalidUtf8));
         assertEquals("etcdserver: no leader", admissionResult(new byte[] {'3'}));
-        capable.set(false);
+        clusterVersionKnown.set(false);
         assertEquals("etcdserver: not capable", admissionResult(invalidUtf8));
     }
 
@@ -152,7 +152,7 @@ class InterceptorsTest {
                 InternalMetadata.keyOf("hasleader", new RawMarshaller()),
                 new byte[] {'t', 'r', 'u', 'e'});
         RecordingCall call = new RecordingCall();
-        admission()
+        admissionInterceptor()
                 .interceptCall(
                         call,
                         metadata,
@@ -163,7 +163,7 @@ class InterceptorsTest {
         return call.status.getDescription();
     }
 
-    private static String requests(String version, String type, int count) {
+    private static String requestsSample(String version, String type, int count) {
         return "etcd_server_client_requests_total{client_api_version=\"%s\",type=\"%s\"} %d\n"
                 .formatted(version, type, count);
     }
@@ -172,11 +172,11 @@ class InterceptorsTest {
     @Tag("ME-38")
     @Tag("ME-43")
     void extensiveMetricsRecordLatency() throws IOException {
-        nanos.set(0);
+        nanoClock.set(0);
         HealthGrpc.HealthBlockingStub client =
                 clientWith(
                         new ClockAdvancingInterceptor(Duration.ofMillis(30)),
-                        new MetricsInterceptor(List.of(service), true, metrics, nanos::get));
+                        new MetricsInterceptor(List.of(service), true, metrics, nanoClock::get));
         client.check(CHECK_REQUEST);
         String labels =
                 "grpc_method=\"Check\",grpc_service=\"grpc.health.v1.Health\",grpc_type=\"unary\"";
@@ -191,11 +191,11 @@ class InterceptorsTest {
         HealthGrpc.HealthBlockingStub client =
                 clientWith(
                         new ClockAdvancingInterceptor(Duration.ofMillis(301)),
-                        new SlowRequestInterceptor(Duration.ofMillis(300), nanos::get, log));
+                        new SlowRequestInterceptor(Duration.ofMillis(300), nanoClock::get, log));
         HealthCheckRequest request = HealthCheckRequest.newBuilder().setService("secret").build();
         assertRejected(Status.Code.NOT_FOUND, "unknown service", () -> client.check(request));
 
-        Map<?, ?> fields = log.lines.poll(30, TimeUnit.SECONDS);
+        Map<?, ?> fields = log.entries.poll(30, TimeUnit.SECONDS);
         assertEquals("/grpc.health.v1.Health/Check", fields.get("response type"));
         assertEquals("301ms", fields.get("time spent"));
         assertEquals(request.getSerializedSize(), fields.get("request size"));
@@ -210,13 +210,13 @@ class InterceptorsTest {
         HealthGrpc.HealthBlockingStub client =
                 clientWith(
                         new ClockAdvancingInterceptor(Duration.ofMillis(300)),
-                        new SlowRequestInterceptor(Duration.ofMillis(300), nanos::get, log));
+                        new SlowRequestInterceptor(Duration.ofMillis(300), nanoClock::get, log));
         client.check(CHECK_REQUEST);
-        assertTrue(log.lines.isEmpty());
+        assertTrue(log.entries.isEmpty());
     }
 
-    private AdmissionInterceptor admission() {
-        return new AdmissionInterceptor(capable::get, leader::get, metrics);
+    private AdmissionInterceptor admissionInterceptor() {
+        return new AdmissionInterceptor(clusterVersionKnown::get, hasLeader::get, metrics);
     }
 
     /**
@@ -225,9 +225,9 @@ class InterceptorsTest {
      */
     private HealthGrpc.HealthBlockingStub clientWith(ServerInterceptor... chain) {
         server =
-                TestServer.host(
+                TestServer.startGrpcServer(
                         List.of(ServerInterceptors.intercept(service, List.of(chain))), executor);
-        channel = TestServer.client(server.getPort());
+        channel = TestServer.newChannel(server.getPort());
         return HealthGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
     }
 
@@ -256,16 +256,18 @@ class InterceptorsTest {
 
     /** Advances the fake clock while a call is served. */
     private final class ClockAdvancingInterceptor implements ServerInterceptor {
-        private final Duration time;
+        private final Duration duration;
 
-        ClockAdvancingInterceptor(Duration time) {
-            this.time = time;
+        ClockAdvancingInterceptor(Duration duration) {
+            this.duration = duration;
         }
 
         @Override
-        public <Q, A> ServerCall.Listener<Q> interceptCall(
-                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-            nanos.addAndGet(time.toNanos());
+        public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+                ServerCall<ReqT, RespT> call,
+                Metadata headers,
+                ServerCallHandler<ReqT, RespT> next) {
+            nanoClock.addAndGet(duration.toNanos());
             return next.startCall(call, headers);
         }
     }
@@ -316,7 +318,7 @@ class InterceptorsTest {
 
     /** Captures the fields of each log entry. */
     private static final class CapturingLogger implements System.Logger {
-        final BlockingQueue<Map<?, ?>> lines = new LinkedBlockingQueue<>();
+        final BlockingQueue<Map<?, ?>> entries = new LinkedBlockingQueue<>();
 
         @Override
         public String getName() {
@@ -336,7 +338,7 @@ class InterceptorsTest {
         @Override
         public void log(Level level, ResourceBundle bundle, String format, Object... fields) {
             assertEquals(Level.WARNING, level);
-            lines.add((Map<?, ?>) fields[0]);
+            entries.add((Map<?, ?>) fields[0]);
         }
     }
 }

@@ -23,27 +23,27 @@ import java.util.List;
 /** Tests stream failures, which a real client cannot trigger deterministically. */
 @Tag("ME-28")
 final class MetricsInterceptorTest {
-    private static final String FAILURES =
+    private static final String FAILURES_FORMAT =
             "etcd_network_server_stream_failures_total{API=\"watch\",Type=\"%s\"} ";
 
     private final MetricRegistry registry = new MetricRegistry();
     private final ServerServiceDefinition watch = new WatchGrpc.WatchImplBase() {}.bindService();
-    private final MetricsInterceptor metrics =
+    private final MetricsInterceptor interceptor =
             new MetricsInterceptor(List.of(watch), false, registry, System::nanoTime);
 
     @Test
     void brokenStreamIsCountedButClientCancellationIsNot() throws IOException {
         cancelWith(Status.CANCELLED);
-        assertEquals(List.of(), failures());
+        assertEquals(List.of(), failureSamples());
         cancelWith(Status.UNAVAILABLE);
         cancelWith(Status.INTERNAL);
-        assertEquals(List.of(FAILURES.formatted("receive") + 2), failures());
+        assertEquals(List.of(FAILURES_FORMAT.formatted("receive") + 2), failureSamples());
     }
 
     @Test
     void sendFailureIsCounted() throws IOException {
         var unused =
-                metrics.interceptCall(
+                interceptor.interceptCall(
                         new BrokenCall(),
                         new Metadata(),
                         (call, headers) -> {
@@ -52,12 +52,12 @@ final class MetricsInterceptorTest {
                                     () -> call.sendMessage(WatchResponse.getDefaultInstance()));
                             return new ServerCall.Listener<>() {};
                         });
-        assertEquals(List.of(FAILURES.formatted("send") + 1), failures());
+        assertEquals(List.of(FAILURES_FORMAT.formatted("send") + 1), failureSamples());
     }
 
     private void cancelWith(Status cause) {
         ServerCall.Listener<WatchRequest> listener =
-                metrics.interceptCall(
+                interceptor.interceptCall(
                         new BrokenCall(),
                         new Metadata(),
                         (call, headers) -> new ServerCall.Listener<>() {});
@@ -66,7 +66,7 @@ final class MetricsInterceptorTest {
         context.run(listener::onCancel);
     }
 
-    private List<String> failures() throws IOException {
+    private List<String> failureSamples() throws IOException {
         StringBuilder exposition = new StringBuilder();
         registry.writeText(exposition);
         return exposition

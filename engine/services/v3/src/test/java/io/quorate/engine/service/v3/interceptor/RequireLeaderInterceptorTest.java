@@ -30,13 +30,14 @@ class RequireLeaderInterceptorTest {
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
 
     /** The interval is so long that the timer never fires; the test triggers each check. */
-    private final RequireLeaderInterceptor guard =
+    private final RequireLeaderInterceptor interceptor =
             new RequireLeaderInterceptor(() -> hasLeader, TimeUnit.DAYS.toNanos(1), timer);
 
-    private final NativeGrpcServer host = new NativeGrpcServer(List.of(guardedWatch()));
-    private final ManagedChannel channel = TestServer.client(host.port());
+    private final NativeGrpcServer grpcServer =
+            new NativeGrpcServer(List.of(interceptedWatchService()));
+    private final ManagedChannel channel = TestServer.newChannel(grpcServer.port());
 
-    private ServerServiceDefinition guardedWatch() {
+    private ServerServiceDefinition interceptedWatchService() {
         ServerServiceDefinition watch =
                 server.services.stream()
                         .filter(service ->
@@ -45,13 +46,13 @@ class RequireLeaderInterceptorTest {
                                         .equals(WatchGrpc.SERVICE_NAME))
                         .findFirst()
                         .orElseThrow();
-        return ServerInterceptors.intercept(watch, guard);
+        return ServerInterceptors.intercept(watch, interceptor);
     }
 
     @AfterEach
     void stop() {
         channel.shutdownNow();
-        host.close();
+        grpcServer.close();
         server.close();
         timer.shutdownNow();
     }
@@ -62,31 +63,32 @@ class RequireLeaderInterceptorTest {
     void requireLeaderStreamsCloseAfterThreeLeaderlessTimeouts() {
         Metadata requireLeader = new Metadata();
         requireLeader.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
-        try (WatchClient requiring = new WatchClient(channel, requireLeader, Integer.MAX_VALUE);
-                WatchClient other = new WatchClient(channel)) {
-            requiring.create("a");
-            other.create("a");
-            requiring.expect("0 created @1");
-            other.expect("0 created @1");
+        try (WatchClient requireLeaderClient =
+                        new WatchClient(channel, requireLeader, Integer.MAX_VALUE);
+                WatchClient plainClient = new WatchClient(channel)) {
+            requireLeaderClient.create("a");
+            plainClient.create("a");
+            requireLeaderClient.expect("0 created @1");
+            plainClient.expect("0 created @1");
             hasLeader = false;
-            guard.checkLeader();
-            guard.checkLeader();
+            interceptor.checkLeader();
+            interceptor.checkLeader();
             hasLeader = true;
-            guard.checkLeader();
+            interceptor.checkLeader();
             hasLeader = false;
-            guard.checkLeader();
-            guard.checkLeader();
+            interceptor.checkLeader();
+            interceptor.checkLeader();
             server.kv.put(TestRequests.put("a", "1"));
-            requiring.expect("0 @2: PUT a=1 2");
-            other.expect("0 @2: PUT a=1 2");
+            requireLeaderClient.expect("0 @2: PUT a=1 2");
+            plainClient.expect("0 @2: PUT a=1 2");
             assertEquals(1, timer.getQueue().size());
-            guard.checkLeader();
-            Status end = requiring.awaitStatus();
-            assertEquals(Status.Code.UNAVAILABLE, end.getCode());
-            assertEquals("etcdserver: no leader", end.getDescription());
+            interceptor.checkLeader();
+            Status closeStatus = requireLeaderClient.awaitStatus();
+            assertEquals(Status.Code.UNAVAILABLE, closeStatus.getCode());
+            assertEquals("etcdserver: no leader", closeStatus.getDescription());
             server.kv.put(TestRequests.put("a", "2"));
-            other.expect("0 @3: PUT a=2 3");
-            assertFalse(other.ended.isDone());
+            plainClient.expect("0 @3: PUT a=2 3");
+            assertFalse(plainClient.closeStatus.isDone());
         }
     }
 }

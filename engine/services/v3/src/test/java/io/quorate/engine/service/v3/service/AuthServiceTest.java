@@ -97,10 +97,11 @@ class AuthServiceTest {
     }
 
     private static <S extends AbstractStub<S>> S withToken(String token, S stub) {
-        return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(token(token)));
+        return stub.withInterceptors(
+                MetadataUtils.newAttachHeadersInterceptor(tokenMetadata(token)));
     }
 
-    private static Metadata token(String token) {
+    private static Metadata tokenMetadata(String token) {
         Metadata metadata = new Metadata();
         metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
         return metadata;
@@ -115,7 +116,7 @@ class AuthServiceTest {
         return AuthUserAddRequest.newBuilder().setName(name).setPassword(password).build();
     }
 
-    private static AuthRoleGrantPermissionRequest grant(Permission.Type type, String key) {
+    private static AuthRoleGrantPermissionRequest grantRequest(Permission.Type type, String key) {
         return AuthRoleGrantPermissionRequest.newBuilder()
                 .setName("r")
                 .setPerm(Permission.newBuilder().setPermType(type).setKey(bytes(key)))
@@ -132,7 +133,7 @@ class AuthServiceTest {
                 AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
         auth.userAdd(user("u", "p"));
         auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
-        auth.roleGrantPermission(grant(Permission.Type.READWRITE, "a"));
+        auth.roleGrantPermission(grantRequest(Permission.Type.READWRITE, "a"));
         auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("u").setRole("r").build());
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
     }
@@ -141,7 +142,7 @@ class AuthServiceTest {
         return login("root", "r").getToken();
     }
 
-    private String user() {
+    private String userToken() {
         return login("u", "p").getToken();
     }
 
@@ -163,7 +164,7 @@ class AuthServiceTest {
         assertEquals(server.node.memberId(), response.getHeader().getMemberId());
         assertEquals(1, response.getHeader().getRevision());
         assertTrue(response.getToken().matches("[a-zA-Z]{16}\\.\\d+"), response.getToken());
-        assertNotEquals(response.getToken(), user());
+        assertNotEquals(response.getToken(), userToken());
 
         String authFailed = "etcdserver: authentication failed, invalid user ID or password";
         assertRejected(Status.Code.INVALID_ARGUMENT, authFailed, () -> login("u", "q"));
@@ -200,18 +201,18 @@ class AuthServiceTest {
     @Tag("ER-41")
     void tokenAuthenticatesItsUser() {
         enableAuth();
-        String token = user();
+        String token = userToken();
         withToken(token, server.kv).put(put("a", "1"));
         withToken("Bearer " + token, server.kv).put(put("a", "2"));
-        Metadata gateway = new Metadata();
-        gateway.put(
+        Metadata gatewayMetadata = new Metadata();
+        gatewayMetadata.put(
                 Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
                 "Bearer " + token);
-        var header = MetadataUtils.newAttachHeadersInterceptor(gateway);
+        var headerInterceptor = MetadataUtils.newAttachHeadersInterceptor(gatewayMetadata);
         assertEquals(
                 "2",
                 server.kv
-                        .withInterceptors(header)
+                        .withInterceptors(headerInterceptor)
                         .range(get("a"))
                         .getKvs(0)
                         .getValue()
@@ -220,8 +221,8 @@ class AuthServiceTest {
         assertRejected(
                 Status.Code.INVALID_ARGUMENT, USER_EMPTY, () -> server.kv.put(put("a", "3")));
         assertRejected(Status.Code.INVALID_ARGUMENT, USER_EMPTY, () -> server.kv.range(get("a")));
-        for (String bad : new String[] {"", "nonsense", "abc.1", "a.b.1", "abc.-1"}) {
-            var stub = withToken(bad, server.kv).withDeadlineAfter(30, TimeUnit.SECONDS);
+        for (String invalidToken : new String[] {"", "nonsense", "abc.1", "a.b.1", "abc.-1"}) {
+            var stub = withToken(invalidToken, server.kv).withDeadlineAfter(30, TimeUnit.SECONDS);
             assertRejected(Status.Code.UNAUTHENTICATED, INVALID_TOKEN, () -> stub.range(get("a")));
         }
     }
@@ -232,7 +233,7 @@ class AuthServiceTest {
     @Tag("AU-10")
     void tokensAreInvalidatedByPasswordChangeUserDeletionAndAuthDisable() {
         enableAuth();
-        String token = user();
+        String token = userToken();
         String admin = rootToken();
         withToken(admin, auth).userAdd(user("v", "p"));
         // A simple token stays valid when the auth revision changes.
@@ -248,12 +249,12 @@ class AuthServiceTest {
                 Status.Code.UNAUTHENTICATED,
                 INVALID_TOKEN,
                 () -> withToken(token, server.kv).put(put("a", "1")));
-        String next = login("u", "new").getToken();
+        String newToken = login("u", "new").getToken();
         withToken(admin, auth).userDelete(AuthUserDeleteRequest.newBuilder().setName("u").build());
         assertRejected(
                 Status.Code.UNAUTHENTICATED,
                 INVALID_TOKEN,
-                () -> withToken(next, server.kv).put(put("a", "1")));
+                () -> withToken(newToken, server.kv).put(put("a", "1")));
 
         withToken(admin, auth).authDisable(AuthDisableRequest.getDefaultInstance());
         withToken("nonsense", server.kv).put(put("z", "anybody may"));
@@ -282,7 +283,7 @@ class AuthServiceTest {
     @Tag("AU-14")
     void userCanReadOwnUserAndRole() {
         enableAuth();
-        var asUser = withToken(user(), auth);
+        var asUser = withToken(userToken(), auth);
         assertEquals(
                 java.util.List.of("r"),
                 asUser.userGet(AuthUserGetRequest.newBuilder().setName("u").build())
@@ -336,7 +337,7 @@ class AuthServiceTest {
     @Tag("MA-09")
     void everyMethodRejectsAnonymousCaller() {
         enableAuth();
-        var rejected = new TreeMap<String, Status>();
+        var statusByMethod = new TreeMap<String, Status>();
         for (ServerServiceDefinition service : server.services) {
             for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
                 MethodDescriptor<?, ?> descriptor = method.getMethodDescriptor();
@@ -346,11 +347,11 @@ class AuthServiceTest {
                         || NO_OP_METHODS.contains(name)) {
                     continue;
                 }
-                rejected.put(name, status(descriptor));
+                statusByMethod.put(name, callWithEmptyRequest(descriptor));
             }
         }
-        assertEquals(44, rejected.size(), rejected.keySet().toString());
-        rejected.forEach((name, status) -> {
+        assertEquals(44, statusByMethod.size(), statusByMethod.keySet().toString());
+        statusByMethod.forEach((name, status) -> {
             assertFalse(status.isOk(), name);
             if (!VALIDATED_BEFORE_AUTH.contains(name)) {
                 assertEquals(USER_EMPTY, status.getDescription(), name);
@@ -358,8 +359,8 @@ class AuthServiceTest {
         });
     }
 
-    private <Q, A> Status status(MethodDescriptor<Q, A> method) {
-        Q empty = method.parseRequest(InputStream.nullInputStream());
+    private <ReqT, RespT> Status callWithEmptyRequest(MethodDescriptor<ReqT, RespT> method) {
+        ReqT empty = method.parseRequest(InputStream.nullInputStream());
         try {
             ClientCalls.blockingServerStreamingCall(
                             server.channel, method, CallOptions.DEFAULT, empty)
@@ -374,7 +375,7 @@ class AuthServiceTest {
     @Tag("SE-93")
     void anyUserCanReadStatusAlarmsAndMembers() {
         enableAuth();
-        String token = user();
+        String token = userToken();
         withToken(token, server.maintenance).status(StatusRequest.getDefaultInstance());
         withToken(token, server.maintenance).alarm(AlarmRequest.getDefaultInstance());
         withToken(token, server.cluster).memberList(MemberListRequest.getDefaultInstance());
@@ -395,7 +396,7 @@ class AuthServiceTest {
     @Tag("SE-95")
     void readsRequireReadPermission() {
         enableAuth();
-        var kv = withToken(user(), server.kv);
+        var kv = withToken(userToken(), server.kv);
         kv.range(get("a"));
         assertRejected(Status.Code.PERMISSION_DENIED, DENIED, () -> kv.range(get("b")));
         assertRejected(
@@ -424,18 +425,20 @@ class AuthServiceTest {
     @Tag("SE-113")
     void unauthorizedWatchIsRejectedWithinStream() throws Exception {
         enableAuth();
-        String token = user();
+        String token = userToken();
         String admin = rootToken();
         assertWatchRejected(
                 new Metadata(), "a", "rpc error: code = InvalidArgument desc = " + USER_EMPTY);
         assertWatchRejected(
-                token("bad.1"), "a", "rpc error: code = Unauthenticated desc = " + INVALID_TOKEN);
+                tokenMetadata("bad.1"),
+                "a",
+                "rpc error: code = Unauthenticated desc = " + INVALID_TOKEN);
         assertWatchRejected(
-                token(token), "b", "rpc error: code = PermissionDenied desc = " + DENIED);
+                tokenMetadata(token), "b", "rpc error: code = PermissionDenied desc = " + DENIED);
         assertWatchRejected(
-                token(token), "", "rpc error: code = PermissionDenied desc = " + DENIED);
+                tokenMetadata(token), "", "rpc error: code = PermissionDenied desc = " + DENIED);
 
-        try (WatchClient watch = new WatchClient(server.channel, token(token), 100)) {
+        try (WatchClient watch = new WatchClient(server.channel, tokenMetadata(token), 100)) {
             watch.create(WatchClient.range("a", "\0"));
             assertTrue(
                     watch.next().getCanceled(), "the range from a onward exceeds the permission");
@@ -466,7 +469,7 @@ class AuthServiceTest {
     @Tag("SE-111")
     void leaseOperationsRequirePermissionOnAttachedKeys() {
         enableAuth();
-        String token = user();
+        String token = userToken();
         String admin = rootToken();
         var asUser = withToken(token, leases);
         assertRejected(
@@ -475,14 +478,15 @@ class AuthServiceTest {
                 () -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()));
         asUser.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).setID(7).build());
         withToken(token, server.kv).put(put("a", "1").toBuilder().setLease(7).build());
-        var keys = LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build();
-        assertEquals(bytes("a"), asUser.leaseTimeToLive(keys).getKeys(0));
+        var keysRequest = LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build();
+        assertEquals(bytes("a"), asUser.leaseTimeToLive(keysRequest).getKeys(0));
         assertEquals(60, renew(token).join().getTTL());
         assertEquals(
                 1, asUser.leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesCount());
 
         withToken(admin, server.kv).put(put("b", "1").toBuilder().setLease(7).build());
-        assertRejected(Status.Code.PERMISSION_DENIED, DENIED, () -> asUser.leaseTimeToLive(keys));
+        assertRejected(
+                Status.Code.PERMISSION_DENIED, DENIED, () -> asUser.leaseTimeToLive(keysRequest));
         asUser.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(7).build());
         assertRejected(
                 Status.Code.PERMISSION_DENIED,
@@ -503,34 +507,34 @@ class AuthServiceTest {
     }
 
     private CompletableFuture<LeaseKeepAliveResponse> renew(String token) {
-        CompletableFuture<LeaseKeepAliveResponse> first = new CompletableFuture<>();
+        CompletableFuture<LeaseKeepAliveResponse> firstResponse = new CompletableFuture<>();
         StreamObserver<LeaseKeepAliveRequest> requests =
                 withToken(token, LeaseGrpc.newStub(server.channel))
                         .leaseKeepAlive(
                                 new StreamObserver<>() {
                                     @Override
                                     public void onNext(LeaseKeepAliveResponse response) {
-                                        first.complete(response);
+                                        firstResponse.complete(response);
                                     }
 
                                     @Override
                                     public void onError(Throwable thrown) {
-                                        first.completeExceptionally(thrown);
+                                        firstResponse.completeExceptionally(thrown);
                                     }
 
                                     @Override
                                     public void onCompleted() {}
                                 });
         requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(7).build());
-        // Do not half-close, like etcd's clients.
-        return first.orTimeout(30, TimeUnit.SECONDS);
+        // Like etcd's clients, keep the request stream open instead of half-closing it.
+        return firstResponse.orTimeout(30, TimeUnit.SECONDS);
     }
 
     @Test
     @Tag("GS-20")
     void lockRequiresPermissionOnItsPrefix() {
         enableAuth();
-        var locks = withToken(user(), LockGrpc.newBlockingStub(server.channel));
+        var locks = withToken(userToken(), LockGrpc.newBlockingStub(server.channel));
         assertRejected(
                 Status.Code.UNKNOWN,
                 DENIED,

@@ -24,21 +24,21 @@ import java.util.concurrent.Semaphore;
  */
 @Timeout(60)
 class KeepAliveStreamTest {
-    private static final long FORBIDDEN = -1;
+    private static final long FORBIDDEN_LEASE_ID = -1;
 
-    private final Call call = new Call();
+    private final RecordingObserver observer = new RecordingObserver();
     private final List<CompletableFuture<LeaseKeepAliveResponse>> renewals = new ArrayList<>();
     private final KeepAliveStream stream =
             new KeepAliveStream(
-                    call,
+                    observer,
                     id -> {
-                        if (id == FORBIDDEN) throw EtcdError.PERMISSION_DENIED.exception();
+                        if (id == FORBIDDEN_LEASE_ID) throw EtcdError.PERMISSION_DENIED.exception();
                         renewals.add(new CompletableFuture<>());
                         return renewals.getLast();
                     });
 
     private void request(long id) {
-        call.demand.acquireUninterruptibly();
+        observer.demand.acquireUninterruptibly();
         stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
     }
 
@@ -48,44 +48,46 @@ class KeepAliveStreamTest {
 
     @Test
     void fullWindowRunsConcurrentlyAndRespondsInRequestOrder() throws InterruptedException {
-        for (int id = 0; id < KeepAliveStream.WINDOW; id++) request(id);
-        assertEquals(KeepAliveStream.WINDOW, renewals.size());
+        for (int id = 0; id < KeepAliveStream.MAX_IN_FLIGHT; id++) request(id);
+        assertEquals(KeepAliveStream.MAX_IN_FLIGHT, renewals.size());
         stream.onCompleted();
-        for (int id = KeepAliveStream.WINDOW - 1; id > 0; id--) complete(id);
-        call.onReady.run();
-        assertEquals(0, call.sent.size());
-        assertEquals(0, call.demand.availablePermits());
+        for (int id = KeepAliveStream.MAX_IN_FLIGHT - 1; id > 0; id--) complete(id);
+        observer.onReady.run();
+        assertEquals(0, observer.sent.size());
+        assertEquals(0, observer.demand.availablePermits());
 
         complete(0);
 
-        for (long id = 0; id < KeepAliveStream.WINDOW; id++) assertEquals(id, call.sent.take());
-        assertEquals(Status.Code.OK, call.sent.take());
+        for (long id = 0; id < KeepAliveStream.MAX_IN_FLIGHT; id++) {
+            assertEquals(id, observer.sent.take());
+        }
+        assertEquals(Status.Code.OK, observer.sent.take());
     }
 
     @Test
     void noRequestIsReadWhileTheClientDoesNotRead() throws InterruptedException {
-        call.ready = false;
+        observer.ready = false;
         request(0);
         complete(0);
-        assertEquals(0L, call.sent.take());
-        call.onReady.run();
-        assertEquals(KeepAliveStream.WINDOW - 1, call.demand.availablePermits());
+        assertEquals(0L, observer.sent.take());
+        observer.onReady.run();
+        assertEquals(KeepAliveStream.MAX_IN_FLIGHT - 1, observer.demand.availablePermits());
 
-        call.ready = true;
-        call.onReady.run();
+        observer.ready = true;
+        observer.onReady.run();
 
-        assertEquals(KeepAliveStream.WINDOW, call.demand.availablePermits());
+        assertEquals(KeepAliveStream.MAX_IN_FLIGHT, observer.demand.availablePermits());
     }
 
     @Test
     void rejectionFollowsEarlierResponsesAndStopsLaterRenewals() throws InterruptedException {
         request(0);
-        request(FORBIDDEN);
+        request(FORBIDDEN_LEASE_ID);
         request(1);
         assertEquals(1, renewals.size());
         complete(0);
-        assertEquals(0L, call.sent.take());
-        assertEquals(Status.Code.PERMISSION_DENIED, call.sent.take());
+        assertEquals(0L, observer.sent.take());
+        assertEquals(Status.Code.PERMISSION_DENIED, observer.sent.take());
     }
 
     @Test
@@ -94,13 +96,14 @@ class KeepAliveStreamTest {
         request(1);
         complete(1);
         renewals.getFirst().completeExceptionally(EtcdError.NO_LEADER.exception());
-        assertEquals(Status.Code.UNAVAILABLE, call.sent.take());
+        assertEquals(Status.Code.UNAVAILABLE, observer.sent.take());
         stream.onCompleted();
-        assertEquals(0, call.sent.size());
+        assertEquals(0, observer.sent.size());
     }
 
     /** Records lease IDs and the final status code. */
-    private static final class Call extends ServerCallStreamObserver<LeaseKeepAliveResponse> {
+    private static final class RecordingObserver
+            extends ServerCallStreamObserver<LeaseKeepAliveResponse> {
         final BlockingQueue<Object> sent = new LinkedBlockingQueue<>();
         final Semaphore demand = new Semaphore(0);
         volatile boolean ready = true;

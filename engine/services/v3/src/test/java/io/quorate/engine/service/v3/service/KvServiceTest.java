@@ -46,7 +46,8 @@ class KvServiceTest {
     private static final String BAD_SORT = "etcdserver: invalid sort option";
     private static final String COMPACTED =
             "etcdserver: mvcc: required revision has been compacted";
-    private static final String FUTURE = "etcdserver: mvcc: required revision is a future revision";
+    private static final String FUTURE_REVISION =
+            "etcdserver: mvcc: required revision is a future revision";
 
     private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
 
@@ -163,9 +164,9 @@ class KvServiceTest {
                 "bc", keys(server.kv.range(all().toBuilder().setMinCreateRevision(3).build())));
         assertEquals(
                 "ab", keys(server.kv.range(all().toBuilder().setMaxCreateRevision(3).build())));
-        RangeResponse old = server.kv.range(get("a").toBuilder().setRevision(2).build());
-        assertEquals(bytes("3"), old.getKvs(0).getValue());
-        assertEquals(5, old.getHeader().getRevision());
+        RangeResponse historicalRead = server.kv.range(get("a").toBuilder().setRevision(2).build());
+        assertEquals(bytes("3"), historicalRead.getKvs(0).getValue());
+        assertEquals(5, historicalRead.getHeader().getRevision());
         RangeResponse keysOnly = server.kv.range(all().toBuilder().setKeysOnly(true).build());
         assertEquals("abc", keys(keysOnly));
         assertEquals(ByteString.EMPTY, keysOnly.getKvs(0).getValue());
@@ -195,10 +196,13 @@ class KvServiceTest {
         RangeRequest.Builder read = get("k").toBuilder();
         assertRejected(OUT_OF_RANGE, COMPACTED, () -> server.kv.range(read.setRevision(2).build()));
         assertEquals(bytes("2"), server.kv.range(read.setRevision(3).build()).getKvs(0).getValue());
-        assertRejected(OUT_OF_RANGE, FUTURE, () -> server.kv.range(read.setRevision(5).build()));
+        assertRejected(
+                OUT_OF_RANGE, FUTURE_REVISION, () -> server.kv.range(read.setRevision(5).build()));
         assertRejected(OUT_OF_RANGE, COMPACTED, () -> server.kv.compact(compact.build()));
         assertRejected(
-                OUT_OF_RANGE, FUTURE, () -> server.kv.compact(compact.setRevision(9).build()));
+                OUT_OF_RANGE,
+                FUTURE_REVISION,
+                () -> server.kv.compact(compact.setRevision(9).build()));
     }
 
     @Test
@@ -250,9 +254,9 @@ class KvServiceTest {
         assertFalse(server.kv.put(put.build()).hasPrevKv());
         put.clearValue().setIgnoreValue(true);
         assertEquals(bytes("1"), server.kv.put(put.build()).getPrevKv().getValue());
-        KeyValue kept = server.kv.range(get("k")).getKvs(0);
-        assertEquals(bytes("1"), kept.getValue());
-        assertEquals(2, kept.getVersion());
+        KeyValue keyValue = server.kv.range(get("k")).getKvs(0);
+        assertEquals(bytes("1"), keyValue.getValue());
+        assertEquals(2, keyValue.getVersion());
         assertFalse(server.kv.put(put("k", "2")).hasPrevKv());
     }
 
@@ -262,15 +266,15 @@ class KvServiceTest {
     void deleteRangeReturnsCountAndPreviousKeyValues() {
         server.kv.put(put("a", "1"));
         server.kv.put(put("b", "2"));
-        DeleteRangeRequest everything =
+        DeleteRangeRequest deleteAll =
                 DeleteRangeRequest.newBuilder()
                         .setKey(ALL_KEYS)
                         .setRangeEnd(ALL_KEYS)
                         .setPrevKv(true)
                         .build();
 
-        DeleteRangeResponse first = server.kv.deleteRange(everything);
-        DeleteRangeResponse second = server.kv.deleteRange(everything);
+        DeleteRangeResponse first = server.kv.deleteRange(deleteAll);
+        DeleteRangeResponse second = server.kv.deleteRange(deleteAll);
 
         assertEquals(2, first.getDeleted());
         assertEquals("ab", keys(first.getPrevKvsList()));
@@ -295,8 +299,9 @@ class KvServiceTest {
     @Tag("SE-40")
     @Tag("ER-25")
     void oversizedRequestIsRejectedWithoutEffect() {
-        ByteString large = ByteString.copyFrom(new byte[ServiceSettings.DEFAULT_MAX_REQUEST_BYTES]);
-        PutRequest put = PutRequest.newBuilder().setKey(bytes("k")).setValue(large).build();
+        ByteString largeValue =
+                ByteString.copyFrom(new byte[ServiceSettings.DEFAULT_MAX_REQUEST_BYTES]);
+        PutRequest put = PutRequest.newBuilder().setKey(bytes("k")).setValue(largeValue).build();
         assertRejected(INVALID, "etcdserver: request is too large", () -> server.kv.put(put));
         assertEquals(0, server.kv.range(get("k")).getCount());
     }
@@ -329,10 +334,10 @@ class KvServiceTest {
                         new Responses(server.node),
                         new ReadMetrics(server.metrics, System::nanoTime));
         RecordingObserver observer = new RecordingObserver();
-        Context.CancellableContext call = Context.current().withCancellation();
-        call.cancel(null);
+        Context.CancellableContext callContext = Context.current().withCancellation();
+        callContext.cancel(null);
 
-        call.run(() -> service.range(get("k"), observer));
+        callContext.run(() -> service.range(get("k"), observer));
         assertEquals(Status.Code.CANCELLED, observer.status.getCode());
         assertEquals("etcdserver: request canceled", observer.status.getDescription());
         service.range(get("k"), observer);

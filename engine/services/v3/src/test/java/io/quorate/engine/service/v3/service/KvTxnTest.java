@@ -34,8 +34,8 @@ import java.util.Collections;
 /** Tests transactions through a gRPC client. */
 class KvTxnTest {
     private static final Status.Code INVALID = Status.Code.INVALID_ARGUMENT;
-    private static final String TOO_MANY = "etcdserver: too many operations in txn request";
-    private static final String DUPLICATE = "etcdserver: duplicate key given in txn request";
+    private static final String TOO_MANY_OPS = "etcdserver: too many operations in txn request";
+    private static final String DUPLICATE_KEY = "etcdserver: duplicate key given in txn request";
     private static final String NO_KEY = "etcdserver: key is not provided";
 
     private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
@@ -116,14 +116,14 @@ class KvTxnTest {
         txn.addCompareBuilder().setKey(bytes("k")).setResultValue(9);
         assertRejected(
                 INVALID,
-                "etcdserverpb.Compare.result 9 is not known to this server; use one of those in"
-                        + " its API",
+                "etcdserverpb.Compare.result 9 is not known to this server; use a value that its"
+                        + " API defines",
                 () -> server.kv.txn(txn.build()));
         txn.getCompareBuilder(0).clearResult().setTargetValue(8);
         assertRejected(
                 INVALID,
-                "etcdserverpb.Compare.target 8 is not known to this server; use one of those in"
-                        + " its API",
+                "etcdserverpb.Compare.target 8 is not known to this server; use a value that its"
+                        + " API defines",
                 () -> server.kv.txn(txn.build()));
         assertEquals(0, server.kv.range(get("k")).getCount());
     }
@@ -135,25 +135,25 @@ class KvTxnTest {
     @Tag("SE-43")
     @Tag("ER-05")
     void operationLimitAppliesPerBranchAndToNestedTxns() {
-        TxnRequest full =
+        TxnRequest maxSizeTxn =
                 TxnRequest.newBuilder()
                         .addAllSuccess(Collections.nCopies(128, op(get("k"))))
                         .addAllFailure(Collections.nCopies(128, op(get("k"))))
                         .addAllCompare(Collections.nCopies(128, exists("k")))
                         .build();
-        assertEquals(128, server.kv.txn(full).getResponsesCount());
+        assertEquals(128, server.kv.txn(maxSizeTxn).getResponsesCount());
         assertRejected(
                 INVALID,
-                TOO_MANY,
-                () -> server.kv.txn(full.toBuilder().addCompare(exists("k")).build()));
+                TOO_MANY_OPS,
+                () -> server.kv.txn(maxSizeTxn.toBuilder().addCompare(exists("k")).build()));
         assertRejected(
                 INVALID,
-                TOO_MANY,
-                () -> server.kv.txn(full.toBuilder().addFailure(op(get("k"))).build()));
+                TOO_MANY_OPS,
+                () -> server.kv.txn(maxSizeTxn.toBuilder().addFailure(op(get("k"))).build()));
         RequestOp[] nested = Collections.nCopies(127, op(get("k"))).toArray(RequestOp[]::new);
         assertTrue(server.kv.txn(txnOf(op(txnOf(nested)))).getSucceeded());
         assertRejected(
-                INVALID, TOO_MANY, () -> server.kv.txn(txnOf(op(txnOf(nested)), op(get("k")))));
+                INVALID, TOO_MANY_OPS, () -> server.kv.txn(txnOf(op(txnOf(nested)), op(get("k")))));
     }
 
     @Test
@@ -164,20 +164,22 @@ class KvTxnTest {
     void duplicateWritesOnOneExecutionPathAreRejected() {
         assertRejected(
                 INVALID,
-                DUPLICATE,
+                DUPLICATE_KEY,
                 () -> server.kv.txn(txnOf(op(put("k", "1")), op(put("k", "2")))));
         assertRejected(
-                INVALID, DUPLICATE, () -> server.kv.txn(txnOf(op(put("k", "1")), op(delete("k")))));
+                INVALID,
+                DUPLICATE_KEY,
+                () -> server.kv.txn(txnOf(op(put("k", "1")), op(delete("k")))));
         assertRejected(
                 INVALID,
-                DUPLICATE,
+                DUPLICATE_KEY,
                 () -> server.kv.txn(txnOf(op(put("k", "1")), op(txnOf(op(put("k", "2")))))));
-        TxnRequest exclusive =
+        TxnRequest onePutPerBranch =
                 TxnRequest.newBuilder()
                         .addSuccess(op(put("k", "1")))
                         .addFailure(op(put("k", "2")))
                         .build();
-        assertTrue(server.kv.txn(exclusive).getSucceeded());
+        assertTrue(server.kv.txn(onePutPerBranch).getSucceeded());
     }
 
     @Test
@@ -188,40 +190,42 @@ class KvTxnTest {
     @Tag("TX-20")
     @Tag("TX-21")
     void invalidOperationRejectsWholeTxn() {
-        RequestOp valid = op(put("good", "v"));
-        assertRejected(INVALID, NO_KEY, () -> server.kv.txn(txnOf(valid, op(put("", "v")))));
-        assertRejected(INVALID, NO_KEY, () -> server.kv.txn(txnOf(valid, op(get("")))));
-        assertRejected(INVALID, NO_KEY, () -> server.kv.txn(txnOf(valid, op(delete("")))));
+        RequestOp validOp = op(put("good", "v"));
+        assertRejected(INVALID, NO_KEY, () -> server.kv.txn(txnOf(validOp, op(put("", "v")))));
+        assertRejected(INVALID, NO_KEY, () -> server.kv.txn(txnOf(validOp, op(get("")))));
+        assertRejected(INVALID, NO_KEY, () -> server.kv.txn(txnOf(validOp, op(delete("")))));
         assertRejected(
                 INVALID,
                 NO_KEY,
                 () ->
                         server.kv.txn(
                                 TxnRequest.newBuilder()
-                                        .addSuccess(valid)
+                                        .addSuccess(validOp)
                                         .addCompare(exists(""))
                                         .build()));
         assertRejected(
                 INVALID,
                 "etcdserver: key not found",
-                () -> server.kv.txn(txnOf(valid, RequestOp.getDefaultInstance())));
+                () -> server.kv.txn(txnOf(validOp, RequestOp.getDefaultInstance())));
         RangeRequest.Builder range = get("k").toBuilder();
         assertRejected(
                 INVALID,
                 "etcdserver: invalid sort option",
-                () -> server.kv.txn(txnOf(valid, op(range.setSortOrderValue(7).build()))));
+                () -> server.kv.txn(txnOf(validOp, op(range.setSortOrderValue(7).build()))));
         assertRejected(
                 Status.Code.OUT_OF_RANGE,
                 "etcdserver: mvcc: required revision is a future revision",
                 () ->
                         server.kv.txn(
-                                txnOf(valid, op(range.clearSortOrder().setRevision(99).build()))));
+                                txnOf(
+                                        validOp,
+                                        op(range.clearSortOrder().setRevision(99).build()))));
         assertRejected(
                 Status.Code.NOT_FOUND,
                 "etcdserver: requested lease not found",
                 () ->
                         server.kv.txn(
-                                txnOf(valid, op(put("k", "v").toBuilder().setLease(1).build()))));
+                                txnOf(validOp, op(put("k", "v").toBuilder().setLease(1).build()))));
         assertEquals(1, server.kv.range(get("good")).getHeader().getRevision());
     }
 
@@ -231,35 +235,35 @@ class KvTxnTest {
     @Tag("TX-25")
     void readOnlyTxnBypassesRaftLog() {
         server.kv.put(put("k", "v"));
-        long committed = server.node.committedIndex();
-        RangeRequest local = get("k").toBuilder().setSerializable(true).build();
+        long committedIndex = server.node.committedIndex();
+        RangeRequest serializableRange = get("k").toBuilder().setSerializable(true).build();
 
         TxnResponse read = server.kv.txn(txnOf(op(get("k")), op(get("none"))));
-        TxnResponse localRead = server.kv.txn(txnOf(op(local)));
+        TxnResponse serializableRead = server.kv.txn(txnOf(op(serializableRange)));
         TxnResponse empty = server.kv.txn(TxnRequest.getDefaultInstance());
 
         assertEquals(2, read.getHeader().getRevision());
         assertEquals(1, read.getResponses(0).getResponseRange().getCount());
-        assertEquals(1, localRead.getResponses(0).getResponseRange().getCount());
+        assertEquals(1, serializableRead.getResponses(0).getResponseRange().getCount());
         assertTrue(empty.getSucceeded());
         assertEquals(0, empty.getResponsesCount());
-        assertEquals(committed, server.node.committedIndex());
+        assertEquals(committedIndex, server.node.committedIndex());
         // A nested transaction counts as a write, regardless of its content.
         server.kv.txn(txnOf(op(txnOf(op(get("k"))))));
-        assertEquals(committed + 1, server.node.committedIndex());
+        assertEquals(committedIndex + 1, server.node.committedIndex());
     }
 
     @Test
     @Tag("TX-27")
     void kubernetesStyleUpdateTakesOneRoundTrip() {
-        long created = server.kv.put(put("pod", "1")).getHeader().getRevision();
+        long createRevision = server.kv.put(put("pod", "1")).getHeader().getRevision();
         TxnRequest update =
                 TxnRequest.newBuilder()
                         .addCompare(
                                 Compare.newBuilder()
                                         .setKey(bytes("pod"))
                                         .setTarget(Compare.CompareTarget.MOD)
-                                        .setModRevision(created))
+                                        .setModRevision(createRevision))
                         .addSuccess(op(put("pod", "2")))
                         .addFailure(op(get("pod")))
                         .build();
@@ -268,9 +272,9 @@ class KvTxnTest {
         TxnResponse second = server.kv.txn(update);
 
         assertTrue(first.getSucceeded());
-        assertEquals(created + 1, first.getHeader().getRevision());
+        assertEquals(createRevision + 1, first.getHeader().getRevision());
         assertFalse(second.getSucceeded());
-        assertEquals(created + 1, second.getHeader().getRevision());
+        assertEquals(createRevision + 1, second.getHeader().getRevision());
         assertEquals(bytes("2"), second.getResponses(0).getResponseRange().getKvs(0).getValue());
     }
 }

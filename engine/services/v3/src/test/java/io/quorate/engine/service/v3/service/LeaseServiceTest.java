@@ -152,7 +152,7 @@ class LeaseServiceTest {
         requests.onNext(keepAlive(7));
         assertResponse(7, 0, responses.take());
         requests.onCompleted();
-        assertEquals(Status.OK, responses.end.orTimeout(60, TimeUnit.SECONDS).join());
+        assertEquals(Status.OK, responses.closeStatus.orTimeout(60, TimeUnit.SECONDS).join());
     }
 
     @Test
@@ -221,7 +221,7 @@ class LeaseServiceTest {
     private static final class ResponseRecorder
             implements ClientResponseObserver<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
         final BlockingQueue<LeaseKeepAliveResponse> received = new LinkedBlockingQueue<>();
-        final CompletableFuture<Status> end = new CompletableFuture<>();
+        final CompletableFuture<Status> closeStatus = new CompletableFuture<>();
 
         /** The number of responses to request initially; negative for automatic flow control. */
         int initialDemand = -1;
@@ -238,7 +238,7 @@ class LeaseServiceTest {
 
         LeaseKeepAliveResponse take() throws InterruptedException {
             LeaseKeepAliveResponse response = received.poll(60, TimeUnit.SECONDS);
-            assertFalse(response == null, () -> "no response; stream status: " + end);
+            assertFalse(response == null, () -> "no response; stream status: " + closeStatus);
             return response;
         }
 
@@ -249,12 +249,12 @@ class LeaseServiceTest {
 
         @Override
         public void onError(Throwable failure) {
-            end.complete(Status.fromThrowable(failure));
+            closeStatus.complete(Status.fromThrowable(failure));
         }
 
         @Override
         public void onCompleted() {
-            end.complete(Status.OK);
+            closeStatus.complete(Status.OK);
         }
     }
 }

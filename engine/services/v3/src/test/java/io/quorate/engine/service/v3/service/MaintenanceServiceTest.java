@@ -62,7 +62,7 @@ class MaintenanceServiceTest {
                         .build());
     }
 
-    private static AlarmMember member(long id, int type) {
+    private static AlarmMember alarmMember(long id, int type) {
         return AlarmMember.newBuilder().setMemberID(id).setAlarmValue(type).build();
     }
 
@@ -78,21 +78,21 @@ class MaintenanceServiceTest {
     @Tag("MA-08")
     void alarmsAreRaisedListedAndCleared() {
         server.kv.put(put("k", "v"));
-        AlarmResponse none = alarm(AlarmAction.GET, 0, 0);
-        assertEquals(List.of(), none.getAlarmsList());
-        assertEquals(server.kv.range(get("k")).getHeader(), none.getHeader());
+        AlarmResponse noAlarms = alarm(AlarmAction.GET, 0, 0);
+        assertEquals(List.of(), noAlarms.getAlarmsList());
+        assertEquals(server.kv.range(get("k")).getHeader(), noAlarms.getHeader());
 
         assertEquals(List.of(), alarm(AlarmAction.ACTIVATE, 5, 0).getAlarmsList());
         AlarmResponse raised = alarm(AlarmAction.ACTIVATE, 5, AlarmType.CORRUPT_VALUE);
-        assertEquals(List.of(member(5, 2)), raised.getAlarmsList());
-        assertEquals(none.getHeader(), raised.getHeader());
+        assertEquals(List.of(alarmMember(5, 2)), raised.getAlarmsList());
+        assertEquals(noAlarms.getHeader(), raised.getHeader());
         alarm(AlarmAction.ACTIVATE, 6, AlarmType.NOSPACE_VALUE);
         alarm(AlarmAction.ACTIVATE, 7, 7);
         assertEquals(
-                List.of(member(6, 1), member(5, 2), member(7, 7)),
+                List.of(alarmMember(6, 1), alarmMember(5, 2), alarmMember(7, 7)),
                 alarm(AlarmAction.GET, 99, 0).getAlarmsList());
         assertEquals(
-                List.of(member(5, 2)),
+                List.of(alarmMember(5, 2)),
                 alarm(AlarmAction.GET, 0, AlarmType.CORRUPT_VALUE).getAlarmsList());
         assertEquals(
                 List.of(
@@ -102,7 +102,8 @@ class MaintenanceServiceTest {
                 status().getErrorsList());
 
         assertEquals(List.of(), alarm(AlarmAction.DEACTIVATE, 0, 2).getAlarmsList());
-        assertEquals(List.of(member(5, 2)), alarm(AlarmAction.DEACTIVATE, 5, 2).getAlarmsList());
+        assertEquals(
+                List.of(alarmMember(5, 2)), alarm(AlarmAction.DEACTIVATE, 5, 2).getAlarmsList());
         assertEquals(List.of(), alarm(AlarmAction.DEACTIVATE, 5, 2).getAlarmsList());
         assertEquals(2, alarm(AlarmAction.GET, 0, 0).getAlarmsCount());
     }
@@ -112,11 +113,11 @@ class MaintenanceServiceTest {
     void noSpaceAlarmAllowsOnlyReadsAndDeletes() {
         server.kv.put(put("k", "v"));
         alarm(AlarmAction.ACTIVATE, 6, AlarmType.NOSPACE_VALUE);
-        String text = "etcdserver: mvcc: database space exceeded";
-        assertRejected(Status.Code.RESOURCE_EXHAUSTED, text, () -> server.kv.put(put("k", "w")));
+        String message = "etcdserver: mvcc: database space exceeded";
+        assertRejected(Status.Code.RESOURCE_EXHAUSTED, message, () -> server.kv.put(put("k", "w")));
         assertRejected(
                 Status.Code.RESOURCE_EXHAUSTED,
-                text,
+                message,
                 () -> server.kv.txn(txnOf(op(put("k", "w")))));
         assertEquals(1, server.kv.range(get("k")).getCount());
         server.kv.txn(txnOf(op(delete("k"))));
@@ -128,13 +129,13 @@ class MaintenanceServiceTest {
     void corruptAlarmMakesClusterReadOnly() {
         server.kv.put(put("k", "v"));
         alarm(AlarmAction.ACTIVATE, 6, AlarmType.CORRUPT_VALUE);
-        String text = "etcdserver: corrupt cluster";
-        assertRejected(Status.Code.DATA_LOSS, text, () -> server.kv.put(put("k", "w")));
-        assertRejected(Status.Code.DATA_LOSS, text, () -> server.kv.deleteRange(delete("k")));
-        assertRejected(Status.Code.DATA_LOSS, text, () -> server.kv.txn(txnOf(op(delete("k")))));
+        String message = "etcdserver: corrupt cluster";
+        assertRejected(Status.Code.DATA_LOSS, message, () -> server.kv.put(put("k", "w")));
+        assertRejected(Status.Code.DATA_LOSS, message, () -> server.kv.deleteRange(delete("k")));
+        assertRejected(Status.Code.DATA_LOSS, message, () -> server.kv.txn(txnOf(op(delete("k")))));
         assertRejected(
                 Status.Code.DATA_LOSS,
-                text,
+                message,
                 () -> server.kv.compact(CompactionRequest.newBuilder().setRevision(2).build()));
         assertEquals(1, server.kv.range(get("k")).getCount());
         assertTrue(server.kv.txn(txnOf(op(get("k")))).getSucceeded());
@@ -199,9 +200,9 @@ class MaintenanceServiceTest {
     }
 
     private static void assertHash(
-            long hash, long compacted, long hashRevision, HashKVResponse response) {
+            long hash, long compactRevision, long hashRevision, HashKVResponse response) {
         assertEquals(hash, Integer.toUnsignedLong(response.getHash()));
-        assertEquals(compacted, response.getCompactRevision());
+        assertEquals(compactRevision, response.getCompactRevision());
         assertEquals(hashRevision, response.getHashRevision());
         assertEquals(5, response.getHeader().getRevision());
     }
@@ -232,17 +233,17 @@ class MaintenanceServiceTest {
     void downgradeAllowsOnlyPreviousMinorVersion() {
         assertEquals("3.7", downgrade(DowngradeAction.VALIDATE, "3.6").getVersion());
         assertEquals("3.7", downgrade(DowngradeAction.VALIDATE, "3.6.4").getVersion());
-        for (String invalid : List.of("", "3", "3.x", "3.6.", "three")) {
+        for (String invalidVersion : List.of("", "3", "3.x", "3.6.", "three")) {
             assertRejected(
                     Status.Code.INVALID_ARGUMENT,
                     "etcdserver: wrong downgrade target version format",
-                    () -> downgrade(DowngradeAction.VALIDATE, invalid));
+                    () -> downgrade(DowngradeAction.VALIDATE, invalidVersion));
         }
-        for (String invalid : List.of("3.7.0", "3.5", "4.6", "2.6")) {
+        for (String invalidVersion : List.of("3.7.0", "3.5", "4.6", "2.6")) {
             assertRejected(
                     Status.Code.INVALID_ARGUMENT,
                     "etcdserver: invalid downgrade target version",
-                    () -> downgrade(DowngradeAction.ENABLE, invalid));
+                    () -> downgrade(DowngradeAction.ENABLE, invalidVersion));
         }
         assertRejected(
                 Status.Code.UNKNOWN,

@@ -37,7 +37,7 @@ import java.util.concurrent.atomic.AtomicReference;
 class RangeStreamSenderTest {
     private static final int CHUNK_BYTES = 16 << 10;
     private static final int VALUE_BYTES = 1 << 10;
-    private static final int KEYS = 100;
+    private static final int KEY_COUNT = 100;
 
     private final TestServer server =
             new TestServer(
@@ -61,7 +61,7 @@ class RangeStreamSenderTest {
     @Tag("KV-26")
     @Tag("KV-27")
     void mergedChunksEqualUnaryResponse() {
-        fill(KEYS);
+        putKeys(KEY_COUNT);
         List<RangeResponse> chunks = stream(all());
 
         assertTrue(chunks.size() > 3, chunks.size() + " chunks");
@@ -75,24 +75,24 @@ class RangeStreamSenderTest {
             assertFalse(chunk.getMore());
             assertEquals(0, chunk.getCount());
         }
-        assertEquals(server.kv.range(all()), merged(chunks));
+        assertEquals(server.kv.range(all()), merge(chunks));
     }
 
     @Test
     @Tag("KV-27")
     void limitSetsMoreFlag() {
-        fill(KEYS);
+        putKeys(KEY_COUNT);
         RangeRequest limited = all().toBuilder().setLimit(33).build();
-        RangeResponse merged = merged(stream(limited));
+        RangeResponse merged = merge(stream(limited));
         assertEquals(server.kv.range(limited), merged);
         assertTrue(merged.getMore());
-        assertEquals(KEYS, merged.getCount());
+        assertEquals(KEY_COUNT, merged.getCount());
     }
 
     @Test
     @Tag("KV-28")
     void allChunksAreReadAtOneRevision() {
-        fill(KEYS);
+        putKeys(KEY_COUNT);
         RangeResponse before = server.kv.range(all());
         Iterator<RangeStreamResponse> stream = server.kv.rangeStream(all());
         List<RangeResponse> chunks = new ArrayList<>();
@@ -101,23 +101,23 @@ class RangeStreamSenderTest {
         server.kv.put(put("zz", "written after the first chunk"));
         stream.forEachRemaining(chunk -> chunks.add(chunk.getRangeResponse()));
 
-        assertEquals(before, merged(chunks));
+        assertEquals(before, merge(chunks));
     }
 
     @Test
     @Tag("KV-29")
     void sortingAndRevisionFiltersAreUnimplemented() {
-        String sort = "RangeStream does not support custom sort orders";
-        String filters = "RangeStream does not support revision filters";
+        String sortMessage = "RangeStream does not support custom sort orders";
+        String filtersMessage = "RangeStream does not support revision filters";
         RangeRequest.Builder range = all().toBuilder();
-        assertUnimplemented(sort, range.setSortOrder(RangeRequest.SortOrder.DESCEND));
+        assertUnimplemented(sortMessage, range.setSortOrder(RangeRequest.SortOrder.DESCEND));
         range.setSortOrder(RangeRequest.SortOrder.ASCEND);
-        assertUnimplemented(sort, range.setSortTarget(RangeRequest.SortTarget.MOD));
+        assertUnimplemented(sortMessage, range.setSortTarget(RangeRequest.SortTarget.MOD));
         range.clear().mergeFrom(all());
-        assertUnimplemented(filters, range.setMinModRevision(1));
-        assertUnimplemented(filters, range.clearMinModRevision().setMaxModRevision(1));
-        assertUnimplemented(filters, range.clearMaxModRevision().setMinCreateRevision(1));
-        assertUnimplemented(filters, range.clearMinCreateRevision().setMaxCreateRevision(1));
+        assertUnimplemented(filtersMessage, range.setMinModRevision(1));
+        assertUnimplemented(filtersMessage, range.clearMinModRevision().setMaxModRevision(1));
+        assertUnimplemented(filtersMessage, range.clearMaxModRevision().setMinCreateRevision(1));
+        assertUnimplemented(filtersMessage, range.clearMinCreateRevision().setMaxCreateRevision(1));
         assertRejected(
                 Status.Code.OUT_OF_RANGE,
                 "etcdserver: mvcc: required revision is a future revision",
@@ -131,10 +131,10 @@ class RangeStreamSenderTest {
     @Test
     @Tag("KV-30")
     void countOnlyReturnsOneChunk() {
-        fill(KEYS);
+        putKeys(KEY_COUNT);
         List<RangeResponse> chunks = stream(all().toBuilder().setCountOnly(true).build());
         assertEquals(1, chunks.size());
-        assertEquals(KEYS, chunks.getFirst().getCount());
+        assertEquals(KEY_COUNT, chunks.getFirst().getCount());
         assertEquals(server.kv.range(all()).getHeader(), chunks.getFirst().getHeader());
     }
 
@@ -144,36 +144,36 @@ class RangeStreamSenderTest {
         assertEquals(List.of(server.kv.range(all())), stream(all()));
     }
 
-    /** Uses more data than the client buffers, so that the server has to wait for it. */
+    /** Uses more data than the client buffers, so that the server has to wait for the client. */
     @Test
     @Tag("KV-24")
     void cancellationStopsTheStream() {
-        fill(3000);
+        putKeys(3000);
         AtomicReference<Iterator<RangeStreamResponse>> stream = new AtomicReference<>();
-        Context.CancellableContext call = Context.current().withCancellation();
-        call.run(() -> stream.set(server.kv.rangeStream(all())));
+        Context.CancellableContext callContext = Context.current().withCancellation();
+        callContext.run(() -> stream.set(server.kv.rangeStream(all())));
         stream.get().next();
 
-        call.cancel(null);
+        callContext.cancel(null);
 
         assertThrows(
                 StatusRuntimeException.class, () -> stream.get().forEachRemaining(chunk -> {}));
-        String cancelled =
+        String cancelledSample =
                 "grpc_server_handled_total{grpc_code=\"Canceled\",grpc_method=\"RangeStream\","
                         + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"server_stream\"} 1\n";
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!server.metricsText().contains(cancelled)) {
+        while (!server.metricsText().contains(cancelledSample)) {
             assertTrue(System.nanoTime() < deadline, "the call was not cancelled");
             Thread.onSpinWait();
         }
         assertEquals(3000, server.kv.range(all()).getCount());
     }
 
-    private void fill(int keys) {
+    private void putKeys(int keys) {
         ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
-        for (int first = 0; first < keys; first += KEYS) {
+        for (int first = 0; first < keys; first += KEY_COUNT) {
             TxnRequest.Builder batch = TxnRequest.newBuilder();
-            for (int i = first; i < first + KEYS; i++) {
+            for (int i = first; i < first + KEY_COUNT; i++) {
                 batch.addSuccessBuilder()
                         .getRequestPutBuilder()
                         .setKey(bytes("key%05d".formatted(i)))
@@ -189,9 +189,9 @@ class RangeStreamSenderTest {
         return chunks;
     }
 
-    private static RangeResponse merged(List<RangeResponse> chunks) {
-        RangeResponse.Builder all = RangeResponse.newBuilder();
-        chunks.forEach(all::mergeFrom);
-        return all.build();
+    private static RangeResponse merge(List<RangeResponse> chunks) {
+        RangeResponse.Builder builder = RangeResponse.newBuilder();
+        chunks.forEach(builder::mergeFrom);
+        return builder.build();
     }
 }

@@ -111,7 +111,7 @@ class RequestPoliciesTest {
     }
 
     /** Returns the next audit record as JSON, without its time, address and revision. */
-    private String next() throws InterruptedException {
+    private String nextRecordJson() throws InterruptedException {
         AuditRecord record = records.poll(30, TimeUnit.SECONDS);
         String line = record.toJson();
         assertFalse(line.contains(SECRET), line);
@@ -132,7 +132,7 @@ class RequestPoliciesTest {
         return RangeRequest.newBuilder().setKey(bytes(key)).build();
     }
 
-    private static io.grpc.ClientInterceptor token(String token) {
+    private static io.grpc.ClientInterceptor tokenInterceptor(String token) {
         Metadata metadata = new Metadata();
         metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
         return MetadataUtils.newAttachHeadersInterceptor(metadata);
@@ -161,21 +161,21 @@ class RequestPoliciesTest {
         AuditRecord first = records.peek();
         assertEquals(
                 "{\"method\":\"/etcdserverpb.KV/Put\",\"targets\":[{\"key\":\"a\"}],\"code\":\"OK\"}",
-                next());
+                nextRecordJson());
         assertEquals(2, first.revision());
         assertEquals(
                 "{\"method\":\"/etcdserverpb.KV/Txn\",\"targets\":[{\"key\":\"x\"},{\"key\":\"y\"}],\"code\":\"OK\"}",
-                next());
+                nextRecordJson());
         assertEquals(
                 "{\"method\":\"/etcdserverpb.KV/DeleteRange\",\"targets\":[{\"key\":\"a\",\"range_end\":\"b\"}],\"code\":\"OK\"}",
-                next());
+                nextRecordJson());
         assertEquals(
                 "{\"method\":\"/etcdserverpb.Lease/LeaseGrant\",\"targets\":[{\"lease\":\"ID\"}],\"code\":\"OK\"}",
-                next());
+                nextRecordJson());
         assertEquals(
                 "{\"method\":\"/etcdserverpb.KV/Put\",\"targets\":[{\"key\":\"\"}],\"code\":\"INVALID_ARGUMENT\",\"error\":\"etcdserver:"
                         + " key is not provided\"}",
-                next());
+                nextRecordJson());
     }
 
     /**
@@ -214,19 +214,19 @@ class RequestPoliciesTest {
         enableAuth();
         assertEquals(
                 "{\"method\":\"/etcdserverpb.Auth/UserAdd\",\"targets\":[{\"user\":\"root\"}],\"code\":\"OK\"}",
-                next());
-        for (int i = 0; i < 3; i++) next();
+                nextRecordJson());
+        for (int i = 0; i < 3; i++) nextRecordJson();
         assertEquals(
                 "{\"method\":\"/etcdserverpb.Auth/UserGrantRole\",\"targets\":[{\"user\":\"u\"},{\"role\":\"r\"}],\"code\":\"OK\"}",
-                next());
-        for (int i = 0; i < 2; i++) next();
-        KVGrpc.KVBlockingStub kv = server.kv.withInterceptors(token(login("u")));
+                nextRecordJson());
+        for (int i = 0; i < 2; i++) nextRecordJson();
+        KVGrpc.KVBlockingStub kv = server.kv.withInterceptors(tokenInterceptor(login("u")));
         kv.put(put("a"));
         assertThrows(StatusRuntimeException.class, () -> kv.range(get("b")));
         assertThrows(StatusRuntimeException.class, () -> server.kv.range(get("b")));
         assertThrows(
                 StatusRuntimeException.class,
-                () -> server.kv.withInterceptors(token(SECRET)).put(put("a")));
+                () -> server.kv.withInterceptors(tokenInterceptor(SECRET)).put(put("a")));
         assertThrows(StatusRuntimeException.class, () -> login("nobody"));
         assertEquals(
                 """
@@ -238,7 +238,14 @@ class RequestPoliciesTest {
                 {"method":"/etcdserverpb.Auth/Authenticate","targets":[{"user":"nobody"}],"code":"INVALID_ARGUMENT","error":"etcdserver: authentication failed, invalid user ID or password"}
                 """
                         .strip(),
-                String.join("\n", next(), next(), next(), next(), next(), next()));
+                String.join(
+                        "\n",
+                        nextRecordJson(),
+                        nextRecordJson(),
+                        nextRecordJson(),
+                        nextRecordJson(),
+                        nextRecordJson(),
+                        nextRecordJson()));
     }
 
     /** The rejection must be audited while the stream is still open. */
@@ -246,13 +253,13 @@ class RequestPoliciesTest {
     void rejectedWatchIsAudited() throws Exception {
         start(false);
         enableAuth();
-        for (int i = 0; i < 7; i++) next();
+        for (int i = 0; i < 7; i++) nextRecordJson();
         try (WatchClient watch = new WatchClient(server.channel)) {
             watch.create("b");
             assertEquals(
                     "{\"method\":\"/etcdserverpb.Watch/Watch\",\"targets\":[{\"key\":\"b\"}],\"code\":\"INVALID_ARGUMENT\",\"error\":\"etcdserver:"
                             + " user name is empty\"}",
-                    next());
+                    nextRecordJson());
         }
     }
 
@@ -262,33 +269,33 @@ class RequestPoliciesTest {
         server.kv.range(get("a"));
         assertEquals(
                 "{\"method\":\"/etcdserverpb.KV/Range\",\"targets\":[{\"key\":\"a\"}],\"code\":\"OK\"}",
-                next());
+                nextRecordJson());
     }
 
     /**
-     * The first request uses up ten seconds of the byte rate, which exceeds the maximum wait of the
-     * next.
+     * The first request uses up ten seconds of the byte rate, so the next request would have to
+     * wait longer than the maximum and is rejected.
      */
     @Test
     void onlyRequestsOverTheirLimitAreRejected() throws Exception {
         start(false, "prefix:/jobs/ bytes=10", "user:u bytes=10");
         server.kv.put(put("/jobs/" + "1".repeat(100)));
-        StatusRuntimeException rejected =
+        StatusRuntimeException rejection =
                 assertThrows(StatusRuntimeException.class, () -> server.kv.put(put("/jobs/2")));
-        assertEquals(Status.Code.RESOURCE_EXHAUSTED, rejected.getStatus().getCode());
-        assertEquals("etcdserver: too many requests", rejected.getStatus().getDescription());
+        assertEquals(Status.Code.RESOURCE_EXHAUSTED, rejection.getStatus().getCode());
+        assertEquals("etcdserver: too many requests", rejection.getStatus().getDescription());
         server.kv.put(put("/web/1"));
-        next();
+        nextRecordJson();
         assertEquals(
                 "{\"method\":\"/etcdserverpb.KV/Put\",\"targets\":[{\"key\":\"/jobs/2\"}],\"code\":\"RESOURCE_EXHAUSTED\",\"error\":\"etcdserver:"
                         + " too many requests\"}",
-                next());
-        next();
+                nextRecordJson());
+        nextRecordJson();
         enableAuth();
-        KVGrpc.KVBlockingStub kv = server.kv.withInterceptors(token(login("u")));
+        KVGrpc.KVBlockingStub kv = server.kv.withInterceptors(tokenInterceptor(login("u")));
         kv.put(put("a").toBuilder().setValue(bytes("v".repeat(1000))).build());
         assertThrows(StatusRuntimeException.class, () -> kv.put(put("a")));
-        server.kv.withInterceptors(token(login("root"))).put(put("a"));
+        server.kv.withInterceptors(tokenInterceptor(login("root"))).put(put("a"));
     }
 
     @Test
@@ -328,22 +335,23 @@ class RequestPoliciesTest {
     @Test
     void malformedUnaryCallReleasesConcurrencySlot() throws Exception {
         start(false, "all open=1");
-        var streamed = KVGrpc.getPutMethod().toBuilder().setType(MethodType.BIDI_STREAMING).build();
+        var streamingPutMethod =
+                KVGrpc.getPutMethod().toBuilder().setType(MethodType.BIDI_STREAMING).build();
         for (int requests : new int[] {0, 2}) {
-            CompletableFuture<Status> ended = new CompletableFuture<>();
-            var call = server.channel.newCall(streamed, CallOptions.DEFAULT);
+            CompletableFuture<Status> closeStatus = new CompletableFuture<>();
+            var call = server.channel.newCall(streamingPutMethod, CallOptions.DEFAULT);
             call.start(
                     new ClientCall.Listener<>() {
                         @Override
                         public void onClose(Status status, Metadata trailers) {
-                            ended.complete(status);
+                            closeStatus.complete(status);
                         }
                     },
                     new Metadata());
             for (int i = 0; i < requests; i++) call.sendMessage(put("a"));
             call.halfClose();
 
-            assertFalse(ended.get(30, TimeUnit.SECONDS).isOk());
+            assertFalse(closeStatus.get(30, TimeUnit.SECONDS).isOk());
             server.kv.put(put("a"));
         }
     }
@@ -360,7 +368,10 @@ class RequestPoliciesTest {
         assertEquals("written", records.take().targets().getFirst().name());
     }
 
-    /** Clients multiplex all their watches on one stream. */
+    /**
+     * Each watch needs its own audit record, because clients multiplex all their watches on one
+     * stream.
+     */
     @Test
     void eachWatchIsAuditedInAuditAllMode() throws Exception {
         start(true);

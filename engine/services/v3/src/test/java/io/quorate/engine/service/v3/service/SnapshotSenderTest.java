@@ -58,7 +58,7 @@ class SnapshotSenderTest {
     @Tag("MA-15")
     @Tag("MA-16")
     void snapshotIsSentInBlobsFollowedByDigest() throws IOException {
-        fill(1000);
+        putKeys(1000);
         List<SnapshotResponse> messages = new ArrayList<>();
         snapshot().forEachRemaining(messages::add);
 
@@ -80,7 +80,7 @@ class SnapshotSenderTest {
         assertEquals("3.7.0", last.getVersion());
         messages.add(last);
         try (BoltFile file = open(messages)) {
-            assertEquals(total, file.bytes());
+            assertEquals(total, file.sizeInBytes());
             assertArrayEquals(last.getBlob().toByteArray(), file.computeDigest());
         }
     }
@@ -95,7 +95,7 @@ class SnapshotSenderTest {
         snapshot().forEachRemaining(messages::add);
         try (BoltFile file = open(messages)) {
             file.check();
-            List<String> names = file.buckets().stream().map(SnapshotSenderTest::text).toList();
+            List<String> names = file.bucketNames().stream().map(SnapshotSenderTest::text).toList();
             assertEquals(
                     List.of(
                             "alarm",
@@ -117,8 +117,8 @@ class SnapshotSenderTest {
                             + "],\"auto_leave\":false}",
                     text(value(file, "meta", "confState")));
             assertArrayEquals(
-                    number(server.node.appliedIndex()), value(file, "meta", "consistent_index"));
-            assertArrayEquals(number(server.node.term()), value(file, "meta", "term"));
+                    longBytes(server.node.appliedIndex()), value(file, "meta", "consistent_index"));
+            assertArrayEquals(longBytes(server.node.term()), value(file, "meta", "term"));
         }
     }
 
@@ -126,42 +126,42 @@ class SnapshotSenderTest {
     @Test
     @Tag("MA-14")
     void concurrentWritesSucceedAndAreExcluded() throws IOException {
-        fill(3000);
+        putKeys(3000);
         Iterator<SnapshotResponse> stream = snapshot();
         List<SnapshotResponse> messages = new ArrayList<>();
         messages.add(stream.next());
-        long before = server.kv.range(all()).getHeader().getRevision();
+        long snapshotRevision = server.kv.range(all()).getHeader().getRevision();
         server.kv.put(put("zz", "written after the first blob"));
         stream.forEachRemaining(messages::add);
 
-        long newest = 0;
+        long newestRevision = 0;
         try (BoltFile file = open(messages);
                 BoltCursor cursor = file.cursor(utf8("key"), null, null)) {
             file.check();
             assertArrayEquals(file.digest().orElseThrow(), file.computeDigest());
-            while (cursor.next()) newest = ByteBuffer.wrap(cursor.key()).getLong();
+            while (cursor.next()) newestRevision = ByteBuffer.wrap(cursor.key()).getLong();
         }
-        assertEquals(before, newest);
+        assertEquals(snapshotRevision, newestRevision);
     }
 
     @Test
     @Tag("MA-14")
     void cancellationEndsTheCall() {
-        fill(3000);
+        putKeys(3000);
         AtomicReference<Iterator<SnapshotResponse>> stream = new AtomicReference<>();
-        Context.CancellableContext call = Context.current().withCancellation();
-        call.run(() -> stream.set(snapshot()));
+        Context.CancellableContext callContext = Context.current().withCancellation();
+        callContext.run(() -> stream.set(snapshot()));
         stream.get().next();
 
-        call.cancel(null);
+        callContext.cancel(null);
 
         assertThrows(
                 StatusRuntimeException.class, () -> stream.get().forEachRemaining(chunk -> {}));
-        String cancelled =
+        String cancelledSample =
                 "grpc_server_handled_total{grpc_code=\"Canceled\",grpc_method=\"Snapshot\",grpc_service=\"etcdserverpb.Maintenance\",grpc_type=\"server_stream\"}"
                         + " 1\n";
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!server.metricsText().contains(cancelled)) {
+        while (!server.metricsText().contains(cancelledSample)) {
             assertTrue(System.nanoTime() < deadline, "the call was not cancelled");
             Thread.onSpinWait();
         }
@@ -185,7 +185,7 @@ class SnapshotSenderTest {
         }
     }
 
-    private void fill(int keys) {
+    private void putKeys(int keys) {
         ByteString value = ByteString.copyFrom(new byte[1 << 10]);
         for (int first = 0; first < keys; first += 100) {
             TxnRequest.Builder batch = TxnRequest.newBuilder();
@@ -199,7 +199,7 @@ class SnapshotSenderTest {
         }
     }
 
-    private static byte[] number(long value) {
+    private static byte[] longBytes(long value) {
         return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
     }
 

@@ -81,7 +81,7 @@ class WatchServiceTest {
                 };
         channel =
                 nativeServer
-                        .map(started -> TestServer.client(started.port()))
+                        .map(started -> TestServer.newChannel(started.port()))
                         .orElse(server.channel);
         client = new WatchClient(channel);
     }
@@ -220,19 +220,19 @@ class WatchServiceTest {
         client.create(key("a").addFilters(FilterType.NODELETE));
         client.expect("0 created @2", "1 created @2", "2 created @2");
         put("a", "1", 3);
-        List<String> puts = sorted(2);
+        List<String> puts = readSorted(2);
         assertEquals(List.of("0 @3: PUT a=1 3 was 0", "2 @3: PUT a=1 3"), puts);
         server.kv.deleteRange(delete("a"));
-        assertEquals(List.of("0 @4: DELETE a= 4 was 1", "1 @4: DELETE a= 4"), sorted(2));
+        assertEquals(List.of("0 @4: DELETE a= 4 was 1", "1 @4: DELETE a= 4"), readSorted(2));
         put("a", "2", 5);
-        assertEquals(List.of("0 @5: PUT a=2 5", "2 @5: PUT a=2 5"), sorted(2));
+        assertEquals(List.of("0 @5: PUT a=2 5", "2 @5: PUT a=2 5"), readSorted(2));
     }
 
     /**
      * Reads and sorts messages, because watches receive the same revision in no particular order.
      */
-    private List<String> sorted(int messages) {
-        return IntStream.range(0, messages).mapToObj(i -> client.read()).sorted().toList();
+    private List<String> readSorted(int messages) {
+        return IntStream.range(0, messages).mapToObj(i -> client.nextFormatted()).sorted().toList();
     }
 
     @Test
@@ -277,11 +277,11 @@ class WatchServiceTest {
         client.create(key("a").setProgressNotify(true));
         client.expect("0 created @1", "1 created @1", "1 @1", "1 @1");
         put("z", "1", 2);
-        String report = client.read();
-        while (report.equals("1 @1")) {
-            report = client.read();
+        String notification = client.nextFormatted();
+        while (notification.equals("1 @1")) {
+            notification = client.nextFormatted();
         }
-        assertEquals("1 @2", report);
+        assertEquals("1 @2", notification);
     }
 
     @Test
@@ -313,32 +313,32 @@ class WatchServiceTest {
                         .setStartRevision(1));
         client.next();
         int events = 0;
-        int parts = 0;
-        WatchResponse part;
+        int fragmentCount = 0;
+        WatchResponse fragment;
         do {
-            part = client.next();
-            parts++;
-            events += part.getEventsCount();
-            assertTrue(part.getSerializedSize() < FRAGMENT_BYTES);
-            assertEquals(2, part.getWatchId());
-        } while (part.getFragment());
+            fragment = client.next();
+            fragmentCount++;
+            events += fragment.getEventsCount();
+            assertTrue(fragment.getSerializedSize() < FRAGMENT_BYTES);
+            assertEquals(2, fragment.getWatchId());
+        } while (fragment.getFragment());
         assertEquals(puts, events);
-        assertEquals(4, parts);
+        assertEquals(4, fragmentCount);
         client.create(
                 range("a", "z").setPrevKv(true).addFilters(FilterType.NOPUT).setStartRevision(1));
         client.next();
-        WatchResponse whole = client.next();
-        assertFalse(whole.getFragment());
-        assertEquals(puts, whole.getEventsCount());
+        WatchResponse unfragmented = client.next();
+        assertFalse(unfragmented.getFragment());
+        assertEquals(puts, unfragmented.getEventsCount());
     }
 
     @Test
     @Tag("WA-33")
     @Tag("T7")
     void slowClientLosesNoEventsAndDoesNotBlockOthers() {
-        try (WatchClient slow = new WatchClient(channel, new Metadata(), 1)) {
-            slow.create("k");
-            slow.expect("0 created @1");
+        try (WatchClient slowClient = new WatchClient(channel, new Metadata(), 1)) {
+            slowClient.create("k");
+            slowClient.expect("0 created @1");
             client.create("k");
             client.expect("0 created @1");
             String value = "v".repeat(20_000);
@@ -351,17 +351,18 @@ class WatchServiceTest {
             assertTrue(
                     hub.pendingEventCount() < writes / 2,
                     hub.pendingEventCount() + " events are pending");
-            slow.request(Integer.MAX_VALUE);
-            long last = 1;
-            while (last < writes + 1) {
-                for (Event event : slow.next().getEventsList()) {
-                    assertEquals(++last, event.getKv().getModRevision());
+            slowClient.request(Integer.MAX_VALUE);
+            long lastRevision = 1;
+            while (lastRevision < writes + 1) {
+                for (Event event : slowClient.next().getEventsList()) {
+                    assertEquals(++lastRevision, event.getKv().getModRevision());
                     assertEquals(
-                            ByteString.copyFromUtf8(value + (last - 2)), event.getKv().getValue());
+                            ByteString.copyFromUtf8(value + (lastRevision - 2)),
+                            event.getKv().getValue());
                 }
             }
             server.kv.put(TestRequests.put("k", "end"));
-            assertEquals("0 @302: PUT k=end 302", slow.read());
+            assertEquals("0 @302: PUT k=end 302", slowClient.nextFormatted());
         }
     }
 
@@ -369,9 +370,9 @@ class WatchServiceTest {
     @Tag("T29")
     void cancelledCallsReleaseTheirWatchers() {
         for (int i = 0; i < 20; i++) {
-            try (WatchClient abandoned = new WatchClient(channel)) {
-                abandoned.create(key("a").setProgressNotify(true));
-                abandoned.expect("0 created @1");
+            try (WatchClient abandonedClient = new WatchClient(channel)) {
+                abandonedClient.create(key("a").setProgressNotify(true));
+                abandonedClient.expect("0 created @1");
             }
         }
         client.create("a");
@@ -383,10 +384,10 @@ class WatchServiceTest {
     /** Waits for the stream count, because the server observes cancellation asynchronously. */
     private void awaitStreams(int expected) {
         long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-        while (hub.streamCount() != expected && System.nanoTime() < deadline) {
+        while (hub.openStreamCount() != expected && System.nanoTime() < deadline) {
             Thread.onSpinWait();
         }
-        assertEquals(expected, hub.streamCount());
+        assertEquals(expected, hub.openStreamCount());
     }
 
     @Test
@@ -395,9 +396,9 @@ class WatchServiceTest {
         client.create("a");
         client.expect("0 created @1");
         hub.close();
-        Status end = client.awaitStatus();
-        assertEquals(Status.Code.UNAVAILABLE, end.getCode());
-        assertEquals("etcdserver: server stopped", end.getDescription());
+        Status closeStatus = client.awaitStatus();
+        assertEquals(Status.Code.UNAVAILABLE, closeStatus.getCode());
+        assertEquals("etcdserver: server stopped", closeStatus.getDescription());
     }
 
     @Test
@@ -430,17 +431,17 @@ class WatchServiceTest {
     /** A client that sends requests without reading the responses must experience backpressure. */
     @Test
     void requestsAreNotReadWhileResponsesAreBacklogged() {
-        try (WatchClient slow = new WatchClient(channel, new Metadata(), 1)) {
+        try (WatchClient slowClient = new WatchClient(channel, new Metadata(), 1)) {
             // The responses exceed the client's flow-control window.
             int requests = 40_000;
             for (int i = 0; i < requests; i++) {
-                slow.create("k" + i);
+                slowClient.create("k" + i);
             }
-            slow.expect("0 created @1");
+            slowClient.expect("0 created @1");
             assertTrue(hub.watcherCount() < requests);
-            slow.request(Integer.MAX_VALUE);
+            slowClient.request(Integer.MAX_VALUE);
             for (int i = 1; i < requests; i++) {
-                assertEquals(i, slow.next().getWatchId());
+                assertEquals(i, slowClient.next().getWatchId());
             }
             assertEquals(requests, hub.watcherCount());
         }

@@ -18,8 +18,8 @@ import io.quorate.api.http.grpc.server.GrpcServerConnection;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.http2.ByteSink;
-import io.quorate.transport.common.framed.Carrier;
 import io.quorate.transport.common.framed.Pipe;
+import io.quorate.transport.common.framed.PipeFactory;
 
 import java.io.EOFException;
 import java.io.IOException;
@@ -40,7 +40,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * lasts as long as the connection. It uses the same HTTP/2 implementation as the client port. Each
  * chunk of bytes is one gRPC message.
  */
-final class HttpCarrier implements Carrier {
+final class HttpPipeFactory implements PipeFactory {
     private static final String SERVICE = "quorate.v1.Peer";
     private static final String PATH = SERVICE + "/Connect";
     private static final byte[] PREFACE_PREFIX = "PRI ".getBytes(StandardCharsets.US_ASCII);
@@ -56,7 +56,8 @@ final class HttpCarrier implements Carrier {
     private static final int BUFFER_BYTES = 8 << 20;
     private static final int QUEUE_BYTES = 256 << 10;
 
-    private static final Attributes.Key<Accepted> ACCEPTED = Attributes.Key.create("accepted");
+    private static final Attributes.Key<AcceptedConnection> ACCEPTED =
+            Attributes.Key.create("accepted");
 
     private static final MethodDescriptor<byte[], byte[]> CONNECT =
             MethodDescriptor.newBuilder(ChunkMarshaller.INSTANCE, ChunkMarshaller.INSTANCE)
@@ -65,7 +66,7 @@ final class HttpCarrier implements Carrier {
                     .build();
 
     /** Never rejects a task: connections still cancel their calls after {@link #close}. */
-    private final Executor threads = Thread::startVirtualThread;
+    private final Executor executor = Thread::startVirtualThread;
 
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
@@ -77,11 +78,11 @@ final class HttpCarrier implements Carrier {
                             .withMaxMessageBytes(2 * GrpcCallPipe.CHUNK_BYTES)
                             .withMaxConcurrentStreams(1)
                             .withBuffers(WINDOW_BYTES, BUFFER_BYTES, QUEUE_BYTES, BUFFER_BYTES),
-                    threads,
+                    executor,
                     timer,
                     Deadline.getSystemTicker(),
                     TrafficListener.NONE);
-    private final GrpcClientSettings client =
+    private final GrpcClientSettings clientSettings =
             GrpcClientSettings.DEFAULTS
                     .withMaxMessageBytes(2 * GrpcCallPipe.CHUNK_BYTES, 2 * GrpcCallPipe.CHUNK_BYTES)
                     .withWindows(WINDOW_BYTES, WINDOW_BYTES);
@@ -116,13 +117,13 @@ final class HttpCarrier implements Carrier {
     // ---- server side
 
     @Override
-    public Pipe accept(Socket raw, InputStream in, OutputStream out) throws IOException {
-        Accepted accepted = new Accepted(new CompletableFuture<>());
+    public Pipe accept(Socket rawSocket, InputStream in, OutputStream out) throws IOException {
+        AcceptedConnection accepted = new AcceptedConnection(new CompletableFuture<>());
         Attributes attributes = Attributes.newBuilder().set(ACCEPTED, accepted).build();
-        GrpcServerConnection connection = server.open(new SocketSink(raw, out), attributes);
-        raw.setSoTimeout(0);
-        threads.execute(() -> {
-            String closeReason = read(in, connection::receive, connection::readComplete);
+        GrpcServerConnection connection = server.open(new SocketSink(rawSocket, out), attributes);
+        rawSocket.setSoTimeout(0);
+        executor.execute(() -> {
+            String closeReason = readLoop(in, connection::receive, connection::readComplete);
             connection.disconnected();
             accepted.call.completeExceptionally(new IOException(closeReason));
         });
@@ -134,7 +135,7 @@ final class HttpCarrier implements Carrier {
     }
 
     /** An accepted connection that is waiting for its only call. */
-    private record Accepted(CompletableFuture<GrpcCallPipe> call) {}
+    private record AcceptedConnection(CompletableFuture<GrpcCallPipe> call) {}
 
     private static ServerServiceDefinition service() {
         return ServerServiceDefinition.builder(SERVICE)
@@ -155,17 +156,17 @@ final class HttpCarrier implements Carrier {
         return new ServerCall.Listener<>() {
             @Override
             public void onMessage(byte[] chunk) {
-                pipe.received(chunk);
+                pipe.onChunk(chunk);
             }
 
             @Override
             public void onHalfClose() {
-                pipe.completed();
+                pipe.onCompleted();
             }
 
             @Override
             public void onCancel() {
-                pipe.failed("the peer closed the connection");
+                pipe.onFailure("the peer closed the connection");
             }
         };
     }
@@ -189,36 +190,37 @@ final class HttpCarrier implements Carrier {
     // ---- client side
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url)
+    public Pipe connect(Socket rawSocket, InputStream in, OutputStream out, MemberUrl url)
             throws IOException {
         GrpcClientConnection connection =
                 new GrpcClientConnection(
-                        new SocketSink(raw, out),
-                        client,
+                        new SocketSink(rawSocket, out),
+                        clientSettings,
                         url.authority(),
                         url.isSecure(),
-                        threads,
+                        executor,
                         timer,
                         Deadline.getSystemTicker(),
                         new GrpcClientConnection.Listener() {});
         connection.flush();
-        byte[] first = in.readNBytes(FRAME_HEADER_BYTES);
-        if (first.length == 0) {
+        byte[] firstFrameHeader = in.readNBytes(FRAME_HEADER_BYTES);
+        if (firstFrameHeader.length == 0) {
             connection.disconnected("closed");
             throw new EOFException("the connection was closed before any data was received");
         }
-        if (first.length < FRAME_HEADER_BYTES || first[FRAME_TYPE_OFFSET] != SETTINGS) {
+        if (firstFrameHeader.length < FRAME_HEADER_BYTES
+                || firstFrameHeader[FRAME_TYPE_OFFSET] != SETTINGS) {
             connection.disconnected("not HTTP/2");
-            throw new OtherProtocolException(first);
+            throw new OtherProtocolException(firstFrameHeader);
         }
-        raw.setSoTimeout(0);
-        ClientSide side = new ClientSide(connection, connection.newCall(CONNECT, options()));
-        GrpcCallPipe pipe = new GrpcCallPipe(side);
-        side.call.start(new ResponseListener(pipe), new Metadata());
-        side.call.request(GrpcCallPipe.PREFETCH_CHUNKS);
-        threads.execute(() -> {
-            connection.receive(first, 0, first.length);
-            connection.disconnected(read(in, connection::receive, connection::readComplete));
+        rawSocket.setSoTimeout(0);
+        ClientSide clientSide = new ClientSide(connection, connection.newCall(CONNECT, options()));
+        GrpcCallPipe pipe = new GrpcCallPipe(clientSide);
+        clientSide.call.start(new ResponseListener(pipe), new Metadata());
+        clientSide.call.request(GrpcCallPipe.PREFETCH_CHUNKS);
+        executor.execute(() -> {
+            connection.receive(firstFrameHeader, 0, firstFrameHeader.length);
+            connection.disconnected(readLoop(in, connection::receive, connection::readComplete));
         });
         return pipe;
     }
@@ -254,13 +256,13 @@ final class HttpCarrier implements Carrier {
 
         @Override
         public void onMessage(byte[] chunk) {
-            pipe.received(chunk);
+            pipe.onChunk(chunk);
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            if (status.isOk()) pipe.completed();
-            else pipe.failed(String.valueOf(status.getDescription()));
+            if (status.isOk()) pipe.onCompleted();
+            else pipe.onFailure(String.valueOf(status.getDescription()));
         }
     }
 
@@ -271,12 +273,12 @@ final class HttpCarrier implements Carrier {
     }
 
     /** Passes all input to a connection, and returns the reason why it ended. */
-    private static String read(InputStream in, Receiver receiver, Runnable paused) {
+    private static String readLoop(InputStream in, Receiver receiver, Runnable onReadComplete) {
         byte[] buffer = new byte[READ_BYTES];
         try {
             int count = in.read(buffer);
             while (count >= 0 && receiver.receive(buffer, 0, count)) {
-                paused.run();
+                onReadComplete.run();
                 count = in.read(buffer);
             }
             return "the peer closed the connection";
@@ -285,8 +287,11 @@ final class HttpCarrier implements Carrier {
         }
     }
 
-    /** Closes the raw socket, because closing the TLS socket would wait for a blocked write. */
-    private record SocketSink(Socket raw, OutputStream out) implements ByteSink {
+    /**
+     * Writes to a socket. Closing the sink closes the raw socket, because closing the TLS socket
+     * would wait for a blocked write.
+     */
+    private record SocketSink(Socket rawSocket, OutputStream out) implements ByteSink {
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
             out.write(bytes, offset, length);
@@ -295,7 +300,7 @@ final class HttpCarrier implements Carrier {
         @Override
         public void close() {
             try {
-                raw.close();
+                rawSocket.close();
             } catch (IOException e) {
                 // The socket is unusable either way.
             }

@@ -18,11 +18,14 @@ import java.util.List;
  * Presents one HTTP/1 request to Helidon as a connection with a single request, so that Helidon
  * returns control after serving it.
  */
-final class RoutedHttp1Request extends SingleRequestContext {
-    /** The limit for discarding an unread body. A longer one is not worth waiting for. */
+final class HelidonHttp1Bridge extends SingleRequestContext {
+    /**
+     * The maximum number of unread body bytes to discard. The connection is closed without waiting
+     * for the rest of a longer body.
+     */
     private static final int MAX_DRAIN_BYTES = 256 << 10;
 
-    private final DataReader reader = DataReader.create(this::next);
+    private final DataReader reader = DataReader.create(this::readChunk);
     private final SocketInputBuffer input;
     private final RequestHead head;
     private final RequestBodyReader body;
@@ -30,7 +33,7 @@ final class RoutedHttp1Request extends SingleRequestContext {
     /** The request head; null once Helidon has read it. */
     private byte @Nullable [] headBytes;
 
-    private boolean ended;
+    private boolean bodyEnded;
     private boolean finished;
 
     /**
@@ -38,18 +41,22 @@ final class RoutedHttp1Request extends SingleRequestContext {
      *
      * @param headEnd the offset in the input at which the body begins
      */
-    RoutedHttp1Request(
+    HelidonHttp1Bridge(
             ConnectionContext connection, SocketInputBuffer input, RequestHead head, int headEnd) {
         super(connection);
         this.input = input;
         this.head = head;
-        byte[] original = Arrays.copyOfRange(input.bytes(), input.from(), headEnd);
-        this.headBytes = head.http10() || hasExpect(head) ? rewriteHead(original) : original;
+        byte[] originalHead = Arrays.copyOfRange(input.bytes(), input.from(), headEnd);
+        this.headBytes =
+                head.http10() || hasExpect(head) ? rewriteHead(originalHead) : originalHead;
         input.consume(headEnd - input.from());
         this.body = new RequestBodyReader(input, head.bodyBytes());
     }
 
-    /** Checks all headers for {@code Expect}, as Helidon does. */
+    /**
+     * Returns whether any header of the request is named {@code Expect}, which is the check that
+     * Helidon makes.
+     */
     private static boolean hasExpect(RequestHead head) {
         List<String> names = new ArrayList<>();
         head.request().forEachHeader((name, value) -> names.add(name));
@@ -57,14 +64,18 @@ final class RoutedHttp1Request extends SingleRequestContext {
     }
 
     /**
-     * Rewrites a head to work around two limitations of Helidon. It does not support HTTP/1.0,
-     * which health checks and proxies use; as HTTP/1.1 with {@code Connection: close}, the request
-     * gets a response that they understand. With {@code Expect: 100-continue}, Helidon may respond
-     * without reading the body and then parse the body as the next request.
+     * Rewrites a head to work around two limitations of Helidon.
+     *
+     * <p>Helidon does not support HTTP/1.0, which health checks and proxies use. Such a request is
+     * rewritten as HTTP/1.1 with {@code Connection: close}, so that the client understands the
+     * response.
+     *
+     * <p>With {@code Expect: 100-continue}, Helidon may respond without reading the body and then
+     * parse the body as the next request. The header is therefore removed.
      */
-    private byte[] rewriteHead(byte[] original) {
+    private byte[] rewriteHead(byte[] originalHead) {
         String text =
-                new String(original, StandardCharsets.ISO_8859_1)
+                new String(originalHead, StandardCharsets.ISO_8859_1)
                         .replaceAll("(?i)\r\nexpect:[^\r]*", "");
         String hostHeader = head.request().header("host").isEmpty() ? "Host: unknown\r\n" : "";
         String rewritten =
@@ -89,25 +100,25 @@ final class RoutedHttp1Request extends SingleRequestContext {
      */
     void drainBody() {
         try {
-            int drained = 0;
+            int drainedBytes = 0;
             for (int count = body.next();
-                    count > 0 && drained < MAX_DRAIN_BYTES;
+                    count > 0 && drainedBytes < MAX_DRAIN_BYTES;
                     count = body.next()) {
                 body.consume(count);
-                drained += count;
+                drainedBytes += count;
             }
         } catch (EOFException | BadRequestException e) {
             // Nothing more can be read.
         }
     }
 
-    private byte @Nullable [] next() {
+    private byte @Nullable [] readChunk() {
         if (headBytes != null) {
             byte[] bytes = headBytes;
             headBytes = null;
             return bytes;
         }
-        if (ended) {
+        if (bodyEnded) {
             finished = true;
             return null;
         }
@@ -123,9 +134,9 @@ final class RoutedHttp1Request extends SingleRequestContext {
         byte[] data = Arrays.copyOfRange(input.bytes(), input.from(), input.from() + count);
         body.consume(count);
         boolean chunked = head.bodyBytes() == RequestHead.CHUNKED;
-        ended = count == 0;
+        bodyEnded = count == 0;
         if (!chunked) {
-            return ended ? next() : data;
+            return bodyEnded ? readChunk() : data;
         }
         byte[] sizeLine = (Integer.toHexString(count) + "\r\n").getBytes(StandardCharsets.US_ASCII);
         byte[] chunk = Arrays.copyOf(sizeLine, sizeLine.length + count + 2);

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Verifies that a correct plugin passes the TCK. */
-class HeapRegistryTest extends DiscoveryContract {
+class InMemoryDiscoveryProviderTest extends DiscoveryContract {
     @Override
     protected DiscoveryProvider provider() {
         return new InMemoryDiscoveryProvider();

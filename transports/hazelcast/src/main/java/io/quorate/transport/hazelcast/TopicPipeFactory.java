@@ -1,8 +1,8 @@
 package io.quorate.transport.hazelcast;
 
 import io.quorate.api.common.MemberUrl;
-import io.quorate.transport.common.framed.Carrier;
 import io.quorate.transport.common.framed.Pipe;
+import io.quorate.transport.common.framed.PipeFactory;
 import io.quorate.transport.common.framed.SocketPipe;
 
 import java.io.IOException;
@@ -17,12 +17,12 @@ import java.util.List;
  * Carries the framed protocol over topic connections. A four-byte prefix distinguishes it from the
  * {@code tcp} transport.
  */
-final class TopicCarrier implements Carrier {
+final class TopicPipeFactory implements PipeFactory {
     private static final byte[] PREFIX = "HZ/1".getBytes(StandardCharsets.US_ASCII);
 
     private final TopicNetwork network;
 
-    TopicCarrier(TopicNetwork network) {
+    TopicPipeFactory(TopicNetwork network) {
         this.network = network;
     }
 
@@ -49,7 +49,7 @@ final class TopicCarrier implements Carrier {
     @Override
     public Socket socket(MemberUrl url) throws IOException {
         if (url.isSecure()) {
-            throw new IOException(HazelcastTransportProvider.NO_TLS);
+            throw new IOException(HazelcastTransportProvider.NO_TLS_MESSAGE);
         }
         return new TopicSocket(network);
     }

@@ -1,8 +1,8 @@
 package io.quorate.transport.tcp;
 
 import io.quorate.api.common.MemberUrl;
-import io.quorate.transport.common.framed.Carrier;
 import io.quorate.transport.common.framed.Pipe;
+import io.quorate.transport.common.framed.PipeFactory;
 import io.quorate.transport.common.framed.Preface;
 import io.quorate.transport.common.framed.SocketPipe;
 
@@ -12,7 +12,7 @@ import java.net.Socket;
 import java.util.List;
 
 /** Carries the framed protocol directly on the socket. */
-final class TcpCarrier implements Carrier {
+final class TcpPipeFactory implements PipeFactory {
     @Override
     public String name() {
         return "tcp";

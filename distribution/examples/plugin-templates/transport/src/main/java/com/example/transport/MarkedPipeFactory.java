@@ -1,8 +1,8 @@
 package com.example.transport;
 
 import io.quorate.api.common.MemberUrl;
-import io.quorate.transport.common.framed.Carrier;
 import io.quorate.transport.common.framed.Pipe;
+import io.quorate.transport.common.framed.PipeFactory;
 import io.quorate.transport.common.framed.Preface;
 import io.quorate.transport.common.framed.SocketPipe;
 
@@ -13,10 +13,10 @@ import java.net.Socket;
 import java.util.List;
 
 /**
- * Defines how bytes are sent on a connection. This carrier sends them unchanged, and sets the DSCP
+ * Defines how bytes are sent on a connection. This factory sends them unchanged, and sets the DSCP
  * value of the socket.
  */
-record MarkedCarrier(int dscp) implements Carrier {
+record MarkedPipeFactory(int dscp) implements PipeFactory {
     @Override
     public String name() {
         return MarkedTransport.NAME;
@@ -28,7 +28,7 @@ record MarkedCarrier(int dscp) implements Carrier {
     }
 
     /**
-     * The wire format is that of the {@code tcp} transport. A carrier that changes the format needs
+     * The wire format is that of the {@code tcp} transport. A factory that changes the format needs
      * its own connection preface.
      */
     @Override

@@ -15,23 +15,23 @@ import java.util.Optional;
  * A request and the identity that authorization established for it. Confined to the request's
  * thread.
  */
-public final class V2Call {
-    private static final String PROPERTY = V2Call.class.getName();
+public final class V2RequestContext {
+    private static final String PROPERTY = V2RequestContext.class.getName();
 
     private final RawRequest request;
     private Optional<String> claimedUser = Optional.empty();
     private boolean authenticated;
 
-    public V2Call(RawRequest request) {
+    public V2RequestContext(RawRequest request) {
         this.request = request;
     }
 
     /** Returns the instance that a resource shares with its filters. */
-    public static V2Call of(ContainerRequestContext context) {
-        if (context.getProperty(PROPERTY) instanceof V2Call existing) return existing;
-        V2Call call = new V2Call(RawRequest.of(context));
-        context.setProperty(PROPERTY, call);
-        return call;
+    public static V2RequestContext of(ContainerRequestContext context) {
+        if (context.getProperty(PROPERTY) instanceof V2RequestContext existing) return existing;
+        V2RequestContext requestContext = new V2RequestContext(RawRequest.of(context));
+        context.setProperty(PROPERTY, requestContext);
+        return requestContext;
     }
 
     public HttpRequest head() {
@@ -49,10 +49,10 @@ public final class V2Call {
     }
 
     /**
-     * Records the user name that the client supplied, and whether it was authenticated and
-     * admitted.
+     * Records the user name that the client supplied, and whether the user was authenticated and
+     * authorized.
      */
-    public void identify(String name, boolean authenticated) {
+    public void recordUser(String name, boolean authenticated) {
         this.claimedUser = Optional.of(name);
         this.authenticated = authenticated;
     }

@@ -20,7 +20,7 @@ import java.util.Arrays;
 import java.util.Set;
 
 /** Presents one HTTP/2 request to Helidon as an HTTP/1.1 connection with a single request. */
-public final class RoutedHttp2Request extends SingleRequestContext implements HttpRequestListener {
+public final class HelidonHttp2Bridge extends SingleRequestContext implements HttpRequestListener {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.http.server");
 
     /** The number of body chunks that Helidon has not read, above which the client is blocked. */
@@ -30,8 +30,8 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
     private static final Set<String> METHODS_WITHOUT_BODY =
             Set.of("GET", "HEAD", "OPTIONS", "DELETE");
 
-    private final DataReader reader = DataReader.create(this::next);
-    private final RoutedResponseTranslator translator;
+    private final DataReader reader = DataReader.create(this::readChunk);
+    private final Http1ToHttp2ResponseTranslator translator;
 
     /**
      * Whether the body has no {@code content-length} and is passed on with chunked transfer coding.
@@ -43,20 +43,21 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
 
     // Guarded by this.
     private final ArrayDeque<byte[]> body = new ArrayDeque<>();
-    private boolean ended;
+    private boolean bodyEnded;
     private boolean lastChunkSent;
     private boolean cancelled;
     private boolean served;
 
-    public RoutedHttp2Request(
+    public HelidonHttp2Bridge(
             ConnectionContext connection, HttpRequest request, HttpResponseWriter response) {
         super(connection);
         boolean lengthUnknown = request.header("content-length").isEmpty();
-        this.ended = lengthUnknown && METHODS_WITHOUT_BODY.contains(request.method());
-        this.lastChunkSent = ended;
-        this.chunked = lengthUnknown && !ended;
+        this.bodyEnded = lengthUnknown && METHODS_WITHOUT_BODY.contains(request.method());
+        this.lastChunkSent = bodyEnded;
+        this.chunked = lengthUnknown && !bodyEnded;
         this.head = encodeHead(request).getBytes(StandardCharsets.ISO_8859_1);
-        this.translator = new RoutedResponseTranslator(response, request.method().equals("HEAD"));
+        this.translator =
+                new Http1ToHttp2ResponseTranslator(response, request.method().equals("HEAD"));
     }
 
     private String encodeHead(HttpRequest request) {
@@ -108,7 +109,7 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
         return translator;
     }
 
-    private byte @Nullable [] next() {
+    private byte @Nullable [] readChunk() {
         if (head != null) {
             byte[] bytes = head;
             head = null;
@@ -121,10 +122,10 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
         if (data == LAST_CHUNK) {
             return data;
         }
-        byte[] size =
+        byte[] sizeLine =
                 (Integer.toHexString(data.length) + "\r\n").getBytes(StandardCharsets.US_ASCII);
-        byte[] chunk = Arrays.copyOf(size, size.length + data.length + 2);
-        System.arraycopy(data, 0, chunk, size.length, data.length);
+        byte[] chunk = Arrays.copyOf(sizeLine, sizeLine.length + data.length + 2);
+        System.arraycopy(data, 0, chunk, sizeLine.length, data.length);
         chunk[chunk.length - 2] = '\r';
         chunk[chunk.length - 1] = '\n';
         return chunk;
@@ -135,7 +136,7 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
      * as end of stream.
      */
     private synchronized byte @Nullable [] nextBodyChunk() {
-        while (body.isEmpty() && !ended && !cancelled) {
+        while (body.isEmpty() && !bodyEnded && !cancelled) {
             try {
                 wait();
             } catch (InterruptedException e) {
@@ -168,7 +169,7 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
                     return;
                 }
             }
-            if (!served && !ended) {
+            if (!served && !bodyEnded) {
                 body.add(chunk);
                 notifyAll();
             }
@@ -177,7 +178,7 @@ public final class RoutedHttp2Request extends SingleRequestContext implements Ht
 
     @Override
     public synchronized void onRequestEnd() {
-        ended = true;
+        bodyEnded = true;
         notifyAll();
     }
 

@@ -9,11 +9,11 @@ import java.net.Socket;
 import java.util.List;
 
 /**
- * Supplies the byte streams on which {@link FramedTransport} runs, and recognizes its own
- * connections. Implementations must be thread-safe. Methods may block; the caller closes the socket
- * on a timeout.
+ * Creates the byte streams on which {@link FramedTransport} runs, and recognizes the inbound
+ * connections of its transport. Implementations must be thread-safe. Methods may block; the caller
+ * closes the socket on a timeout.
  */
-public interface Carrier extends AutoCloseable {
+public interface PipeFactory extends AutoCloseable {
     /** The number of leading bytes passed to {@link #matchesPrefix}. */
     int PREFIX_BYTES = 4;
 
@@ -41,8 +41,8 @@ public interface Carrier extends AutoCloseable {
     Pipe accept(Socket raw, InputStream in, OutputStream out) throws IOException;
 
     /**
-     * Returns an unconnected socket for dialing a peer. A carrier that does not use TCP returns its
-     * own socket type, and passes inbound sockets to {@link FramedTransport#accept}.
+     * Returns an unconnected socket for dialing a peer. An implementation that does not use TCP
+     * returns its own socket type, and passes inbound sockets to {@link FramedTransport#accept}.
      *
      * @throws IOException if the URL is not supported
      */
@@ -51,7 +51,7 @@ public interface Carrier extends AutoCloseable {
     }
 
     /**
-     * Returns whether this carrier uses ordinary sockets and its pipes block only on the socket. If
+     * Returns whether this factory uses ordinary sockets and its pipes block only on the socket. If
      * so, senders write small messages directly, without waking another thread, and {@link #socket}
      * is not used for those connections.
      */

@@ -19,7 +19,7 @@ import java.util.Set;
  * Parses the HTTP/1.1 response that Helidon writes for one request, and forwards it to an HTTP/2
  * stream.
  */
-final class RoutedResponseTranslator implements DataWriter {
+final class Http1ToHttp2ResponseTranslator implements DataWriter {
     /**
      * Connection-specific headers, which HTTP/2 forbids, and {@code Date}, which is added
      * separately.
@@ -43,7 +43,7 @@ final class RoutedResponseTranslator implements DataWriter {
     private final HttpResponseWriter response;
     private final boolean headOnly;
 
-    private byte[] pending = {};
+    private byte[] pendingBytes = {};
     private State state = State.HEAD;
 
     /** The bytes of the body, or of the current chunk, that have not been forwarded. */
@@ -56,7 +56,7 @@ final class RoutedResponseTranslator implements DataWriter {
      *
      * @param headOnly whether the response has no body regardless of its headers, as for HEAD
      */
-    RoutedResponseTranslator(HttpResponseWriter response, boolean headOnly) {
+    Http1ToHttp2ResponseTranslator(HttpResponseWriter response, boolean headOnly) {
         this.response = response;
         this.headOnly = headOnly;
     }
@@ -101,16 +101,16 @@ final class RoutedResponseTranslator implements DataWriter {
             throw new UncheckedIOException(new IOException("the client disconnected"));
         }
         byte[] bytes = buffer.readBytes();
-        int previousLength = pending.length;
-        pending = Arrays.copyOf(pending, previousLength + bytes.length);
-        System.arraycopy(bytes, 0, pending, previousLength, bytes.length);
-        while (step()) {
+        int previousLength = pendingBytes.length;
+        pendingBytes = Arrays.copyOf(pendingBytes, previousLength + bytes.length);
+        System.arraycopy(bytes, 0, pendingBytes, previousLength, bytes.length);
+        while (processNext()) {
             // Continues until more input is needed.
         }
     }
 
     /** Processes the next part of the response. Returns false if more input is needed. */
-    private boolean step() {
+    private boolean processNext() {
         return switch (state) {
             case HEAD -> parseHead();
             case BODY -> {
@@ -126,7 +126,7 @@ final class RoutedResponseTranslator implements DataWriter {
                 yield remaining == 0;
             }
             case CHUNK_END -> {
-                boolean complete = pending.length >= CRLF.length;
+                boolean complete = pendingBytes.length >= CRLF.length;
                 if (complete) {
                     consume(CRLF.length);
                     state = State.CHUNK_SIZE;
@@ -170,7 +170,7 @@ final class RoutedResponseTranslator implements DataWriter {
     }
 
     private void forwardBody() {
-        int length = (int) Math.min(remaining, pending.length);
+        int length = (int) Math.min(remaining, pendingBytes.length);
         if (length > 0) {
             response.write(consume(length));
             remaining -= length;
@@ -195,8 +195,9 @@ final class RoutedResponseTranslator implements DataWriter {
     }
 
     private int indexOf(byte[] delimiter) {
-        for (int i = 0; i + delimiter.length <= pending.length; i++) {
-            if (Arrays.equals(pending, i, i + delimiter.length, delimiter, 0, delimiter.length)) {
+        for (int i = 0; i + delimiter.length <= pendingBytes.length; i++) {
+            if (Arrays.equals(
+                    pendingBytes, i, i + delimiter.length, delimiter, 0, delimiter.length)) {
                 return i;
             }
         }
@@ -204,8 +205,8 @@ final class RoutedResponseTranslator implements DataWriter {
     }
 
     private byte[] consume(int length) {
-        byte[] consumed = Arrays.copyOf(pending, length);
-        pending = Arrays.copyOfRange(pending, length, pending.length);
+        byte[] consumed = Arrays.copyOf(pendingBytes, length);
+        pendingBytes = Arrays.copyOfRange(pendingBytes, length, pendingBytes.length);
         return consumed;
     }
 }
