@@ -83,7 +83,9 @@ final class StartupIT {
 
     private static List<String> jerseyClasses(Path log) throws IOException {
         try (Stream<String> lines = Files.lines(log)) {
-            return lines.filter(line -> line.matches(".* (org\\.glassfish|jakarta)\\..*")).toList();
+            return lines.filter(line ->
+                            line.matches(".* (org\\.glassfish|jakarta(?!\\.inject\\.))\\..*"))
+                    .toList();
         }
     }
 }
