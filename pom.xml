@@ -1009,7 +1009,7 @@
         The modules that distribution/start skips because a running member does not need them: TCKs, checkers, tests and
         benchmarks.
       -->
-      <id>whole</id>
+      <id>all-modules</id>
       <activation>
         <property>
           <name>!quick</name>

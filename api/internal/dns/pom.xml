@@ -40,7 +40,7 @@
   <profiles>
     <profile>
       <!-- The test-jar goal resolves test dependencies, which a quick build does not produce. -->
-      <id>whole</id>
+      <id>all-modules</id>
       <activation>
         <property>
           <name>!quick</name>

@@ -42,7 +42,7 @@ public final class Assemble {
         Path home = Path.of(args[1]);
         Path license = Path.of(args[2]);
         String recipe = args[3];
-        FileTime time = FileTime.from(Instant.parse(args[4]));
+        FileTime modificationTime = FileTime.from(Instant.parse(args[4]));
         copyTree(staticFiles, home);
         try (Stream<Path> scripts = Files.list(home.resolve("bin"))) {
             for (Path script : scripts.toList()) makeExecutable(script);
@@ -50,13 +50,13 @@ public final class Assemble {
         Files.copy(license, home.resolve("LICENSE"), StandardCopyOption.REPLACE_EXISTING);
         writeLicenses(
                 List.of(home.resolve("lib"), home.resolve("maven")), home.resolve("licenses"));
-        for (Path jar : jars(home.resolve("lib"))) removeSignature(jar);
+        for (Path jar : listJars(home.resolve("lib"))) removeSignature(jar);
         writeJarsChecksum(home.resolve("lib"));
-        for (Path file : files(home)) Files.setLastModifiedTime(file, time);
+        for (Path file : findFiles(home)) Files.setLastModifiedTime(file, modificationTime);
         if (args[5].equals("folder")) return;
 
-        pack(home, recipe, args[5].equals("all"));
-        recordCaches(home);
+        runPackager(home, recipe, args[5].equals("all"));
+        recordAotCaches(home);
     }
 
     /**
@@ -92,12 +92,12 @@ public final class Assemble {
      */
     private static void writeJarsChecksum(Path lib) throws Exception {
         MessageDigest digest = MessageDigest.getInstance("SHA-256");
-        for (Path jar : jars(lib)) digest.update(Files.readAllBytes(jar));
+        for (Path jar : listJars(lib)) digest.update(Files.readAllBytes(jar));
         Files.writeString(
                 lib.resolve("jars.sha256"), HexFormat.of().formatHex(digest.digest()) + "\n");
     }
 
-    private static List<Path> jars(Path directory) throws IOException {
+    private static List<Path> listJars(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
         }
@@ -117,7 +117,7 @@ public final class Assemble {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
-    private static List<Path> files(Path home) throws IOException {
+    private static List<Path> findFiles(Path home) throws IOException {
         try (Stream<Path> tree = Files.walk(home)) {
             return tree.filter(Files::isRegularFile).toList();
         }
@@ -127,11 +127,12 @@ public final class Assemble {
      * Writes a list of all jars with their declared licenses, and extracts the license files from
      * the jars.
      */
-    private static void writeLicenses(List<Path> directories, Path licenses) throws IOException {
-        Files.createDirectories(licenses);
+    private static void writeLicenses(List<Path> directories, Path licensesDirectory)
+            throws IOException {
+        Files.createDirectories(licensesDirectory);
         Map<String, String> licenseByJar = new TreeMap<>();
         for (Path directory : directories) {
-            for (Path jar : jars(directory)) {
+            for (Path jar : listJars(directory)) {
                 String jarName = jar.getFileName().toString();
                 try (JarFile file = new JarFile(jar.toFile())) {
                     String declaredLicense =
@@ -157,7 +158,7 @@ public final class Assemble {
                         try (InputStream in = file.getInputStream(entry)) {
                             Files.copy(
                                     in,
-                                    licenses.resolve(text),
+                                    licensesDirectory.resolve(text),
                                     StandardCopyOption.REPLACE_EXISTING);
                         }
                     }
@@ -168,7 +169,7 @@ public final class Assemble {
                 new StringBuilder("# Libraries in this distribution and their licenses\n\n");
         licenseByJar.forEach((jar, text) ->
                 readme.append("- ").append(jar).append(": ").append(text).append('\n'));
-        Files.writeString(licenses.resolve("README.md"), readme);
+        Files.writeString(licensesDirectory.resolve("README.md"), readme);
     }
 
     /** Licenses of jars whose manifest declares none, by the first part of the jar's name. */
@@ -210,7 +211,7 @@ public final class Assemble {
         return jar.replaceAll("-.*", "").replaceAll("\\.jar$", "");
     }
 
-    private static void pack(Path home, String recipe, boolean allFormats) throws Exception {
+    private static void runPackager(Path home, String recipe, boolean allFormats) throws Exception {
         if (!Files.exists(home.resolve("sbom.cdx.json"))) {
             System.err.println(
                     "Skipping packaging: Maven does not generate the SBOM in offline mode.");
@@ -219,14 +220,14 @@ public final class Assemble {
         List<String> command = new ArrayList<>();
         command.addAll(List.of(home + "/bin/quorate-pack", recipe, "--into=" + home.getParent()));
         if (!allFormats) command.add("--formats=tarball");
-        run(command, Map.of("JAVA_HOME", System.getProperty("java.home")));
+        runCommand(command, Map.of("JAVA_HOME", System.getProperty("java.home")));
     }
 
     /**
      * Records the AOT caches of the installation directory. A program whose recording fails runs
      * without a cache.
      */
-    private static void recordCaches(Path home) throws Exception {
+    private static void recordAotCaches(Path home) throws Exception {
         Map<String, String> environment =
                 Map.of("JAVA_HOME", System.getProperty("java.home"), "QUORATE_AOT", "record");
         try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -236,7 +237,7 @@ public final class Assemble {
                 command.set(0, home.resolve("bin/" + command.getFirst()).toString());
                 executor.execute(() -> {
                     try {
-                        run(command, environment);
+                        runCommand(command, environment);
                     } catch (IOException | InterruptedException e) {
                         System.err.println(e.getMessage());
                     }
@@ -245,7 +246,7 @@ public final class Assemble {
         }
     }
 
-    private static void run(List<String> command, Map<String, String> environment)
+    private static void runCommand(List<String> command, Map<String, String> environment)
             throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
         builder.environment().putAll(environment);

@@ -89,7 +89,8 @@ public final class EmbeddedCluster implements AutoCloseable {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() - deadline < 0 && !Thread.currentThread().isInterrupted()) {
             for (EmbeddedMember candidate : runningMembers()) {
-                if (runningMembers().stream().allMatch(member -> member.follows(candidate))) {
+                if (runningMembers().stream()
+                        .allMatch(member -> member.recognizesAsLeader(candidate))) {
                     return members.indexOf(candidate);
                 }
             }

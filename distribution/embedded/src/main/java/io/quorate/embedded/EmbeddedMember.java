@@ -43,17 +43,17 @@ final class EmbeddedMember {
      *     of several
      */
     static List<EmbeddedMember> initialMembers(int size, String storage, Path directory) {
-        Map<String, MemberUrl> peers = new LinkedHashMap<>();
-        for (int i = 0; i < size; i++) peers.put("member-" + i, freeUrl());
+        Map<String, MemberUrl> peerUrlsByName = new LinkedHashMap<>();
+        for (int i = 0; i < size; i++) peerUrlsByName.put("member-" + i, freeUrl());
         String initialCluster =
-                peers.keySet().stream()
-                        .map(name -> name + "=" + peers.get(name))
+                peerUrlsByName.keySet().stream()
+                        .map(name -> name + "=" + peerUrlsByName.get(name))
                         .collect(Collectors.joining(","));
         // A unique cluster token isolates this cluster from earlier ones that used the same ports.
         Bootstrap bootstrap = new Bootstrap(initialCluster, false, UUID.randomUUID().toString());
         List<EmbeddedMember> members = new ArrayList<>();
-        for (String name : peers.keySet()) {
-            List<MemberUrl> peerUrls = List.of(peers.get(name));
+        for (String name : peerUrlsByName.keySet()) {
+            List<MemberUrl> peerUrls = List.of(peerUrlsByName.get(name));
             List<MemberUrl> clientUrls = List.of(freeUrl());
             members.add(
                     new EmbeddedMember(
@@ -72,7 +72,7 @@ final class EmbeddedMember {
     }
 
     private static MemberUrl freeUrl() {
-        return MemberUrl.parse("http://" + PortAllocator.HOST + ":" + PortAllocator.next());
+        return MemberUrl.parse("http://" + PortAllocator.HOST + ":" + PortAllocator.nextFreePort());
     }
 
     String endpoint() {
@@ -84,7 +84,7 @@ final class EmbeddedMember {
     }
 
     /** Returns whether this member regards {@code leader} as its leader. Both must be running. */
-    boolean follows(EmbeddedMember leader) {
+    boolean recognizesAsLeader(EmbeddedMember leader) {
         return runningServer().node().leader() == leader.runningServer().node().memberId();
     }
 

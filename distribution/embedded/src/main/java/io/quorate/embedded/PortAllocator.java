@@ -18,17 +18,19 @@ final class PortAllocator {
     private static final int FIRST_PORT = 10_000;
     private static final int PORT_COUNT = 22_000;
 
-    /** Starts at a random offset in each JVM and wraps around. */
-    private static final AtomicInteger NEXT =
+    /**
+     * The offset of the next port to try. Starts at a random value in each JVM and wraps around.
+     */
+    private static final AtomicInteger NEXT_OFFSET =
             new AtomicInteger(ThreadLocalRandom.current().nextInt(PORT_COUNT));
 
     private PortAllocator() {}
 
     /** Returns a port that is currently free. Thread-safe. */
-    static int next() {
+    static int nextFreePort() {
         IOException lastFailure = null;
         for (int attempt = 0; attempt < PORT_COUNT; attempt++) {
-            int port = FIRST_PORT + Math.floorMod(NEXT.getAndIncrement(), PORT_COUNT);
+            int port = FIRST_PORT + Math.floorMod(NEXT_OFFSET.getAndIncrement(), PORT_COUNT);
             try (var _ = new ServerSocket(port, 1, InetAddress.ofLiteral(HOST))) {
                 return port;
             } catch (IOException e) {

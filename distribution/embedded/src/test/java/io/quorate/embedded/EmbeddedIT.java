@@ -37,23 +37,23 @@ import java.util.function.Supplier;
 
 @Timeout(180)
 class EmbeddedIT {
-    private static Client client(String endpoint) {
+    private static Client connect(String endpoint) {
         Duration timeout = Duration.ofMinutes(1);
         return Client.connect(ClientConfig.of(endpoint).withTimeouts(timeout, timeout));
     }
 
     /** Puts a value, retrying if the request fails because of a leader election. */
-    private static void put(String endpoint, String value) {
-        try (Client client = client(endpoint)) {
+    private static void putWithRetry(String endpoint, String value) {
+        try (Client client = connect(endpoint)) {
             client.kv().put("key", value);
         } catch (StatusRuntimeException e) {
             if (!String.valueOf(e.getMessage()).startsWith("UNAVAILABLE: etcdserver:")) throw e;
-            put(endpoint, value);
+            putWithRetry(endpoint, value);
         }
     }
 
     private static String get(String endpoint) {
-        try (Client client = client(endpoint)) {
+        try (Client client = connect(endpoint)) {
             return client.kv().get("key").orElseThrow().getValue().toStringUtf8();
         }
     }
@@ -67,7 +67,9 @@ class EmbeddedIT {
                 servers.add(future.get());
             }
 
-            for (EmbeddedServer server : servers) put(server.endpoint(), server.endpoint());
+            for (EmbeddedServer server : servers) {
+                putWithRetry(server.endpoint(), server.endpoint());
+            }
 
             for (EmbeddedServer server : servers) {
                 assertEquals(server.endpoint(), get(server.endpoint()));
@@ -80,7 +82,7 @@ class EmbeddedIT {
     @Test
     void onDiskDataSurvivesRestart(@TempDir Path directory) {
         try (var server = EmbeddedServer.onDisk(directory)) {
-            put(server.endpoint(), "kept");
+            putWithRetry(server.endpoint(), "kept");
         }
         try (var server = EmbeddedServer.onDisk(directory)) {
             assertEquals("kept", get(server.endpoint()));
@@ -93,7 +95,7 @@ class EmbeddedIT {
             int firstLeader = cluster.leader();
             cluster.stop(firstLeader);
             int secondLeader = cluster.leader();
-            put(cluster.endpoints().get(secondLeader), "meanwhile");
+            putWithRetry(cluster.endpoints().get(secondLeader), "meanwhile");
             cluster.stop(secondLeader);
             assertThrows(IllegalStateException.class, cluster::leader);
 
@@ -126,7 +128,8 @@ class EmbeddedIT {
         }
         for (Thread thread : Thread.getAllStackTraces().keySet()) {
             boolean isJdkThread = thread.getName().matches("ForkJoinPool.*|Keep-Alive.*");
-            // These cannot be stopped; see findings/helidon-stopped-server-keeps-a-thread.sh.
+            // Helidon's timer threads cannot be stopped; see
+            // findings/helidon-stopped-server-keeps-a-thread.sh.
             boolean isHelidonTimer =
                     thread.isDaemon() && thread.getName().matches("helidon-.*timer");
             if (threadsBefore.contains(thread) || isJdkThread || isHelidonTimer) continue;
@@ -135,8 +138,8 @@ class EmbeddedIT {
     }
 
     private static void putAndWatch(String endpoint) {
-        put(endpoint, "value");
-        try (Client client = client(endpoint);
+        putWithRetry(endpoint, "value");
+        try (Client client = connect(endpoint);
                 Watch watch =
                         client.watch(
                                 WatchCreateRequest.newBuilder()
@@ -150,14 +153,14 @@ class EmbeddedIT {
     @Test
     @EnabledIfSystemProperty(named = "embedded.figures", matches = "true")
     void benchmarkStartAndStop() throws Exception {
-        time("first server", 1, EmbeddedServer::inMemory);
-        time("server", 40, EmbeddedServer::inMemory);
-        time("cluster of three", 5, () -> EmbeddedCluster.of(3));
+        measureStartAndStop("first server", 1, EmbeddedServer::inMemory);
+        measureStartAndStop("server", 40, EmbeddedServer::inMemory);
+        measureStartAndStop("cluster of three", 5, () -> EmbeddedCluster.of(3));
     }
 
-    private static void time(String label, int rounds, Supplier<AutoCloseable> factory)
-            throws Exception {
-        long initialHeapBytes = heapBytes();
+    private static void measureStartAndStop(
+            String label, int rounds, Supplier<AutoCloseable> factory) throws Exception {
+        long initialHeapBytes = usedHeapBytesAfterGc();
         List<Long> startMillis = new ArrayList<>();
         List<Long> stopMillis = new ArrayList<>();
         for (int i = 0; i < rounds; i++) {
@@ -170,10 +173,11 @@ class EmbeddedIT {
         }
         System.out.printf("%s, ms: start %s, stop %s%n", label, startMillis, stopMillis);
         System.out.printf(
-                "%d KiB retained per instance%n", (heapBytes() - initialHeapBytes) / rounds >> 10);
+                "%d KiB retained per instance%n",
+                (usedHeapBytesAfterGc() - initialHeapBytes) / rounds >> 10);
     }
 
-    private static long heapBytes() {
+    private static long usedHeapBytesAfterGc() {
         System.gc();
         return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
     }

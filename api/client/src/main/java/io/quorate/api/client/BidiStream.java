@@ -46,7 +46,7 @@ public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
 
     @Override
     public Optional<RespT> next() {
-        int toRequest = 0;
+        int messagesToRequest = 0;
         Optional<RespT> message = Optional.empty();
         synchronized (this) {
             while (receivedMessages.isEmpty() && finalStatus == null) {
@@ -55,15 +55,15 @@ public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
             if (!receivedMessages.isEmpty()) {
                 message = Optional.of(receivedMessages.poll());
                 if (++consumedSinceLastRequest >= PREFETCH_MESSAGES / 2) {
-                    toRequest = consumedSinceLastRequest;
+                    messagesToRequest = consumedSinceLastRequest;
                     consumedSinceLastRequest = 0;
                 }
             } else if (finalStatus != null && !finalStatus.isOk()) {
                 throw finalStatus.asRuntimeException(trailers);
             }
         }
-        if (toRequest > 0) {
-            call.request(toRequest);
+        if (messagesToRequest > 0) {
+            call.request(messagesToRequest);
         }
         return message;
     }
@@ -94,11 +94,11 @@ public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
         }
 
         @Override
-        public void onClose(Status status, Metadata metadata) {
+        public void onClose(Status status, Metadata responseTrailers) {
             synchronized (BidiStream.this) {
                 if (finalStatus == null) {
                     finalStatus = status;
-                    trailers = metadata;
+                    trailers = responseTrailers;
                 }
                 BidiStream.this.notifyAll();
             }

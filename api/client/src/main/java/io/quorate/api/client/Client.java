@@ -49,9 +49,9 @@ import java.util.function.Consumer;
  * UNAVAILABLE may therefore have been applied.
  */
 public final class Client implements AutoCloseable {
-    private static final Metadata.Key<String> TOKEN =
+    private static final Metadata.Key<String> TOKEN_KEY =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-    private static final Metadata.Key<String> HAS_LEADER =
+    private static final Metadata.Key<String> REQUIRE_LEADER_KEY =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
     /**
@@ -81,15 +81,16 @@ public final class Client implements AutoCloseable {
                             return thread;
                         });
         timer.setRemoveOnCancelPolicy(true);
-        Duration interval = config.keepAliveInterval();
-        if (!interval.isZero() && interval.compareTo(MIN_KEEP_ALIVE_INTERVAL) < 0) {
-            interval = MIN_KEEP_ALIVE_INTERVAL;
+        Duration keepAliveInterval = config.keepAliveInterval();
+        if (!keepAliveInterval.isZero()
+                && keepAliveInterval.compareTo(MIN_KEEP_ALIVE_INTERVAL) < 0) {
+            keepAliveInterval = MIN_KEEP_ALIVE_INTERVAL;
         }
         GrpcClientSettings settings =
                 GrpcClientSettings.DEFAULTS
                         .withMaxMessageBytes(config.maxReceiveBytes(), config.maxSendBytes())
                         .withKeepAlive(
-                                interval,
+                                keepAliveInterval,
                                 config.keepAliveTimeout(),
                                 config.keepAliveWithoutCalls());
         this.connections =
@@ -119,7 +120,7 @@ public final class Client implements AutoCloseable {
      */
     public void setEndpoints(List<String> newEndpoints) {
         if (newEndpoints.isEmpty()) throw new IllegalArgumentException("no endpoints");
-        connections.replace(newEndpoints);
+        connections.replaceEndpoints(newEndpoints);
         endpoints = List.copyOf(newEndpoints);
     }
 
@@ -315,11 +316,11 @@ public final class Client implements AutoCloseable {
                     .asRuntimeException();
         } catch (ExecutionException e) {
             Throwable cause = requireNonNull(e.getCause());
-            throw Status.fromThrowable(cause).asRuntimeException(trailers(cause));
+            throw Status.fromThrowable(cause).asRuntimeException(trailersOf(cause));
         }
     }
 
-    private static Metadata trailers(Throwable failure) {
+    private static Metadata trailersOf(Throwable failure) {
         Metadata trailers = Status.trailersFromThrowable(failure);
         return trailers == null ? new Metadata() : trailers;
     }
@@ -349,7 +350,7 @@ public final class Client implements AutoCloseable {
                                     result.completeExceptionally(
                                             Status.DEADLINE_EXCEEDED
                                                     .withDescription("context deadline exceeded")
-                                                    .withCause(lastFailure())
+                                                    .withCause(lastConnectionFailure())
                                                     .asRuntimeException()),
                             deadline.timeRemaining(TimeUnit.NANOSECONDS),
                             TimeUnit.NANOSECONDS);
@@ -358,16 +359,17 @@ public final class Client implements AutoCloseable {
         return result;
     }
 
-    private void connectAsync(int attempts, CompletableFuture<GrpcClientConnection> result) {
+    private void connectAsync(
+            int remainingAttempts, CompletableFuture<GrpcClientConnection> result) {
         connections
-                .next()
+                .nextConnection()
                 .whenComplete((connection, failure) -> {
                     if (connection != null) {
                         result.complete(connection);
-                    } else if (attempts > 1 && !result.isDone()) {
-                        connectAsync(attempts - 1, result);
+                    } else if (remainingAttempts > 1 && !result.isDone()) {
+                        connectAsync(remainingAttempts - 1, result);
                     } else {
-                        connections.failures().forEach(failureListener);
+                        connections.latestFailures().forEach(failureListener);
                         result.completeExceptionally(
                                 Status.UNAVAILABLE
                                         .withDescription(
@@ -378,8 +380,8 @@ public final class Client implements AutoCloseable {
                 });
     }
 
-    private @Nullable ConnectionException lastFailure() {
-        List<ConnectionException> failures = connections.failures();
+    private @Nullable ConnectionException lastConnectionFailure() {
+        List<ConnectionException> failures = connections.latestFailures();
         return failures.isEmpty() ? null : failures.getLast();
     }
 
@@ -398,19 +400,19 @@ public final class Client implements AutoCloseable {
     CompletableFuture<Metadata> metadataAsync(GrpcClientConnection connection) {
         Metadata metadata = new Metadata();
         if (config.requireLeader()) {
-            metadata.put(HAS_LEADER, "true");
+            metadata.put(REQUIRE_LEADER_KEY, "true");
         }
         if (config.credentials().isEmpty()) {
             return CompletableFuture.completedFuture(metadata);
         }
         Optional<String> cachedToken = token;
         if (cachedToken.isPresent()) {
-            metadata.put(TOKEN, cachedToken.get());
+            metadata.put(TOKEN_KEY, cachedToken.get());
             return CompletableFuture.completedFuture(metadata);
         }
         return authenticateAsync(connection)
                 .thenApply(newToken -> {
-                    newToken.ifPresent(t -> metadata.put(TOKEN, t));
+                    newToken.ifPresent(t -> metadata.put(TOKEN_KEY, t));
                     return metadata;
                 });
     }
@@ -455,8 +457,8 @@ public final class Client implements AutoCloseable {
     }
 
     /**
-     * Discards the cached token after the server has rejected it, so that the next RPC
-     * authenticates again.
+     * Discards the cached token, so that the next RPC authenticates again. Called when the server
+     * rejects the token.
      */
     void invalidateToken() {
         token = Optional.empty();

@@ -43,14 +43,14 @@ public final class ClusterClient {
     /**
      * Adds a member.
      *
-     * @param learner whether to add it as a non-voting learner
+     * @param isLearner whether to add it as a non-voting learner
      */
-    public MemberAddResponse add(List<String> peerUrls, boolean learner) {
+    public MemberAddResponse add(List<String> peerUrls, boolean isLearner) {
         return client.call(
                 ClusterGrpc.getMemberAddMethod(),
                 MemberAddRequest.newBuilder()
                         .addAllPeerURLs(peerUrls)
-                        .setIsLearner(learner)
+                        .setIsLearner(isLearner)
                         .build(),
                 RetryPolicy.NON_IDEMPOTENT);
     }

@@ -31,21 +31,25 @@ public final class ElectionClient {
      * interrupt the thread to withdraw.
      *
      * @param name the name of the election
-     * @param lease the ID of the lease whose expiry or revocation ends the leadership
+     * @param leaseId the ID of the lease whose expiry or revocation ends the leadership
      * @param value the value that observers see
      * @return a response with the leader key, which {@link #proclaim} and {@link #resign} require
      */
-    public CampaignResponse campaign(ByteString name, long lease, ByteString value) {
+    public CampaignResponse campaign(ByteString name, long leaseId, ByteString value) {
         return client.callWithoutDeadline(
                 ElectionGrpc.getCampaignMethod(),
-                CampaignRequest.newBuilder().setName(name).setLease(lease).setValue(value).build());
+                CampaignRequest.newBuilder()
+                        .setName(name)
+                        .setLease(leaseId)
+                        .setValue(value)
+                        .build());
     }
 
     /** Updates the leader's value without a new election. */
-    public ProclaimResponse proclaim(LeaderKey leader, ByteString value) {
+    public ProclaimResponse proclaim(LeaderKey leaderKey, ByteString value) {
         return client.call(
                 ElectionGrpc.getProclaimMethod(),
-                ProclaimRequest.newBuilder().setLeader(leader).setValue(value).build(),
+                ProclaimRequest.newBuilder().setLeader(leaderKey).setValue(value).build(),
                 RetryPolicy.NON_IDEMPOTENT);
     }
 
@@ -68,10 +72,10 @@ public final class ElectionClient {
     }
 
     /** Gives up leadership, so that the next candidate is elected. */
-    public ResignResponse resign(LeaderKey leader) {
+    public ResignResponse resign(LeaderKey leaderKey) {
         return client.call(
                 ElectionGrpc.getResignMethod(),
-                ResignRequest.newBuilder().setLeader(leader).build(),
+                ResignRequest.newBuilder().setLeader(leaderKey).build(),
                 RetryPolicy.NON_IDEMPOTENT);
     }
 }

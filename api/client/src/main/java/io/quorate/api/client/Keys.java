@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 
 /** Helpers for keys and key ranges. The API represents a range as {@code [key, range_end)}. */
 public final class Keys {
-    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+    private static final ByteString ZERO_BYTE = ByteString.copyFrom(new byte[1]);
 
     private Keys() {}
 
@@ -18,7 +18,7 @@ public final class Keys {
      * single zero byte for the empty prefix.
      */
     public static ByteString prefixStart(ByteString prefix) {
-        return prefix.isEmpty() ? ZERO : prefix;
+        return prefix.isEmpty() ? ZERO_BYTE : prefix;
     }
 
     /**
@@ -34,7 +34,7 @@ public final class Keys {
                 return ByteString.copyFrom(end, 0, i + 1);
             }
         }
-        return ZERO;
+        return ZERO_BYTE;
     }
 
     /**
@@ -42,6 +42,6 @@ public final class Keys {
      * single zero byte.
      */
     public static ByteString unboundedEnd() {
-        return ZERO;
+        return ZERO_BYTE;
     }
 }

@@ -90,7 +90,7 @@ public final class LeaseClient {
                                                             + " response")
                                             .asRuntimeException());
             if (response.getTTL() <= 0) {
-                throw LeaseRenewer.notFound().asRuntimeException();
+                throw LeaseRenewer.leaseNotFoundStatus().asRuntimeException();
             }
             return response;
         }

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  * <p>Thread-safe. The monitor is not held during I/O or callbacks.
  */
 final class LeaseRenewer implements AutoCloseable {
-    private static final long RECONNECT_MILLIS = 500;
+    private static final long RECONNECT_BACKOFF_MILLIS = 500;
 
     private static final System.Logger LOG = System.getLogger("io.quorate.api.client");
 
@@ -42,7 +42,7 @@ final class LeaseRenewer implements AutoCloseable {
         this.client = client;
     }
 
-    static Status notFound() {
+    static Status leaseNotFoundStatus() {
         return Status.NOT_FOUND.withDescription("etcdserver: requested lease not found");
     }
 
@@ -60,7 +60,7 @@ final class LeaseRenewer implements AutoCloseable {
         if (startReader) {
             client.executor().execute(this::readLoop);
         } else {
-            registration.renew();
+            registration.sendKeepAlive();
         }
         return registration;
     }
@@ -68,8 +68,8 @@ final class LeaseRenewer implements AutoCloseable {
     private void readLoop() {
         while (shouldContinue()) {
             try (var newStream = client.open(LeaseGrpc.getLeaseKeepAliveMethod(), Duration.ZERO)) {
-                List<Registration> snapshot = onStreamOpened(newStream);
-                snapshot.forEach(Registration::renew);
+                List<Registration> registrations = onStreamOpened(newStream);
+                registrations.forEach(Registration::sendKeepAlive);
                 for (var response = newStream.next();
                         response.isPresent();
                         response = newStream.next()) {
@@ -120,9 +120,9 @@ final class LeaseRenewer implements AutoCloseable {
     }
 
     private List<Registration> allRegistrations() {
-        List<Registration> snapshot = new ArrayList<>();
-        registrationsByLease.values().forEach(snapshot::addAll);
-        return snapshot;
+        List<Registration> registrations = new ArrayList<>();
+        registrationsByLease.values().forEach(registrations::addAll);
+        return registrations;
     }
 
     private void onResponse(LeaseKeepAliveResponse response) {
@@ -142,7 +142,7 @@ final class LeaseRenewer implements AutoCloseable {
             return;
         }
         try {
-            wait(RECONNECT_MILLIS);
+            wait(RECONNECT_BACKOFF_MILLIS);
         } catch (InterruptedException e) {
             // This thread is private and is never interrupted.
             throw new AssertionError(e);
@@ -150,11 +150,11 @@ final class LeaseRenewer implements AutoCloseable {
     }
 
     private void failAll(StatusRuntimeException failure) {
-        List<Registration> snapshot;
+        List<Registration> registrations;
         synchronized (this) {
-            snapshot = allRegistrations();
+            registrations = allRegistrations();
         }
-        snapshot.forEach(registration -> registration.complete(Optional.of(failure)));
+        registrations.forEach(registration -> registration.complete(Optional.of(failure)));
     }
 
     private synchronized void remove(Registration registration) {
@@ -174,14 +174,14 @@ final class LeaseRenewer implements AutoCloseable {
 
     @Override
     public void close() {
-        List<Registration> snapshot;
+        List<Registration> registrations;
         synchronized (this) {
             closed = true;
-            snapshot = allRegistrations();
+            registrations = allRegistrations();
             stream.ifPresent(BidiStream::close);
             notifyAll();
         }
-        snapshot.forEach(registration -> registration.complete(Optional.empty()));
+        registrations.forEach(registration -> registration.complete(Optional.empty()));
     }
 
     private final class Registration implements LeaseKeepAlive {
@@ -198,7 +198,7 @@ final class LeaseRenewer implements AutoCloseable {
             // timeout.
             long initialTimeoutNanos = client.config().connectTimeout().plusSeconds(1).toNanos();
             this.deadlineNanos = System.nanoTime() + initialTimeoutNanos;
-            this.timer = schedule(initialTimeoutNanos / 2);
+            this.timer = scheduleTimer(initialTimeoutNanos / 2);
         }
 
         @Override
@@ -216,7 +216,7 @@ final class LeaseRenewer implements AutoCloseable {
             complete(Optional.empty());
         }
 
-        void renew() {
+        void sendKeepAlive() {
             Optional<BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> currentStream;
             synchronized (LeaseRenewer.this) {
                 currentStream = stream;
@@ -227,14 +227,14 @@ final class LeaseRenewer implements AutoCloseable {
 
         void onResponse(LeaseKeepAliveResponse response) {
             if (response.getTTL() <= 0) {
-                complete(Optional.of(notFound().asRuntimeException()));
+                complete(Optional.of(leaseNotFoundStatus().asRuntimeException()));
                 return;
             }
             long ttlNanos = TimeUnit.SECONDS.toNanos(response.getTTL());
             synchronized (this) {
                 deadlineNanos = System.nanoTime() + ttlNanos;
                 timer.ifPresent(t -> t.cancel(false));
-                timer = schedule(ttlNanos / 3);
+                timer = scheduleTimer(ttlNanos / 3);
             }
             try {
                 onRenewal.accept(response);
@@ -244,7 +244,7 @@ final class LeaseRenewer implements AutoCloseable {
             }
         }
 
-        private Optional<Future<?>> schedule(long nanos) {
+        private Optional<Future<?>> scheduleTimer(long delayNanos) {
             if (completion.isDone()) {
                 return Optional.empty();
             }
@@ -253,7 +253,7 @@ final class LeaseRenewer implements AutoCloseable {
                         client.timer()
                                 .schedule(
                                         () -> client.executor().execute(this::onTimer),
-                                        nanos,
+                                        delayNanos,
                                         TimeUnit.NANOSECONDS));
             } catch (RejectedExecutionException e) {
                 // The client is closed, and close() completes this registration.
@@ -277,13 +277,16 @@ final class LeaseRenewer implements AutoCloseable {
                 return;
             }
             synchronized (this) {
-                // Reschedules before sending, because the response replaces this timer.
+                // Reschedules before sending. Otherwise, this could cancel the timer that a fast
+                // response has just scheduled.
                 timer.ifPresent(t -> t.cancel(false));
                 // Waits half of the remaining time, which allows another attempt before the
                 // deadline without flooding the server.
-                timer = schedule(Math.max(remainingNanos / 2, TimeUnit.MILLISECONDS.toNanos(200)));
+                timer =
+                        scheduleTimer(
+                                Math.max(remainingNanos / 2, TimeUnit.MILLISECONDS.toNanos(200)));
             }
-            renew();
+            sendKeepAlive();
         }
 
         void complete(Optional<StatusRuntimeException> failure) {

@@ -24,14 +24,14 @@ public final class LockClient {
      * abandons the attempt and removes its key from the wait queue.
      *
      * @param name the name of the lock
-     * @param lease the ID of the lease whose expiry or revocation releases the lock; 0 creates a
+     * @param leaseId the ID of the lease whose expiry or revocation releases the lock; 0 creates a
      *     lease with a TTL of 60 s
      * @return a response with the ownership key, which {@link #unlock} requires
      */
-    public LockResponse lock(ByteString name, long lease) {
+    public LockResponse lock(ByteString name, long leaseId) {
         return client.callWithoutDeadline(
                 LockGrpc.getLockMethod(),
-                LockRequest.newBuilder().setName(name).setLease(lease).build());
+                LockRequest.newBuilder().setName(name).setLease(leaseId).build());
     }
 
     /** Releases a lock, given the ownership key that {@link #lock} returned. */

@@ -97,22 +97,22 @@ public final class MaintenanceClient {
      * @throws IOException if the file cannot be written or the checksum does not match
      */
     public long saveSnapshot(Path file) throws IOException {
-        Path temporary = file.resolveSibling(file.getFileName() + ".part");
+        Path temporaryFile = file.resolveSibling(file.getFileName() + ".part");
         try {
             long size;
             try (FileChannel out =
                             FileChannel.open(
-                                    temporary,
+                                    temporaryFile,
                                     StandardOpenOption.CREATE,
                                     StandardOpenOption.TRUNCATE_EXISTING,
                                     StandardOpenOption.WRITE);
                     ResponseStream<SnapshotResponse> chunks = snapshot()) {
                 size = SnapshotDownloader.copy(chunks, out);
             }
-            DurableFiles.publish(temporary, file);
+            DurableFiles.publish(temporaryFile, file);
             return size;
         } finally {
-            Files.deleteIfExists(temporary);
+            Files.deleteIfExists(temporaryFile);
         }
     }
 }

@@ -40,12 +40,13 @@ final class RetryingUnaryCall<ReqT, RespT> {
     private static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
 
     /**
-     * Returned if the RPC was sent without a token because authentication was still disabled when
-     * it started.
+     * The server's error for an RPC without a token. It occurs if authentication was enabled after
+     * the client had found it disabled.
      */
     private static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
 
-    private static final Status CLOSED = Status.CANCELLED.withDescription("the client was closed");
+    private static final Status CLIENT_CLOSED =
+            Status.CANCELLED.withDescription("the client was closed");
 
     private final Client client;
     private final MethodDescriptor<ReqT, RespT> method;
@@ -83,23 +84,23 @@ final class RetryingUnaryCall<ReqT, RespT> {
     }
 
     void attempt() {
-        CompletableFuture<GrpcClientConnection> connecting;
+        CompletableFuture<GrpcClientConnection> connectionFuture;
         try {
-            connecting = client.connectAsync(deadline);
+            connectionFuture = client.connectAsync(deadline);
         } catch (RejectedExecutionException e) {
-            fail(CLOSED, new Metadata());
+            fail(CLIENT_CLOSED, new Metadata());
             return;
         }
-        connecting.whenComplete((connection, failure) -> {
+        connectionFuture.whenComplete((connection, failure) -> {
             if (failure == null) {
                 authenticateAndSend(connection);
             } else {
-                onConnectFailure(Status.fromThrowable(failure));
+                onFailureBeforeSend(Status.fromThrowable(failure));
             }
         });
     }
 
-    private void onConnectFailure(Status status) {
+    private void onFailureBeforeSend(Status status) {
         if (status.getCode() == Status.Code.UNAVAILABLE) {
             retryOrFail(status, new Metadata());
         } else {
@@ -113,7 +114,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
                     if (failure == null) {
                         send(connection, metadata);
                     } else {
-                        onConnectFailure(Status.fromThrowable(failure));
+                        onFailureBeforeSend(Status.fromThrowable(failure));
                     }
                 });
     }
@@ -196,12 +197,15 @@ final class RetryingUnaryCall<ReqT, RespT> {
         schedule(this::attempt, delayNanos);
     }
 
-    private void schedule(Runnable task, long nanos) {
+    private void schedule(Runnable task, long delayNanos) {
         try {
             client.timer()
-                    .schedule(() -> client.executor().execute(task), nanos, TimeUnit.NANOSECONDS);
+                    .schedule(
+                            () -> client.executor().execute(task),
+                            delayNanos,
+                            TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            fail(CLOSED, new Metadata());
+            fail(CLIENT_CLOSED, new Metadata());
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /** Writes a snapshot stream to a channel and verifies its trailing SHA-256 checksum. */
 final class SnapshotDownloader {
-    private static final int HASH_BYTES = 32;
+    private static final int CHECKSUM_BYTES = 32;
 
     private SnapshotDownloader() {}
 
@@ -30,14 +30,14 @@ final class SnapshotDownloader {
                 chunk.isPresent();
                 chunk = chunks.next()) {
             byte[] blob = chunk.get().getBlob().toByteArray();
-            write(out, blob);
+            writeFully(out, blob);
             size += blob.length;
             // The last 32 bytes so far may be the checksum, so they are withheld from the digest.
-            byte[] buffered = concat(tail, blob);
-            int contentBytes = Math.max(0, buffered.length - HASH_BYTES);
-            digest.update(buffered, 0, contentBytes);
-            tail = new byte[buffered.length - contentBytes];
-            System.arraycopy(buffered, contentBytes, tail, 0, tail.length);
+            byte[] unhashedBytes = concat(tail, blob);
+            int contentBytes = Math.max(0, unhashedBytes.length - CHECKSUM_BYTES);
+            digest.update(unhashedBytes, 0, contentBytes);
+            tail = new byte[unhashedBytes.length - contentBytes];
+            System.arraycopy(unhashedBytes, contentBytes, tail, 0, tail.length);
         }
         if (!MessageDigest.isEqual(digest.digest(), tail)) {
             throw new IOException(
@@ -55,7 +55,7 @@ final class SnapshotDownloader {
         return result;
     }
 
-    private static void write(WritableByteChannel out, byte[] bytes) throws IOException {
+    private static void writeFully(WritableByteChannel out, byte[] bytes) throws IOException {
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
         while (buffer.hasRemaining()) {
             out.write(buffer);

@@ -42,12 +42,12 @@ public final class Watch implements AutoCloseable {
     private long nextRevision;
 
     private long watchId;
-    private Optional<WatchResponse.Builder> fragments = Optional.empty();
+    private Optional<WatchResponse.Builder> partialResponse = Optional.empty();
     private boolean tokenRenewed;
     private boolean ended;
 
     // Guarded by this.
-    @SuppressWarnings("NullAway.Init") // Set by open(), which the constructor calls.
+    @SuppressWarnings("NullAway.Init") // Set by tryOpenStream(), which the constructor calls.
     private BidiStream<WatchRequest, WatchResponse> stream;
 
     private boolean closed;
@@ -57,8 +57,8 @@ public final class Watch implements AutoCloseable {
         this.client = client;
         this.request = request;
         this.nextRevision = request.getStartRevision();
-        while (!open()) {
-            // Retries with a new auth token.
+        while (!tryOpenStream()) {
+            // The auth token was rejected, so the next attempt obtains a new one.
         }
     }
 
@@ -72,23 +72,23 @@ public final class Watch implements AutoCloseable {
      * @throws StatusRuntimeException if the watch cannot be resumed; CANCELLED after an interrupt
      */
     public Optional<WatchResponse> next() {
-        for (int failures = 0; !ended; ) {
+        for (int consecutiveFailures = 0; !ended; ) {
             Optional<WatchResponse> response;
             try {
                 response = currentStream().next();
-                failures = 0;
+                consecutiveFailures = 0;
             } catch (StatusRuntimeException e) {
                 if (isClosed()) {
                     break;
                 }
-                resume(e, failures++);
+                resume(e, consecutiveFailures++);
                 continue;
             }
             if (response.isEmpty()) {
-                resume(Status.UNAVAILABLE.asRuntimeException(), failures++);
+                resume(Status.UNAVAILABLE.asRuntimeException(), consecutiveFailures++);
                 continue;
             }
-            Optional<WatchResponse> completeResponse = process(response.get());
+            Optional<WatchResponse> completeResponse = processResponse(response.get());
             if (completeResponse.isPresent()) {
                 return completeResponse;
             }
@@ -120,7 +120,7 @@ public final class Watch implements AutoCloseable {
      * Updates the resume revision and reassembles fragments. Returns empty if there is nothing to
      * deliver yet.
      */
-    private Optional<WatchResponse> process(WatchResponse response) {
+    private Optional<WatchResponse> processResponse(WatchResponse response) {
         if (response.getCanceled()) {
             ended = true;
             close();
@@ -136,16 +136,16 @@ public final class Watch implements AutoCloseable {
             return Optional.of(response);
         }
         WatchResponse completeResponse = response;
-        if (response.getFragment() || fragments.isPresent()) {
-            WatchResponse.Builder merged =
-                    fragments.orElseGet(() -> response.toBuilder().clearEvents());
-            merged.addAllEvents(response.getEventsList());
+        if (response.getFragment() || partialResponse.isPresent()) {
+            WatchResponse.Builder mergedResponse =
+                    partialResponse.orElseGet(() -> response.toBuilder().clearEvents());
+            mergedResponse.addAllEvents(response.getEventsList());
             if (response.getFragment()) {
-                fragments = Optional.of(merged);
+                partialResponse = Optional.of(mergedResponse);
                 return Optional.empty();
             }
-            fragments = Optional.empty();
-            completeResponse = merged.clearFragment().build();
+            partialResponse = Optional.empty();
+            completeResponse = mergedResponse.clearFragment().build();
         }
         // Uses the last event's revision, because a catch-up batch may end before the header's
         // revision.
@@ -158,10 +158,10 @@ public final class Watch implements AutoCloseable {
         return Optional.of(completeResponse);
     }
 
-    private void resume(StatusRuntimeException failure, int failures) {
+    private void resume(StatusRuntimeException failure, int consecutiveFailures) {
         throwUnlessRetryable(failure);
-        fragments = Optional.empty();
-        for (int attempt = failures; ; attempt++) {
+        partialResponse = Optional.empty();
+        for (int attempt = consecutiveFailures; ; attempt++) {
             if (attempt > 0) {
                 backOff();
             }
@@ -169,7 +169,7 @@ public final class Watch implements AutoCloseable {
                 return;
             }
             try {
-                if (open()) {
+                if (tryOpenStream()) {
                     return;
                 }
             } catch (StatusRuntimeException e) {
@@ -225,7 +225,7 @@ public final class Watch implements AutoCloseable {
      *
      * @return false if the auth token was rejected and the caller should retry
      */
-    private boolean open() {
+    private boolean tryOpenStream() {
         var newStream = client.open(WatchGrpc.getWatchMethod(), Duration.ZERO);
         synchronized (this) {
             stream = newStream;

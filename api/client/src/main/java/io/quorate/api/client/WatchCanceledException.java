@@ -8,23 +8,24 @@ import io.quorate.api.proto.WatchResponse;
  */
 public final class WatchCanceledException extends RuntimeException {
     private static final long serialVersionUID = 1;
-    private static final String COMPACTED =
+    private static final String COMPACTED_MESSAGE =
             "etcdserver: mvcc: required revision has been compacted";
 
     private final transient WatchResponse response;
 
     WatchCanceledException(WatchResponse response) {
-        super(reason(response));
+        super(cancelReason(response));
         this.response = response;
     }
 
-    private static String reason(WatchResponse response) {
+    private static String cancelReason(WatchResponse response) {
         if (!response.getCancelReason().isEmpty()) {
             return response.getCancelReason();
         }
-        // The server sends no reason in these cases. The messages are those of etcd's client.
+        // The server sends no reason for a compacted revision. Both fallback messages are those of
+        // etcd's client.
         return response.getCompactRevision() > 0
-                ? COMPACTED
+                ? COMPACTED_MESSAGE
                 : "etcdserver: mvcc: required revision is a future revision";
     }
 

@@ -41,11 +41,11 @@ final class ClientTest {
         }
     }
 
-    private Client client(String... endpoints) {
-        return client(ClientConfig.of(endpoints));
+    private Client newClient(String... endpoints) {
+        return newClient(ClientConfig.of(endpoints));
     }
 
-    private Client client(ClientConfig config) {
+    private Client newClient(ClientConfig config) {
         Client client = Client.connect(config);
         resources.add(client);
         return client;
@@ -58,13 +58,13 @@ final class ClientTest {
         }
     }
 
-    private static Status.Code codeOf(Runnable call) {
+    private static Status.Code failureCodeOf(Runnable call) {
         return assertThrows(StatusRuntimeException.class, call::run).getStatus().getCode();
     }
 
     @Test
     void getReturnsValueAfterPut() throws IOException {
-        Client client = client(cluster.startMember().endpoint());
+        Client client = newClient(cluster.startMember().endpoint());
         assertEquals(2, client.kv().put("a", "1").getHeader().getRevision());
         assertEquals("1", client.kv().get("a").orElseThrow().getValue().toStringUtf8());
         assertTrue(client.kv().get("b").isEmpty());
@@ -72,25 +72,25 @@ final class ClientTest {
 
     @Test
     void requestsAreDistributedRoundRobin() throws IOException {
-        var first = cluster.startMember();
-        var second = cluster.startMember();
-        Client client = client(first.endpoint(), second.endpoint());
+        var firstMember = cluster.startMember();
+        var secondMember = cluster.startMember();
+        Client client = newClient(firstMember.endpoint(), secondMember.endpoint());
         for (int i = 0; i < 10; i++) {
             client.kv().get("a");
         }
-        assertEquals(5, first.ranges.get());
-        assertEquals(5, second.ranges.get());
+        assertEquals(5, firstMember.rangeCount.get());
+        assertEquals(5, secondMember.rangeCount.get());
     }
 
     @Test
     @Tag("ER-68")
     void writesSkipUnreachableEndpoint() throws IOException {
         var member = cluster.startMember();
-        Client client = client(unreachableEndpoint(), unreachableEndpoint(), member.endpoint());
+        Client client = newClient(unreachableEndpoint(), unreachableEndpoint(), member.endpoint());
         for (int i = 0; i < 10; i++) {
             client.kv().put("a", "x" + i);
         }
-        assertEquals(10, member.puts.get());
+        assertEquals(10, member.putCount.get());
     }
 
     @Test
@@ -98,7 +98,7 @@ final class ClientTest {
         var member = cluster.startMember();
         try (var unresponsiveServer = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             Client client =
-                    client(
+                    newClient(
                             ClientConfig.of(
                                             "http://127.0.0.1:" + unresponsiveServer.getLocalPort(),
                                             member.endpoint())
@@ -106,23 +106,23 @@ final class ClientTest {
             for (int i = 0; i < 5; i++) {
                 client.kv().put("a", "x" + i);
             }
-            assertEquals(5, member.puts.get());
+            assertEquals(5, member.putCount.get());
         }
     }
 
     @Test
     void failsOverWhenMemberStops() throws IOException {
-        var first = cluster.startMember();
-        var second = cluster.startMember();
-        ResettingProxy proxy = new ResettingProxy(first.port());
-        Client client = client(proxy.endpoint(), second.endpoint());
+        var firstMember = cluster.startMember();
+        var secondMember = cluster.startMember();
+        ResettingProxy proxy = new ResettingProxy(firstMember.port());
+        Client client = newClient(proxy.endpoint(), secondMember.endpoint());
         client.kv().get("a");
         client.kv().get("a");
         proxy.close();
         for (int i = 0; i < 20; i++) {
             client.kv().get("a");
         }
-        assertTrue(second.ranges.get() >= 20);
+        assertTrue(secondMember.rangeCount.get() >= 20);
     }
 
     @Test
@@ -132,19 +132,19 @@ final class ClientTest {
         var healthyMember = cluster.startMember();
         unavailableMember.rangeFault =
                 Optional.of(Status.UNAVAILABLE.withDescription("etcdserver: no leader"));
-        Client client = client(unavailableMember.endpoint(), healthyMember.endpoint());
+        Client client = newClient(unavailableMember.endpoint(), healthyMember.endpoint());
         client.kv().get("a");
-        assertEquals(1, unavailableMember.ranges.get());
-        assertEquals(1, healthyMember.ranges.get());
+        assertEquals(1, unavailableMember.rangeCount.get());
+        assertEquals(1, healthyMember.rangeCount.get());
     }
 
     @Test
     void nonRetryableErrorFailsImmediately() throws IOException {
         var member = cluster.startMember();
         member.rangeFault = Optional.of(Status.OUT_OF_RANGE.withDescription("compacted"));
-        Client client = client(member.endpoint());
-        assertEquals(Status.Code.OUT_OF_RANGE, codeOf(() -> client.kv().get("a")));
-        assertEquals(1, member.ranges.get());
+        Client client = newClient(member.endpoint());
+        assertEquals(Status.Code.OUT_OF_RANGE, failureCodeOf(() -> client.kv().get("a")));
+        assertEquals(1, member.rangeCount.get());
     }
 
     @Test
@@ -155,10 +155,10 @@ final class ClientTest {
         var otherMember = cluster.startMember();
         try (ResettingProxy proxy = new ResettingProxy(member.port())) {
             member.putFault = Optional.of(out -> proxy.resetConnections());
-            Client client = client(proxy.endpoint(), otherMember.endpoint());
-            assertEquals(Status.Code.UNAVAILABLE, codeOf(() -> client.kv().put("a", "1")));
-            assertEquals(1, member.puts.get());
-            assertEquals(0, otherMember.puts.get());
+            Client client = newClient(proxy.endpoint(), otherMember.endpoint());
+            assertEquals(Status.Code.UNAVAILABLE, failureCodeOf(() -> client.kv().put("a", "1")));
+            assertEquals(1, member.putCount.get());
+            assertEquals(0, otherMember.putCount.get());
         }
     }
 
@@ -167,7 +167,7 @@ final class ClientTest {
         ClientConfig config =
                 ClientConfig.of(unreachableEndpoint())
                         .withTimeouts(Duration.ofSeconds(1), Duration.ofMillis(300));
-        Client client = client(config);
+        Client client = newClient(config);
         var failure = assertThrows(StatusRuntimeException.class, () -> client.kv().put("a", "1"));
         assertEquals(Status.Code.DEADLINE_EXCEEDED, failure.getStatus().getCode());
         assertEquals("context deadline exceeded", failure.getStatus().getDescription());
@@ -176,7 +176,9 @@ final class ClientTest {
     @Test
     void retriesAreExhaustedWhenNoMemberIsReachable() throws IOException {
         Client client =
-                client(ClientConfig.of(unreachableEndpoint()).withRetries(3, Duration.ofMillis(1)));
+                newClient(
+                        ClientConfig.of(unreachableEndpoint())
+                                .withRetries(3, Duration.ofMillis(1)));
         var failure = assertThrows(StatusRuntimeException.class, () -> client.kv().get("a"));
         assertEquals(Status.Code.UNAVAILABLE, failure.getStatus().getCode());
         assertTrue(
@@ -188,7 +190,7 @@ final class ClientTest {
     void reconnectsAfterConnectionReset() throws IOException {
         var member = cluster.startMember();
         try (ResettingProxy proxy = new ResettingProxy(member.port())) {
-            Client client = client(proxy.endpoint());
+            Client client = newClient(proxy.endpoint());
             for (int i = 1; i <= 5; i++) {
                 client.kv().get("a");
                 assertEquals(i, proxy.acceptedConnections());
@@ -200,17 +202,17 @@ final class ClientTest {
     @Test
     void interruptCancelsTheCall() throws Exception {
         var member = cluster.startMember();
-        CountDownLatch arrived = new CountDownLatch(1);
-        member.putFault = Optional.of(out -> arrived.countDown());
-        Client client = client(member.endpoint());
+        CountDownLatch putReceived = new CountDownLatch(1);
+        member.putFault = Optional.of(out -> putReceived.countDown());
+        Client client = newClient(member.endpoint());
         CompletableFuture<Status.Code> statusCode = new CompletableFuture<>();
         Thread caller =
                 Thread.startVirtualThread(() -> {
-                    Status.Code code = codeOf(() -> client.kv().put("a", "1"));
+                    Status.Code code = failureCodeOf(() -> client.kv().put("a", "1"));
                     statusCode.complete(
                             Thread.currentThread().isInterrupted() ? code : Status.Code.OK);
                 });
-        arrived.await();
+        putReceived.await();
         caller.interrupt();
         assertEquals(Status.Code.CANCELLED, statusCode.get());
     }
@@ -218,30 +220,30 @@ final class ClientTest {
     @Test
     void closeCancelsRequestsInFlight() throws Exception {
         var member = cluster.startMember();
-        CountDownLatch arrived = new CountDownLatch(1);
-        member.putFault = Optional.of(out -> arrived.countDown());
-        Client client = client(member.endpoint());
-        var put =
+        CountDownLatch putReceived = new CountDownLatch(1);
+        member.putFault = Optional.of(out -> putReceived.countDown());
+        Client client = newClient(member.endpoint());
+        var putFuture =
                 client.callAsync(
                         KVGrpc.getPutMethod(),
                         PutRequest.newBuilder().setKey(Keys.of("a")).build(),
                         RetryPolicy.NON_IDEMPOTENT);
-        arrived.await();
+        putReceived.await();
         client.close();
-        assertEquals(Status.Code.CANCELLED, codeOf(() -> Client.await(put)));
-        assertEquals(Status.Code.CANCELLED, codeOf(() -> client.kv().get("a")));
+        assertEquals(Status.Code.CANCELLED, failureCodeOf(() -> Client.await(putFuture)));
+        assertEquals(Status.Code.CANCELLED, failureCodeOf(() -> client.kv().get("a")));
         Duration timeout = Duration.ofSeconds(30);
         Client clientWithTimeout =
                 Client.connect(ClientConfig.of(member.endpoint()).withTimeouts(timeout, timeout));
         clientWithTimeout.close();
-        assertEquals(Status.Code.CANCELLED, codeOf(() -> clientWithTimeout.kv().get("a")));
+        assertEquals(Status.Code.CANCELLED, failureCodeOf(() -> clientWithTimeout.kv().get("a")));
     }
 
     @Test
     void concurrentRequestsShareOneClient() throws Exception {
-        var first = cluster.startMember();
-        var second = cluster.startMember();
-        Client client = client(first.endpoint(), second.endpoint());
+        var firstMember = cluster.startMember();
+        var secondMember = cluster.startMember();
+        Client client = newClient(firstMember.endpoint(), secondMember.endpoint());
         List<CompletableFuture<?>> futures = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {
             futures.add(
@@ -265,13 +267,13 @@ final class ClientTest {
         cluster.requiredToken.set(Optional.of("none yet"));
         ClientConfig config =
                 ClientConfig.of(cluster.startMember().endpoint()).withCredentials("root", "secret");
-        Client client = client(config);
+        Client client = newClient(config);
         client.kv().put("a", "1");
         client.kv().put("a", "2");
-        assertEquals(1, cluster.logins.get());
+        assertEquals(1, cluster.authenticateCount.get());
         cluster.requiredToken.set(Optional.of("another"));
         client.kv().put("a", "3");
-        assertEquals(2, cluster.logins.get());
+        assertEquals(2, cluster.authenticateCount.get());
         assertEquals(4, cluster.revision());
     }
 
@@ -279,16 +281,16 @@ final class ClientTest {
     void wrongPasswordFailsWithServerStatus() throws IOException {
         cluster.requiredToken.set(Optional.of("none yet"));
         Client client =
-                client(
+                newClient(
                         ClientConfig.of(cluster.startMember().endpoint())
                                 .withCredentials("root", "wrong"));
-        assertEquals(Status.Code.INVALID_ARGUMENT, codeOf(() -> client.kv().get("a")));
+        assertEquals(Status.Code.INVALID_ARGUMENT, failureCodeOf(() -> client.kv().get("a")));
     }
 
     @Test
     void credentialsAreIgnoredWhenAuthIsDisabled() throws IOException {
         Client client =
-                client(
+                newClient(
                         ClientConfig.of(cluster.startMember().endpoint())
                                 .withCredentials("root", "secret"));
         client.kv().put("a", "1");
@@ -296,38 +298,39 @@ final class ClientTest {
     }
 
     @Test
-    void requireLeaderIsSent() throws IOException {
+    void requireLeaderIsSentAsMetadata() throws IOException {
         Client client =
-                client(ClientConfig.of(cluster.startMember().endpoint()).withRequireLeader(true));
+                newClient(
+                        ClientConfig.of(cluster.startMember().endpoint()).withRequireLeader(true));
         client.kv().get("a");
-        var hasLeader = Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
-        assertEquals("true", cluster.metadata.getLast().get(hasLeader));
+        var hasLeaderKey = Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
+        assertEquals("true", cluster.receivedMetadata.getLast().get(hasLeaderKey));
     }
 
     @Test
     void endpointsCanBeReplaced() throws IOException {
-        var first = cluster.startMember();
-        var second = cluster.startMember();
-        Client client = client(first.endpoint());
+        var firstMember = cluster.startMember();
+        var secondMember = cluster.startMember();
+        Client client = newClient(firstMember.endpoint());
         client.kv().get("a");
-        client.setEndpoints(List.of(second.endpoint()));
+        client.setEndpoints(List.of(secondMember.endpoint()));
         client.kv().get("a");
         client.kv().get("a");
-        assertEquals(1, first.ranges.get());
-        assertEquals(2, second.ranges.get());
+        assertEquals(1, firstMember.rangeCount.get());
+        assertEquals(2, secondMember.rangeCount.get());
     }
 
     @Test
     void emptyEndpointListIsRejectedAndCurrentEndpointsStayInUse() throws Exception {
         var member = cluster.startMember();
-        Client client = client(member.endpoint());
+        Client client = newClient(member.endpoint());
         assertThrows(IllegalArgumentException.class, () -> client.setEndpoints(List.of()));
         client.kv().get("a");
-        assertEquals(1, member.ranges.get());
+        assertEquals(1, member.rangeCount.get());
     }
 
     @Test
-    void passwordsAreNotPrinted() {
+    void configToStringOmitsPassword() {
         var config = ClientConfig.of("h:1").withCredentials("root", "secret");
         assertFalse(config.toString().contains("secret"));
     }
@@ -337,7 +340,7 @@ final class ClientTest {
         ClientConfig config =
                 ClientConfig.of(cluster.startMember().endpoint())
                         .withMaxMessageBytes(100, Integer.MAX_VALUE);
-        Client client = client(config);
+        Client client = newClient(config);
         var failure =
                 assertThrows(
                         StatusRuntimeException.class, () -> client.kv().put("a", "x".repeat(200)));

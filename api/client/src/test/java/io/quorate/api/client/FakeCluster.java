@@ -52,7 +52,7 @@ import java.util.function.Consumer;
  * injection.
  */
 public final class FakeCluster implements AutoCloseable {
-    static final Metadata.Key<String> TOKEN =
+    static final Metadata.Key<String> TOKEN_KEY =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     /**
@@ -66,16 +66,16 @@ public final class FakeCluster implements AutoCloseable {
     /** The TTL in keep-alive responses, in seconds. */
     volatile long ttlSeconds = 2;
 
-    final Map<Long, AtomicInteger> renewals = new HashMap<>();
+    final Map<Long, AtomicInteger> renewalCountsByLease = new HashMap<>();
     final AtomicReference<Optional<String>> requiredToken = new AtomicReference<>(Optional.empty());
-    final AtomicInteger logins = new AtomicInteger();
-    final List<Metadata> metadata = new ArrayList<>();
+    final AtomicInteger authenticateCount = new AtomicInteger();
+    final List<Metadata> receivedMetadata = new ArrayList<>();
     private final List<Server> servers = new ArrayList<>();
 
     /** A member that listens on its own port. */
     public final class FakeMember {
-        final AtomicInteger puts = new AtomicInteger();
-        final AtomicInteger ranges = new AtomicInteger();
+        final AtomicInteger putCount = new AtomicInteger();
+        final AtomicInteger rangeCount = new AtomicInteger();
 
         /** If present, runs instead of the put. */
         volatile Optional<Consumer<StreamObserver<PutResponse>>> putFault = Optional.empty();
@@ -105,13 +105,13 @@ public final class FakeCluster implements AutoCloseable {
         }
     }
 
-    public static NettyServerBuilder ephemeralPortBuilder() {
+    public static NettyServerBuilder serverBuilderOnEphemeralPort() {
         return NettyServerBuilder.forAddress(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     }
 
     FakeMember startMember() throws IOException {
-        return new FakeMember(ephemeralPortBuilder());
+        return new FakeMember(serverBuilderOnEphemeralPort());
     }
 
     // ---- History
@@ -143,7 +143,7 @@ public final class FakeCluster implements AutoCloseable {
         compactRevision = revision;
     }
 
-    synchronized int openWatches() {
+    synchronized int openWatchCount() {
         return watches.size();
     }
 
@@ -163,19 +163,20 @@ public final class FakeCluster implements AutoCloseable {
     }
 
     private synchronized void watch(
-            WatchCreateRequest request, ServerCallStreamObserver<WatchResponse> out) {
+            WatchCreateRequest request, ServerCallStreamObserver<WatchResponse> responseObserver) {
         long startRevision =
                 request.getStartRevision() == 0 ? revision() + 1 : request.getStartRevision();
-        out.onNext(WatchResponse.newBuilder().setHeader(header()).setCreated(true).build());
+        responseObserver.onNext(
+                WatchResponse.newBuilder().setHeader(header()).setCreated(true).build());
         if (startRevision < compactRevision) {
-            out.onNext(
+            responseObserver.onNext(
                     WatchResponse.newBuilder()
                             .setCanceled(true)
                             .setCompactRevision(compactRevision)
                             .build());
             return;
         }
-        FakeWatch watch = new FakeWatch(request, out);
+        FakeWatch watch = new FakeWatch(request, responseObserver);
         for (long revision = startRevision; revision <= history.size(); revision++) {
             watch.send(revision, history.get((int) revision - 1));
         }
@@ -184,22 +185,25 @@ public final class FakeCluster implements AutoCloseable {
 
     private final class FakeWatch {
         private final WatchCreateRequest request;
-        private final ServerCallStreamObserver<WatchResponse> out;
+        private final ServerCallStreamObserver<WatchResponse> responseObserver;
 
-        FakeWatch(WatchCreateRequest request, ServerCallStreamObserver<WatchResponse> out) {
+        FakeWatch(
+                WatchCreateRequest request,
+                ServerCallStreamObserver<WatchResponse> responseObserver) {
             this.request = request;
-            this.out = out;
+            this.responseObserver = responseObserver;
         }
 
+        /** Sends the events of a revision. Returns false if the client has cancelled the stream. */
         boolean send(long revision, List<Event> events) {
-            if (out.isCancelled()) {
+            if (responseObserver.isCancelled()) {
                 return false;
             }
             if (revision < request.getStartRevision() || events.isEmpty()) {
                 return true;
             }
             if (!request.getFragment()) {
-                out.onNext(
+                responseObserver.onNext(
                         WatchResponse.newBuilder()
                                 .setHeader(header())
                                 .addAllEvents(events)
@@ -207,7 +211,7 @@ public final class FakeCluster implements AutoCloseable {
                 return true;
             }
             for (int i = 0; i < events.size(); i++) {
-                out.onNext(
+                responseObserver.onNext(
                         WatchResponse.newBuilder()
                                 .setHeader(header())
                                 .addEvents(events.get(i))
@@ -228,38 +232,38 @@ public final class FakeCluster implements AutoCloseable {
         }
 
         @Override
-        public void put(PutRequest request, StreamObserver<PutResponse> out) {
-            member.puts.incrementAndGet();
+        public void put(PutRequest request, StreamObserver<PutResponse> responseObserver) {
+            member.putCount.incrementAndGet();
             var fault = member.putFault;
             if (fault.isPresent()) {
-                fault.get().accept(out);
+                fault.get().accept(responseObserver);
                 return;
             }
             FakeCluster.this.put(
                     request.getValue().toStringUtf8(), request.getKey().toStringUtf8());
-            out.onNext(PutResponse.newBuilder().setHeader(header()).build());
-            out.onCompleted();
+            responseObserver.onNext(PutResponse.newBuilder().setHeader(header()).build());
+            responseObserver.onCompleted();
         }
 
         @Override
-        public void range(RangeRequest request, StreamObserver<RangeResponse> out) {
-            member.ranges.incrementAndGet();
+        public void range(RangeRequest request, StreamObserver<RangeResponse> responseObserver) {
+            member.rangeCount.incrementAndGet();
             var fault = member.rangeFault;
             if (fault.isPresent()) {
-                out.onError(fault.get().asRuntimeException());
+                responseObserver.onError(fault.get().asRuntimeException());
                 return;
             }
             RangeResponse.Builder response = RangeResponse.newBuilder().setHeader(header());
             latestKeyValue(request.getKey()).ifPresent(response::addKvs);
-            out.onNext(response.setCount(response.getKvsCount()).build());
-            out.onCompleted();
+            responseObserver.onNext(response.setCount(response.getKvsCount()).build());
+            responseObserver.onCompleted();
         }
     }
 
     private final class WatchService extends WatchGrpc.WatchImplBase {
         @Override
-        public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> out) {
-            var call = (ServerCallStreamObserver<WatchResponse>) out;
+        public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responseObserver) {
+            var call = (ServerCallStreamObserver<WatchResponse>) responseObserver;
             // Without a cancel handler, grpc-java throws once the client has disconnected.
             call.setOnCancelHandler(() -> {});
             return new RequestObserver<>() {
@@ -283,31 +287,33 @@ public final class FakeCluster implements AutoCloseable {
 
     private final class LeaseService extends LeaseGrpc.LeaseImplBase {
         @Override
-        public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> out) {
-            synchronized (renewals) {
-                long id = renewals.size() + 100L;
-                renewals.put(id, new AtomicInteger());
-                out.onNext(
+        public void leaseGrant(
+                LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> responseObserver) {
+            synchronized (renewalCountsByLease) {
+                long id = renewalCountsByLease.size() + 100L;
+                renewalCountsByLease.put(id, new AtomicInteger());
+                responseObserver.onNext(
                         LeaseGrantResponse.newBuilder().setID(id).setTTL(request.getTTL()).build());
             }
-            out.onCompleted();
+            responseObserver.onCompleted();
         }
 
         @Override
         public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
-                StreamObserver<LeaseKeepAliveResponse> out) {
-            ((ServerCallStreamObserver<LeaseKeepAliveResponse>) out).setOnCancelHandler(() -> {});
+                StreamObserver<LeaseKeepAliveResponse> responseObserver) {
+            ((ServerCallStreamObserver<LeaseKeepAliveResponse>) responseObserver)
+                    .setOnCancelHandler(() -> {});
             return new RequestObserver<>() {
                 @Override
                 public void onNext(LeaseKeepAliveRequest request) {
                     AtomicInteger count;
-                    synchronized (renewals) {
-                        count = renewals.get(request.getID());
+                    synchronized (renewalCountsByLease) {
+                        count = renewalCountsByLease.get(request.getID());
                     }
                     if (count != null) {
                         count.incrementAndGet();
                     }
-                    out.onNext(
+                    responseObserver.onNext(
                             LeaseKeepAliveResponse.newBuilder()
                                     .setID(request.getID())
                                     .setTTL(count == null ? 0 : ttlSeconds)
@@ -320,17 +326,18 @@ public final class FakeCluster implements AutoCloseable {
     private final class AuthService extends AuthGrpc.AuthImplBase {
         @Override
         public void authenticate(
-                AuthenticateRequest request, StreamObserver<AuthenticateResponse> out) {
-            int loginCount = logins.incrementAndGet();
+                AuthenticateRequest request,
+                StreamObserver<AuthenticateResponse> responseObserver) {
+            int loginCount = authenticateCount.incrementAndGet();
             if (requiredToken.get().isEmpty()) {
-                out.onError(
+                responseObserver.onError(
                         Status.FAILED_PRECONDITION
                                 .withDescription("etcdserver: authentication is not enabled")
                                 .asRuntimeException());
                 return;
             }
             if (!request.getPassword().equals("secret")) {
-                out.onError(
+                responseObserver.onError(
                         Status.INVALID_ARGUMENT
                                 .withDescription(
                                         "etcdserver: authentication failed, invalid user ID or"
@@ -340,8 +347,8 @@ public final class FakeCluster implements AutoCloseable {
             }
             String token = "token-" + loginCount;
             requiredToken.set(Optional.of(token));
-            out.onNext(AuthenticateResponse.newBuilder().setToken(token).build());
-            out.onCompleted();
+            responseObserver.onNext(AuthenticateResponse.newBuilder().setToken(token).build());
+            responseObserver.onCompleted();
         }
     }
 
@@ -352,12 +359,14 @@ public final class FakeCluster implements AutoCloseable {
                 ServerCall<ReqT, RespT> call,
                 Metadata headers,
                 ServerCallHandler<ReqT, RespT> next) {
-            synchronized (metadata) {
-                metadata.add(headers);
+            synchronized (receivedMetadata) {
+                receivedMetadata.add(headers);
             }
-            boolean login = call.getMethodDescriptor().getServiceName().endsWith("Auth");
-            Optional<String> required = requiredToken.get();
-            if (!login && required.isPresent() && !required.get().equals(headers.get(TOKEN))) {
+            boolean isAuthRpc = call.getMethodDescriptor().getServiceName().endsWith("Auth");
+            Optional<String> expectedToken = requiredToken.get();
+            if (!isAuthRpc
+                    && expectedToken.isPresent()
+                    && !expectedToken.get().equals(headers.get(TOKEN_KEY))) {
                 call.close(
                         Status.UNAUTHENTICATED.withDescription("etcdserver: invalid auth token"),
                         new Metadata());

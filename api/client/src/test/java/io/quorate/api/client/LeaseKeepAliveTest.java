@@ -45,12 +45,12 @@ final class LeaseKeepAliveTest {
     }
 
     private void createLease(long id) {
-        synchronized (cluster.renewals) {
-            cluster.renewals.put(id, new AtomicInteger());
+        synchronized (cluster.renewalCountsByLease) {
+            cluster.renewalCountsByLease.put(id, new AtomicInteger());
         }
     }
 
-    private Client client(String... endpoints) {
+    private Client newClient(String... endpoints) {
         return closeLater(Client.connect(ClientConfig.of(endpoints)));
     }
 
@@ -60,7 +60,7 @@ final class LeaseKeepAliveTest {
         cluster.ttlSeconds = 6;
         createLease(7);
         ResettingProxy proxy = closeLater(new ResettingProxy(cluster.startMember().port()));
-        Client client = client(proxy.endpoint());
+        Client client = newClient(proxy.endpoint());
         var renewedTtls = new LinkedBlockingQueue<Long>();
         try (var keepAlive =
                 client.leases().keepAlive(7, response -> renewedTtls.add(response.getTTL()))) {
@@ -77,10 +77,10 @@ final class LeaseKeepAliveTest {
 
     @Test
     void allLeasesShareOneStream() throws Exception {
-        int leases = 1_000;
+        int leaseCount = 1_000;
         // Renewing this many leases can take a while on a slow machine.
         cluster.ttlSeconds = 12;
-        for (int i = 1; i <= leases; i++) {
+        for (int i = 1; i <= leaseCount; i++) {
             createLease(i);
         }
         // The connect timeout also limits the wait for the first responses, and a cold server is
@@ -89,9 +89,9 @@ final class LeaseKeepAliveTest {
                 ClientConfig.of(cluster.startMember().endpoint())
                         .withTimeouts(Duration.ofSeconds(40), Duration.ZERO);
         Client client = closeLater(Client.connect(config));
-        CountDownLatch renewedTwice = new CountDownLatch(2 * leases);
+        CountDownLatch renewedTwice = new CountDownLatch(2 * leaseCount);
         List<LeaseKeepAlive> keepAlives = new ArrayList<>();
-        for (int i = 1; i <= leases; i++) {
+        for (int i = 1; i <= leaseCount; i++) {
             AtomicInteger renewals = new AtomicInteger();
             keepAlives.add(
                     client.leases()
@@ -104,11 +104,11 @@ final class LeaseKeepAliveTest {
                                     }));
         }
         renewedTwice.await();
-        long streams;
-        synchronized (cluster.metadata) {
-            streams = cluster.metadata.size();
+        long streamCount;
+        synchronized (cluster.receivedMetadata) {
+            streamCount = cluster.receivedMetadata.size();
         }
-        assertEquals(1, streams);
+        assertEquals(1, streamCount);
         keepAlives.forEach(LeaseKeepAlive::close);
     }
 
@@ -116,23 +116,26 @@ final class LeaseKeepAliveTest {
     @Tag("LE-07")
     void lostLeaseFailsWithoutAffectingOthers() throws Exception {
         createLease(7);
-        Client client = client(cluster.startMember().endpoint());
+        Client client = newClient(cluster.startMember().endpoint());
         var renewedTtls = new LinkedBlockingQueue<Long>();
-        try (var existing =
+        try (var existingLeaseKeepAlive =
                         client.leases()
                                 .keepAlive(7, response -> renewedTtls.add(response.getTTL()));
-                var missing = client.leases().keepAlive(8)) {
-            var failure = assertThrows(ExecutionException.class, () -> missing.completion().get());
+                var missingLeaseKeepAlive = client.leases().keepAlive(8)) {
+            var failure =
+                    assertThrows(
+                            ExecutionException.class,
+                            () -> missingLeaseKeepAlive.completion().get());
             assertEquals(Status.Code.NOT_FOUND, Status.fromThrowable(failure.getCause()).getCode());
             renewedTtls.take();
-            assertFalse(existing.completion().isDone());
+            assertFalse(existingLeaseKeepAlive.completion().isDone());
         }
     }
 
     @Test
     void closedKeepAliveCompletesNormallyAndCanRestart() throws Exception {
         createLease(7);
-        Client client = client(cluster.startMember().endpoint());
+        Client client = newClient(cluster.startMember().endpoint());
         for (int i = 0; i < 3; i++) {
             var renewedTtls = new LinkedBlockingQueue<Long>();
             var keepAlive =
@@ -168,11 +171,11 @@ final class LeaseKeepAliveTest {
     @Test
     void keepAliveOnceReturnsTtlOrNotFound() throws IOException {
         createLease(7);
-        Client client = client(cluster.startMember().endpoint());
+        Client client = newClient(cluster.startMember().endpoint());
         assertEquals(2, client.leases().keepAliveOnce(7).getTTL());
-        var missing =
+        var failure =
                 assertThrows(StatusRuntimeException.class, () -> client.leases().keepAliveOnce(8));
-        assertEquals(Status.Code.NOT_FOUND, missing.getStatus().getCode());
-        assertEquals("etcdserver: requested lease not found", missing.getStatus().getDescription());
+        assertEquals(Status.Code.NOT_FOUND, failure.getStatus().getCode());
+        assertEquals("etcdserver: requested lease not found", failure.getStatus().getDescription());
     }
 }

@@ -26,7 +26,7 @@ final class ReadmeIT {
         assertTrue(start > 8, "README.md has no java block");
         String source = readme.substring(start, readme.indexOf("```", start));
         Path file = Files.writeString(dir.resolve("Example.java"), source);
-        run(
+        runJdkTool(
                 "javac",
                 "-Xlint:all,-path",
                 "-Werror",
@@ -37,7 +37,7 @@ final class ReadmeIT {
                 file.toString());
         try (FakeCluster cluster = new FakeCluster()) {
             String output =
-                    run(
+                    runJdkTool(
                             "java",
                             "-cp",
                             dir + File.pathSeparator + classPath(),
@@ -54,19 +54,19 @@ final class ReadmeIT {
                 + System.getProperty("java.class.path");
     }
 
-    private String run(String tool, String... arguments) throws Exception {
+    private String runJdkTool(String tool, String... arguments) throws Exception {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", tool).toString());
         command.addAll(List.of(arguments));
-        Path errors = dir.resolve(tool + ".err");
-        Process process = new ProcessBuilder(command).redirectError(errors.toFile()).start();
+        Path stderrFile = dir.resolve(tool + ".err");
+        Process process = new ProcessBuilder(command).redirectError(stderrFile.toFile()).start();
         String output = new String(process.getInputStream().readAllBytes());
         assertTrue(process.waitFor(60, TimeUnit.SECONDS), tool + " timed out");
-        assertEquals(0, process.exitValue(), () -> output + read(errors));
+        assertEquals(0, process.exitValue(), () -> output + readOrDescribeError(stderrFile));
         return output;
     }
 
-    private static String read(Path file) {
+    private static String readOrDescribeError(Path file) {
         try {
             return Files.readString(file);
         } catch (java.io.IOException e) {

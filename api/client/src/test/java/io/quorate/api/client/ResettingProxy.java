@@ -14,7 +14,7 @@ import java.util.function.IntSupplier;
 
 /** A TCP proxy in front of a member that can reset connections abruptly. */
 final class ResettingProxy implements AutoCloseable {
-    private final ServerSocket listener;
+    private final ServerSocket serverSocket;
     private final int targetPort;
     private final IntSupplier byteLimit;
     private final AtomicInteger acceptedConnections = new AtomicInteger();
@@ -29,7 +29,7 @@ final class ResettingProxy implements AutoCloseable {
     ResettingProxy(int targetPort, IntSupplier byteLimit) throws IOException {
         this.targetPort = targetPort;
         this.byteLimit = byteLimit;
-        this.listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        this.serverSocket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         Thread.ofPlatform().daemon().name("relay").start(this::acceptLoop);
     }
 
@@ -38,7 +38,7 @@ final class ResettingProxy implements AutoCloseable {
     }
 
     String endpoint() {
-        return "http://127.0.0.1:" + listener.getLocalPort();
+        return "http://127.0.0.1:" + serverSocket.getLocalPort();
     }
 
     int acceptedConnections() {
@@ -48,23 +48,24 @@ final class ResettingProxy implements AutoCloseable {
     private void acceptLoop() {
         try {
             while (true) {
-                Socket client = listener.accept();
+                Socket clientSocket = serverSocket.accept();
                 acceptedConnections.incrementAndGet();
-                Socket server = new Socket();
-                server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort));
-                client.setTcpNoDelay(true);
-                server.setTcpNoDelay(true);
-                sockets.add(client);
-                sockets.add(server);
-                pump(client, server, Integer.MAX_VALUE);
-                pump(server, client, byteLimit.getAsInt());
+                Socket targetSocket = new Socket();
+                targetSocket.connect(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort));
+                clientSocket.setTcpNoDelay(true);
+                targetSocket.setTcpNoDelay(true);
+                sockets.add(clientSocket);
+                sockets.add(targetSocket);
+                startForwarding(clientSocket, targetSocket, Integer.MAX_VALUE);
+                startForwarding(targetSocket, clientSocket, byteLimit.getAsInt());
             }
         } catch (IOException e) {
             resetConnections();
         }
     }
 
-    private static void pump(Socket from, Socket to, int limit) {
+    private static void startForwarding(Socket from, Socket to, int limit) {
         Thread.ofPlatform()
                 .daemon()
                 .start(() -> {
@@ -108,7 +109,7 @@ final class ResettingProxy implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        listener.close();
+        serverSocket.close();
         resetConnections();
     }
 }

@@ -38,16 +38,17 @@ final class SnapshotDownloaderTest {
 
     @TempDir Path dir;
 
-    private static byte[] withHash(byte[] content) throws Exception {
+    private static byte[] withChecksum(byte[] content) throws Exception {
         ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
         snapshot.writeBytes(content);
         snapshot.writeBytes(MessageDigest.getInstance("SHA-256").digest(content));
         return snapshot.toByteArray();
     }
 
-    private void save(byte[] snapshotBytes, int maxChunkBytes, Path file) throws IOException {
+    private void serveAndSaveSnapshot(byte[] snapshotBytes, int maxChunkBytes, Path file)
+            throws IOException {
         Server server =
-                FakeCluster.ephemeralPortBuilder()
+                FakeCluster.serverBuilderOnEphemeralPort()
                         .addService(
                                 new MaintenanceGrpc.MaintenanceImplBase() {
                                     @Override
@@ -88,21 +89,24 @@ final class SnapshotDownloaderTest {
         for (int maxChunkBytes : new int[] {7, 40, 100_000}) {
             byte[] content = new byte[random.nextInt(maxChunkBytes * 30)];
             random.nextBytes(content);
-            byte[] snapshot = withHash(content);
+            byte[] snapshot = withChecksum(content);
             Path file = dir.resolve("snapshot-" + maxChunkBytes);
-            save(snapshot, maxChunkBytes, file);
+            serveAndSaveSnapshot(snapshot, maxChunkBytes, file);
             assertArrayEquals(snapshot, Files.readAllBytes(file));
         }
     }
 
     @Test
     void corruptOrTruncatedSnapshotLeavesNoFile() throws Exception {
-        byte[] corrupted = withHash(new byte[10_000]);
-        corrupted[random.nextInt(corrupted.length)] ^= 1;
+        byte[] corruptSnapshot = withChecksum(new byte[10_000]);
+        corruptSnapshot[random.nextInt(corruptSnapshot.length)] ^= 1;
         Path file = dir.resolve("snapshot");
-        var failure = assertThrows(IOException.class, () -> save(corrupted, 1_000, file));
+        var failure =
+                assertThrows(
+                        IOException.class,
+                        () -> serveAndSaveSnapshot(corruptSnapshot, 1_000, file));
         assertTrue(failure.getMessage().contains("SHA-256"));
-        assertThrows(IOException.class, () -> save(new byte[10], 4, file));
+        assertThrows(IOException.class, () -> serveAndSaveSnapshot(new byte[10], 4, file));
         assertFalse(Files.exists(file));
         try (Stream<Path> files = Files.list(dir)) {
             assertEquals(0, files.count());

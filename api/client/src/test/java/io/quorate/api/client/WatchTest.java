@@ -43,14 +43,14 @@ final class WatchTest {
         return closeable;
     }
 
-    private Client client(String... endpoints) {
+    private Client newClient(String... endpoints) {
         return closeLater(
                 Client.connect(ClientConfig.of(endpoints).withRetries(100, Duration.ofMillis(2))));
     }
 
     @Test
     void observesChangesAfterCreation() throws IOException {
-        Client client = client(cluster.startMember().endpoint());
+        Client client = newClient(cluster.startMember().endpoint());
         client.kv().put("a", "0");
         try (Watch watch = client.watch("a")) {
             client.kv().put("a", "1");
@@ -64,7 +64,7 @@ final class WatchTest {
     void missesNoEventsWhenDisconnectedBeforeFirstEvent() throws IOException {
         var member = cluster.startMember();
         ResettingProxy proxy = closeLater(new ResettingProxy(member.port()));
-        Client client = client(proxy.endpoint());
+        Client client = newClient(proxy.endpoint());
         cluster.put("0", "a");
         try (Watch watch = client.watch("a")) {
             proxy.resetConnections();
@@ -85,17 +85,19 @@ final class WatchTest {
     void deliversEachRevisionExactlyOnceAcrossReconnects(boolean fragment) throws Exception {
         System.out.println("seed " + seed);
         Random random = new Random(seed);
-        int revisions = 2_000;
-        var first = cluster.startMember();
-        var second = cluster.startMember();
+        int revisionCount = 2_000;
+        var firstMember = cluster.startMember();
+        var secondMember = cluster.startMember();
         Random byteLimits = new Random(seed + 1);
         ResettingProxy firstProxy =
                 closeLater(
-                        new ResettingProxy(first.port(), () -> 400 + byteLimits.nextInt(20_000)));
+                        new ResettingProxy(
+                                firstMember.port(), () -> 400 + byteLimits.nextInt(20_000)));
         ResettingProxy secondProxy =
                 closeLater(
-                        new ResettingProxy(second.port(), () -> 400 + byteLimits.nextInt(20_000)));
-        Client client = client(firstProxy.endpoint(), secondProxy.endpoint());
+                        new ResettingProxy(
+                                secondMember.port(), () -> 400 + byteLimits.nextInt(20_000)));
+        Client client = newClient(firstProxy.endpoint(), secondProxy.endpoint());
         var request =
                 WatchCreateRequest.newBuilder()
                         .setKey(Keys.of("k"))
@@ -106,9 +108,9 @@ final class WatchTest {
         try (Watch watch = client.watch(request)) {
             connectionsBefore =
                     firstProxy.acceptedConnections() + secondProxy.acceptedConnections();
-            CompletableFuture<Void> writer =
+            CompletableFuture<Void> writerFuture =
                     CompletableFuture.runAsync(() -> {
-                        for (int i = 0; i < revisions; i++) {
+                        for (int i = 0; i < revisionCount; i++) {
                             String[] keys = new String[1 + random.nextInt(3)];
                             for (int k = 0; k < keys.length; k++) {
                                 keys[k] = "k" + k;
@@ -117,7 +119,7 @@ final class WatchTest {
                         }
                     });
             long lastRevision = 1;
-            while (lastRevision < revisions + 1) {
+            while (lastRevision < revisionCount + 1) {
                 WatchResponse response = watch.next().orElseThrow();
                 long revision = response.getEvents(0).getKv().getModRevision();
                 assertEquals(lastRevision + 1, revision, () -> "seed " + seed);
@@ -128,13 +130,13 @@ final class WatchTest {
                 }
                 lastRevision = revision;
             }
-            writer.get();
+            writerFuture.get();
         }
-        int connections =
+        int reconnectCount =
                 firstProxy.acceptedConnections()
                         + secondProxy.acceptedConnections()
                         - connectionsBefore;
-        assertTrue(connections > 5, () -> "only " + connections + " reconnects");
+        assertTrue(reconnectCount > 5, () -> "only " + reconnectCount + " reconnects");
     }
 
     @Test
@@ -142,7 +144,7 @@ final class WatchTest {
     void progressNotificationAdvancesResumeRevision() throws IOException {
         var member = cluster.startMember();
         ResettingProxy proxy = closeLater(new ResettingProxy(member.port()));
-        Client client = client(proxy.endpoint());
+        Client client = newClient(proxy.endpoint());
         try (Watch watch = client.watch("a")) {
             for (int i = 0; i < 9; i++) {
                 cluster.put("x", List.of().toArray(new String[0]));
@@ -168,45 +170,45 @@ final class WatchTest {
             cluster.put("x", "a");
         }
         cluster.compact(5);
-        Client client = client(cluster.startMember().endpoint());
+        Client client = newClient(cluster.startMember().endpoint());
         var request =
                 WatchCreateRequest.newBuilder().setKey(Keys.of("a")).setStartRevision(2).build();
         try (Watch watch = client.watch(request)) {
-            var canceled = assertThrows(WatchCanceledException.class, watch::next);
-            assertEquals(5, canceled.compactRevision());
+            var exception = assertThrows(WatchCanceledException.class, watch::next);
+            assertEquals(5, exception.compactRevision());
             assertEquals(
                     "etcdserver: mvcc: required revision has been compacted",
-                    canceled.getMessage());
+                    exception.getMessage());
             assertEquals(Optional.empty(), watch.next());
         }
     }
 
     @Test
     void closeUnblocksWaitingReader() throws Exception {
-        Client client = client(cluster.startMember().endpoint());
+        Client client = newClient(cluster.startMember().endpoint());
         Watch watch = client.watch("a");
-        CompletableFuture<Optional<WatchResponse>> reader =
+        CompletableFuture<Optional<WatchResponse>> pendingRead =
                 CompletableFuture.supplyAsync(watch::next);
         watch.close();
-        assertEquals(Optional.empty(), reader.get());
+        assertEquals(Optional.empty(), pendingRead.get());
     }
 
     @Test
     void closeUnblocksReconnectingReader() throws Exception {
         var member = cluster.startMember();
         ResettingProxy proxy = new ResettingProxy(member.port());
-        Client client = client(proxy.endpoint());
+        Client client = newClient(proxy.endpoint());
         Watch watch = client.watch("a");
         proxy.close();
-        CompletableFuture<Optional<WatchResponse>> reader =
+        CompletableFuture<Optional<WatchResponse>> pendingRead =
                 CompletableFuture.supplyAsync(watch::next);
         watch.close();
-        assertEquals(Optional.empty(), reader.get());
+        assertEquals(Optional.empty(), pendingRead.get());
     }
 
     @Test
     void unreadWatchDoesNotBlockOtherRequests() throws IOException {
-        Client client = client(cluster.startMember().endpoint());
+        Client client = newClient(cluster.startMember().endpoint());
         try (Watch slowWatch = client.watch("a");
                 Watch fastWatch = client.watch("a")) {
             String largeValue = "x".repeat(100_000);

@@ -35,17 +35,17 @@ final class GatewayMethod<ReqT, RespT> {
      *
      * @param method the method as the service defines it, possibly with a custom response
      *     marshaller that avoids message objects
-     * @param generated the same method as generated from the {@code .proto} file
+     * @param generatedDescriptor the same method as generated from the {@code .proto} file
      * @param maxRequestBytes the maximum size of a serialized request
      */
     GatewayMethod(
             ServerMethodDefinition<ReqT, RespT> method,
-            MethodDescriptor<?, ?> generated,
+            MethodDescriptor<?, ?> generatedDescriptor,
             int maxRequestBytes) {
         this.method = method;
-        this.parser = parser(method.getMethodDescriptor());
-        this.requestCodec = json(generated.getRequestMarshaller());
-        this.responseCodec = json(generated.getResponseMarshaller());
+        this.parser = requestParser(method.getMethodDescriptor());
+        this.requestCodec = json(generatedDescriptor.getRequestMarshaller());
+        this.responseCodec = json(generatedDescriptor.getResponseMarshaller());
         this.maxRequestBytes = maxRequestBytes;
     }
 
@@ -54,7 +54,7 @@ final class GatewayMethod<ReqT, RespT> {
      * the marshalled type.
      */
     @SuppressWarnings("unchecked")
-    private static <ReqT> Parser<? extends ReqT> parser(MethodDescriptor<ReqT, ?> method) {
+    private static <ReqT> Parser<? extends ReqT> requestParser(MethodDescriptor<ReqT, ?> method) {
         return (Parser<? extends ReqT>) prototype(method.getRequestMarshaller()).getParserForType();
     }
 
@@ -89,10 +89,10 @@ final class GatewayMethod<ReqT, RespT> {
      * @throws JsonException if it is not a valid request
      * @throws StatusException RESOURCE_EXHAUSTED if it exceeds the size limit
      */
-    ReqT parseRequest(JsonValueScanner value) throws JsonException, StatusException {
-        byte[] serialized = requestCodec.parse(value);
+    ReqT parseRequest(JsonValueScanner scanner) throws JsonException, StatusException {
+        byte[] serialized = requestCodec.parse(scanner);
         if (serialized.length > maxRequestBytes) {
-            throw tooLarge(serialized.length, maxRequestBytes);
+            throw messageTooLarge(serialized.length, maxRequestBytes);
         }
         return parse(serialized);
     }
@@ -106,10 +106,11 @@ final class GatewayMethod<ReqT, RespT> {
     }
 
     /** Returns the error for an oversized message, with grpc-go's description. */
-    static StatusException tooLarge(long bytes, int max) {
+    static StatusException messageTooLarge(long bytes, int maxBytes) {
         return Status.RESOURCE_EXHAUSTED
                 .withDescription(
-                        "grpc: received message larger than max (%d vs. %d)".formatted(bytes, max))
+                        "grpc: received message larger than max (%d vs. %d)"
+                                .formatted(bytes, maxBytes))
                 .asException();
     }
 

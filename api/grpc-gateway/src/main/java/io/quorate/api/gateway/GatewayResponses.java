@@ -12,8 +12,9 @@ import java.util.ArrayDeque;
 
 /** Builds responses that match those of etcd's grpc-gateway. */
 final class GatewayResponses {
-    private static final HeaderFields JSON = HeaderFields.of("Content-Type", "application/json");
-    private static final HeaderFields TEXT =
+    private static final HeaderFields JSON_HEADERS =
+            HeaderFields.of("Content-Type", "application/json");
+    private static final HeaderFields TEXT_HEADERS =
             HeaderFields.of(
                     "Content-Type",
                     "text/plain; charset=utf-8",
@@ -21,7 +22,7 @@ final class GatewayResponses {
                     "nosniff");
 
     /** The head of every successful response from a service. */
-    static final ResponseHead OK =
+    static final ResponseHead OK_HEAD =
             new ResponseHead(
                     200,
                     HeaderFields.of(
@@ -35,7 +36,7 @@ final class GatewayResponses {
     /** Sends an error response. */
     static void sendError(HttpResponseWriter responseWriter, Status status) {
         if (status.getCode() == Status.Code.UNAUTHENTICATED) {
-            responseWriter.addHeaders(HeaderFields.of("WWW-Authenticate", message(status)));
+            responseWriter.addHeaders(HeaderFields.of("WWW-Authenticate", descriptionOf(status)));
         }
         responseWriter.send(
                 errorHead(status), errorBody(status).toString().getBytes(StandardCharsets.UTF_8));
@@ -46,7 +47,7 @@ final class GatewayResponses {
      */
     static void rejectCommonName(HttpResponseWriter responseWriter) {
         responseWriter.send(
-                new ResponseHead(400, TEXT),
+                new ResponseHead(400, TEXT_HEADERS),
                 ("CommonName of client sending a request against gateway will be ignored and not"
                                 + " used as expected\n")
                         .getBytes(StandardCharsets.UTF_8));
@@ -56,7 +57,8 @@ final class GatewayResponses {
     static void rejectWebSocket(HttpResponseWriter responseWriter) {
         responseWriter.addHeaders(HeaderFields.of("Sec-Websocket-Version", "13"));
         responseWriter.send(
-                new ResponseHead(400, TEXT), "Bad Request\n".getBytes(StandardCharsets.UTF_8));
+                new ResponseHead(400, TEXT_HEADERS),
+                "Bad Request\n".getBytes(StandardCharsets.UTF_8));
     }
 
     /** Redirects to the canonical path. Only GET and HEAD requests get an HTML body. */
@@ -96,36 +98,36 @@ final class GatewayResponses {
                 segments.add(segment);
             }
         }
-        String cleaned = "/" + String.join("/", segments);
-        return path.endsWith("/") && !segments.isEmpty() ? cleaned + "/" : cleaned;
+        String cleanedPath = "/" + String.join("/", segments);
+        return path.endsWith("/") && !segments.isEmpty() ? cleanedPath + "/" : cleanedPath;
     }
 
     /** Returns the response head for a call that failed. */
     static ResponseHead errorHead(Status status) {
-        return new ResponseHead(httpStatus(status.getCode()), JSON);
+        return new ResponseHead(httpStatus(status.getCode()), JSON_HEADERS);
     }
 
     /** Returns the final line of a stream that failed. */
     static byte[] errorLine(Status status) {
         JsonWriter json = JsonWriter.plain().beginObject().name("error");
-        write(status, json);
+        writeStatus(status, json);
         return (json.endObject() + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
     private static JsonWriter errorBody(Status status) {
-        return write(status, JsonWriter.plain());
+        return writeStatus(status, JsonWriter.plain());
     }
 
-    private static JsonWriter write(Status status, JsonWriter json) {
+    private static JsonWriter writeStatus(Status status, JsonWriter json) {
         json.beginObject().name("code").value(status.getCode().value());
-        String message = message(status);
+        String message = descriptionOf(status);
         if (!message.isEmpty()) {
             json.name("message").value(message);
         }
         return json.endObject();
     }
 
-    private static String message(Status status) {
+    private static String descriptionOf(Status status) {
         return status.getDescription() == null ? "" : status.getDescription();
     }
 

@@ -16,11 +16,11 @@ import java.util.Map;
 
 /**
  * Maps gateway paths to gRPC methods. etcd declares this mapping with options in its {@code .proto}
- * files, which ours omit. RangeStream has no path in etcd.
+ * files; Quorate's copies omit those options. RangeStream has no path in etcd.
  */
 final class GatewayRoutes {
     /** Keyed by the path after {@code /v3}. */
-    static final Map<String, MethodDescriptor<?, ?>> METHODS =
+    static final Map<String, MethodDescriptor<?, ?>> METHODS_BY_PATH =
             Map.ofEntries(
                     // KV
                     entry("/kv/range", KVGrpc.getRangeMethod()),

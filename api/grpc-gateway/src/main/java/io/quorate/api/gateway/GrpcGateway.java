@@ -36,11 +36,11 @@ import java.util.function.Predicate;
  * access rules apply to JSON and gRPC requests. Thread-safe.
  */
 public final class GrpcGateway implements HttpHandler {
-    private static final String ROOT = "/v3";
-    private static final String PREFIX = "/v3/";
+    private static final String ROOT_PATH = "/v3";
+    private static final String PATH_PREFIX = "/v3/";
 
     /** The prefix used by etcd 3.3, which is still accepted. */
-    private static final String BETA_PREFIX = "/v3beta/";
+    private static final String BETA_PATH_PREFIX = "/v3beta/";
 
     /** Methods that block until another client releases a lock or resigns, which may take days. */
     private static final Set<String> BLOCKING_METHODS =
@@ -75,16 +75,18 @@ public final class GrpcGateway implements HttpHandler {
         this.hasIgnoredCommonName = hasIgnoredCommonName;
         ThreadFactory threadFactory = Thread.ofVirtual().name("json-", 0).factory();
         this.executor = task -> threadFactory.newThread(task).start();
-        Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
+        Map<String, ServerMethodDefinition<?, ?>> methodsByName = new HashMap<>();
         for (ServerServiceDefinition service : services) {
             for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-                methods.put(method.getMethodDescriptor().getFullMethodName(), method);
+                methodsByName.put(method.getMethodDescriptor().getFullMethodName(), method);
             }
         }
-        GatewayRoutes.METHODS.forEach((path, generated) -> {
-            ServerMethodDefinition<?, ?> method = methods.get(generated.getFullMethodName());
+        GatewayRoutes.METHODS_BY_PATH.forEach((path, generatedDescriptor) -> {
+            ServerMethodDefinition<?, ?> method =
+                    methodsByName.get(generatedDescriptor.getFullMethodName());
             if (method != null) {
-                methodsByPath.put(path, new GatewayMethod<>(method, generated, maxRequestBytes));
+                methodsByPath.put(
+                        path, new GatewayMethod<>(method, generatedDescriptor, maxRequestBytes));
             }
         });
     }
@@ -104,35 +106,37 @@ public final class GrpcGateway implements HttpHandler {
     }
 
     /** Returns the full gRPC method name for each gateway path. */
-    public static Map<String, String> paths() {
+    public static Map<String, String> methodNamesByPath() {
         Map<String, String> paths = new TreeMap<>();
-        GatewayRoutes.METHODS.forEach(
-                (path, method) -> paths.put(ROOT + path, method.getFullMethodName()));
+        GatewayRoutes.METHODS_BY_PATH.forEach(
+                (path, method) -> paths.put(ROOT_PATH + path, method.getFullMethodName()));
         return paths;
     }
 
     @Override
     public boolean canHandle(HttpRequest request) {
         String path = request.path();
-        return path.startsWith(PREFIX) || path.startsWith(BETA_PREFIX) || path.equals(ROOT);
+        return path.startsWith(PATH_PREFIX)
+                || path.startsWith(BETA_PATH_PREFIX)
+                || path.equals(ROOT_PATH);
     }
 
     @Override
     public HttpRequestListener open(HttpRequest request, HttpResponseWriter responseWriter) {
         String path = request.path();
-        if (path.startsWith(BETA_PREFIX)) {
-            path = PREFIX + path.substring(BETA_PREFIX.length());
+        if (path.startsWith(BETA_PATH_PREFIX)) {
+            path = PATH_PREFIX + path.substring(BETA_PATH_PREFIX.length());
         }
         if (hasIgnoredCommonName.test(request)) {
             return HttpRequestListener.discardingBody(
                     () -> GatewayResponses.rejectCommonName(responseWriter));
         }
-        String cleanPath = path.equals(ROOT) ? PREFIX : GatewayResponses.cleanPath(path);
+        String cleanPath = path.equals(ROOT_PATH) ? PATH_PREFIX : GatewayResponses.cleanPath(path);
         if (!cleanPath.equals(path)) {
             return HttpRequestListener.discardingBody(
                     () -> GatewayResponses.redirect(cleanPath, request, responseWriter));
         }
-        GatewayMethod<?, ?> gatewayMethod = methodsByPath.get(path.substring(ROOT.length()));
+        GatewayMethod<?, ?> gatewayMethod = methodsByPath.get(path.substring(ROOT_PATH.length()));
         return WebSocketHandshake.isUpgradeRequest(request)
                 ? openWebSocket(gatewayMethod, request, responseWriter)
                 : startCall(gatewayMethod, request, responseWriter);

@@ -40,8 +40,8 @@ final class RequestBodyBuffer {
             return;
         }
         if (length + count > buffer.length) {
-            int doubled = Math.max(2 * buffer.length, INITIAL_CAPACITY);
-            buffer = Arrays.copyOf(buffer, Math.max(doubled, length + count));
+            int doubledCapacity = Math.max(2 * buffer.length, INITIAL_CAPACITY);
+            buffer = Arrays.copyOf(buffer, Math.max(doubledCapacity, length + count));
         }
         System.arraycopy(bytes, offset, buffer, length, count);
         length += count;
@@ -54,7 +54,7 @@ final class RequestBodyBuffer {
      */
     JsonValueScanner scanner() throws StatusException {
         if (buffer == null) {
-            throw GatewayMethod.tooLarge(receivedBytes, maxMessageBytes);
+            throw GatewayMethod.messageTooLarge(receivedBytes, maxMessageBytes);
         }
         return new JsonValueScanner(buffer, length);
     }

@@ -66,7 +66,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private boolean headSent;
 
     // Guarded by this.
-    private final ArrayDeque<ReqT> requests = new ArrayDeque<>(2);
+    private final ArrayDeque<ReqT> pendingRequests = new ArrayDeque<>(2);
     private int requestCount;
     private int demand;
     private boolean callbacksRunning;
@@ -75,8 +75,8 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private boolean requestEnded;
     private boolean halfClosed;
     private boolean closed;
-    // Set if the call was closed on the handler's behalf. The handler's other threads cannot know
-    // this and may still respond.
+    // Set if the gateway closed the call because the handler threw an exception. The handler's
+    // other threads cannot know this, so a later close() is ignored instead of throwing.
     private boolean aborted;
     private boolean cancelled;
     private boolean finalEventDelivered;
@@ -112,7 +112,8 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         if (scanner.bufferedBytes()
                 > RequestBodyBuffer.maxJsonBytes(gatewayMethod.maxRequestBytes())) {
             cancel(
-                    GatewayMethod.tooLarge(scanner.bufferedBytes(), gatewayMethod.maxRequestBytes())
+                    GatewayMethod.messageTooLarge(
+                                    scanner.bufferedBytes(), gatewayMethod.maxRequestBytes())
                             .getStatus());
         }
     }
@@ -122,7 +123,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         scanner.endOfInput();
         parseRequests();
         if (gatewayMethod.type().clientSendsOneMessage() && acceptsRequests()) {
-            offer(gatewayMethod.emptyRequest());
+            enqueueRequest(gatewayMethod.emptyRequest());
         }
         synchronized (this) {
             requestEnded = true;
@@ -135,19 +136,20 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
      * one.
      */
     private synchronized boolean acceptsRequests() {
-        boolean hasOnlyRequest = requestCount > 0 && gatewayMethod.type().clientSendsOneMessage();
-        return !hasOnlyRequest && !closed && !cancelled;
+        boolean singleRequestReceived =
+                requestCount > 0 && gatewayMethod.type().clientSendsOneMessage();
+        return !singleRequestReceived && !closed && !cancelled;
     }
 
     private void parseRequests() {
         try {
             while (acceptsRequests() && scanner.next()) {
-                offer(gatewayMethod.parseRequest(scanner));
+                enqueueRequest(gatewayMethod.parseRequest(scanner));
             }
         } catch (JsonException e) {
-            reject(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+            rejectInvalidRequest(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
         } catch (StatusException e) {
-            reject(e.getStatus(), e.getStatus().getDescription());
+            rejectInvalidRequest(e.getStatus(), e.getStatus().getDescription());
         }
     }
 
@@ -155,7 +157,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
      * Rejects an invalid request: like a unary call if the method takes one request, otherwise with
      * a final error line.
      */
-    private void reject(Status status, String reason) {
+    private void rejectInvalidRequest(Status status, String reason) {
         if (!gatewayMethod.type().clientSendsOneMessage()) {
             cancel(status.withDescription("Failed to decode request: " + reason));
         } else if (tryCancel(status)) {
@@ -167,9 +169,9 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
      * Queues a request for the service. Blocks while the queue is full, which applies backpressure
      * to the client.
      */
-    private void offer(ReqT message) {
+    private void enqueueRequest(ReqT message) {
         synchronized (this) {
-            while (requests.size() >= MAX_QUEUED_REQUESTS && !closed && !cancelled) {
+            while (pendingRequests.size() >= MAX_QUEUED_REQUESTS && !closed && !cancelled) {
                 try {
                     wait();
                 } catch (InterruptedException e) {
@@ -177,7 +179,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                     return;
                 }
             }
-            requests.add(message);
+            pendingRequests.add(message);
             requestCount++;
         }
         scheduleCallbacks();
@@ -199,7 +201,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     @Override
     public void cancel(Status reason) {
         if (tryCancel(reason) && reason.getCode() != Status.Code.CANCELLED) {
-            sendEnd(reason);
+            finishResponse(reason);
         }
     }
 
@@ -269,7 +271,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         if (readyPending) {
             return Event.READY;
         }
-        if (!requests.isEmpty()) {
+        if (!pendingRequests.isEmpty()) {
             return demand > 0 ? Event.MESSAGE : Event.IDLE;
         }
         return requestEnded && !halfClosed ? Event.HALF_CLOSE : Event.IDLE;
@@ -282,7 +284,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                         gatewayMethod
                                 .definition()
                                 .getServerCallHandler()
-                                .startCall(this, GatewayMetadata.of(request));
+                                .startCall(this, GatewayMetadata.fromRequest(request));
                 // As in grpc-java, onReady follows the start so that the service can begin sending.
                 synchronized (this) {
                     readyPending = true;
@@ -302,7 +304,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     private synchronized ReqT takeRequest() {
         notifyAll();
-        return requests.poll();
+        return pendingRequests.poll();
     }
 
     private void closeAfterException(Status status) {
@@ -320,9 +322,9 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     // ---- io.grpc.ServerCall
 
     @Override
-    public void request(int messages) {
+    public void request(int messageCount) {
         synchronized (this) {
-            demand = (int) Math.min(Integer.MAX_VALUE, (long) demand + messages);
+            demand = (int) Math.min(Integer.MAX_VALUE, (long) demand + messageCount);
         }
         scheduleCallbacks();
     }
@@ -345,7 +347,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             }
             if (!headSent) {
                 headSent = true;
-                responseWriter.begin(GatewayResponses.OK);
+                responseWriter.begin(GatewayResponses.OK_HEAD);
             }
             responseWriter.write(line);
         }
@@ -364,15 +366,17 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 return;
             }
         }
-        sendEnd(status);
+        finishResponse(status);
         scheduleCallbacks();
     }
 
-    private void sendEnd(Status status) {
+    private void finishResponse(Status status) {
         synchronized (sendLock) {
             if (!headSent) {
                 responseWriter.begin(
-                        status.isOk() ? GatewayResponses.OK : GatewayResponses.errorHead(status));
+                        status.isOk()
+                                ? GatewayResponses.OK_HEAD
+                                : GatewayResponses.errorHead(status));
             }
             if (!status.isOk()) {
                 responseWriter.write(GatewayResponses.errorLine(status));

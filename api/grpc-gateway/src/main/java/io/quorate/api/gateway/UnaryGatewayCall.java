@@ -79,7 +79,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
             cancel(e.getStatus());
             return;
         }
-        executor.execute(context.wrap(() -> invoke(message)));
+        executor.execute(context.wrap(() -> invokeService(message)));
     }
 
     @Override
@@ -110,14 +110,14 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
 
     // ---- Service invocation and io.grpc.ServerCall
 
-    private void invoke(ReqT message) {
+    private void invokeService(ReqT message) {
         ServerCall.Listener<ReqT> listener = new NoopListener<>();
         try {
             listener =
                     gatewayMethod
                             .definition()
                             .getServerCallHandler()
-                            .startCall(this, GatewayMetadata.of(request));
+                            .startCall(this, GatewayMetadata.fromRequest(request));
             if (!isClosed()) {
                 listener.onMessage(message);
                 listener.onHalfClose();
@@ -161,7 +161,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
                     responseWriter,
                     Status.INTERNAL.withDescription("Completed without a response"));
         } else {
-            responseWriter.send(GatewayResponses.OK, gatewayMethod.json(response));
+            responseWriter.send(GatewayResponses.OK_HEAD, gatewayMethod.json(response));
         }
     }
 

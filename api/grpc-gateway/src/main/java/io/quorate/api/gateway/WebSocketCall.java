@@ -37,7 +37,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
     private boolean requestEnded;
 
     /** Set by an invalid frame; later bytes are ignored (RFC 6455 §7.1.7). */
-    private boolean failed;
+    private boolean invalidFrameReceived;
 
     /** Guarded by this, which also serializes writes. */
     private boolean closed;
@@ -64,11 +64,11 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
 
     @Override
     public void onBody(byte[] bytes, int offset, int length) {
-        if (failed) return;
+        if (invalidFrameReceived) return;
         try {
             frameReader.read(bytes, offset, length);
         } catch (WebSocketFrameReader.InvalidFrameException e) {
-            failed = true;
+            invalidFrameReceived = true;
             call.onCancel();
             close(PROTOCOL_ERROR, String.valueOf(e.getMessage()));
         }

@@ -15,7 +15,7 @@ final class WebSocketFrameReader {
     static final int PONG = 10;
 
     private static final int FIN = 0x80;
-    private static final int RESERVED = 0x70;
+    private static final int RESERVED_BITS = 0x70;
     private static final int MASKED = 0x80;
 
     private static final int MAX_CONTROL_PAYLOAD_BYTES = 125;
@@ -40,12 +40,12 @@ final class WebSocketFrameReader {
      */
     private final byte[] header = new byte[2 + Long.BYTES + MASK_BYTES];
 
-    private int headerBytes;
+    private int headerBytesRead;
     private boolean inFrame;
     private boolean inMessage;
 
     /** The payload bytes of the current frame that have not been read yet. */
-    private long remaining;
+    private long remainingPayloadBytes;
 
     /** The index in the header of the next byte of the masking key. */
     private int maskIndex;
@@ -66,16 +66,16 @@ final class WebSocketFrameReader {
         for (int position = offset; position < end; ) {
             if (inFrame) {
                 // The count is never zero, because an empty frame ends with its header.
-                int count = (int) Math.min(remaining, end - position);
+                int count = (int) Math.min(remainingPayloadBytes, end - position);
                 readPayload(bytes, position, count);
                 position += count;
             } else {
-                header[headerBytes++] = bytes[position++];
-                if (headerBytes >= 2 && headerBytes == headerLength()) {
+                header[headerBytesRead++] = bytes[position++];
+                if (headerBytesRead >= 2 && headerBytesRead == headerLength()) {
                     beginFrame();
                 }
             }
-            if (inFrame && remaining == 0) {
+            if (inFrame && remainingPayloadBytes == 0) {
                 endFrame();
             }
         }
@@ -85,7 +85,7 @@ final class WebSocketFrameReader {
         return header[0] & 0xf;
     }
 
-    private boolean isControl() {
+    private boolean isControlFrame() {
         return opcode() >= CLOSE;
     }
 
@@ -106,14 +106,14 @@ final class WebSocketFrameReader {
     }
 
     private void beginFrame() throws InvalidFrameException {
-        remaining = header[1] & 0x7f;
+        remainingPayloadBytes = header[1] & 0x7f;
         if (extendedLengthBytes() > 0) {
-            remaining = 0;
+            remainingPayloadBytes = 0;
             for (int i = 0; i < extendedLengthBytes(); i++) {
-                remaining = remaining << 8 | header[2 + i] & 0xff;
+                remainingPayloadBytes = remainingPayloadBytes << 8 | header[2 + i] & 0xff;
             }
         }
-        if ((header[0] & RESERVED) != 0 || remaining < 0) {
+        if ((header[0] & RESERVED_BITS) != 0 || remainingPayloadBytes < 0) {
             throw new InvalidFrameException("reserved bits must be zero");
         }
         boolean fin = (header[0] & FIN) != 0;
@@ -125,20 +125,20 @@ final class WebSocketFrameReader {
                 inMessage = !fin;
             }
             case CLOSE, PING, PONG -> {
-                if (!fin || remaining > MAX_CONTROL_PAYLOAD_BYTES) {
+                if (!fin || remainingPayloadBytes > MAX_CONTROL_PAYLOAD_BYTES) {
                     throw new InvalidFrameException("control frame is fragmented or too long");
                 }
                 controlPayload = new byte[0];
             }
             default -> throw new InvalidFrameException("unknown opcode " + opcode());
         }
-        maskIndex = headerBytes - MASK_BYTES;
-        headerBytes = 0;
+        maskIndex = headerBytesRead - MASK_BYTES;
+        headerBytesRead = 0;
         inFrame = true;
     }
 
-    private void readPayload(byte[] masked, int offset, int count) {
-        byte[] bytes = Arrays.copyOfRange(masked, offset, offset + count);
+    private void readPayload(byte[] maskedBytes, int offset, int count) {
+        byte[] bytes = Arrays.copyOfRange(maskedBytes, offset, offset + count);
         int maskEnd = 2 + extendedLengthBytes() + MASK_BYTES;
         for (int i = 0; i < count; i++) {
             bytes[i] ^= header[maskIndex++];
@@ -146,8 +146,8 @@ final class WebSocketFrameReader {
                 maskIndex -= MASK_BYTES;
             }
         }
-        remaining -= count;
-        if (isControl()) {
+        remainingPayloadBytes -= count;
+        if (isControlFrame()) {
             int previousLength = controlPayload.length;
             controlPayload = Arrays.copyOf(controlPayload, previousLength + count);
             System.arraycopy(bytes, 0, controlPayload, previousLength, count);
@@ -158,7 +158,7 @@ final class WebSocketFrameReader {
 
     private void endFrame() {
         inFrame = false;
-        if (isControl()) {
+        if (isControlFrame()) {
             listener.onControlFrame(opcode(), controlPayload);
         } else if (!inMessage) {
             listener.onMessageEnd();

@@ -44,7 +44,7 @@ final class WebSocketHandshake {
     /** Returns the headers of the 101 response. */
     static HeaderFields responseHeaders(HttpRequest request) {
         String key = request.header("sec-websocket-key") + ACCEPT_GUID;
-        List<String> fields =
+        List<String> headers =
                 new ArrayList<>(
                         List.of(
                                 "Upgrade",
@@ -54,9 +54,9 @@ final class WebSocketHandshake {
                                 "Sec-WebSocket-Accept",
                                 Base64.getEncoder().encodeToString(sha1(key))));
         if (request.header(PROTOCOL_HEADER).startsWith(BEARER)) {
-            fields.addAll(List.of("Sec-WebSocket-Protocol", BEARER));
+            headers.addAll(List.of("Sec-WebSocket-Protocol", BEARER));
         }
-        return HeaderFields.of(fields.toArray(String[]::new));
+        return HeaderFields.of(headers.toArray(String[]::new));
     }
 
     private static byte[] sha1(String text) {
@@ -70,30 +70,34 @@ final class WebSocketHandshake {
 
     /** Returns the equivalent POST request, with the auth token as its only header. */
     static HttpRequest toRpcRequest(HttpRequest request) {
-        List<String> fields =
-                token(request).map(token -> List.of("authorization", token)).orElse(List.of());
+        List<String> headers =
+                extractToken(request)
+                        .map(token -> List.of("authorization", token))
+                        .orElse(List.of());
         String query = request.query().isEmpty() ? "" : "?" + request.query();
-        return new HttpRequest("POST", request.path() + query, fields, request.attributes());
+        return new HttpRequest("POST", request.path() + query, headers, request.attributes());
     }
 
     /**
      * Extracts the auth token. A subprotocol list without a token yields an empty string, which is
      * later rejected as invalid.
      */
-    private static Optional<String> token(HttpRequest request) {
+    private static Optional<String> extractToken(HttpRequest request) {
         for (String cookie : request.header("cookie").split(";")) {
             if (cookie.strip().startsWith(COOKIE_PREFIX)) {
                 return Optional.of(BEARER + " " + cookie.strip().substring(COOKIE_PREFIX.length()));
             }
         }
-        String protocols = request.header(PROTOCOL_HEADER);
-        if (protocols.isEmpty()) {
+        String subprotocols = request.header(PROTOCOL_HEADER);
+        if (subprotocols.isEmpty()) {
             return Optional.empty();
         }
-        int index = protocols.indexOf(BEARER + ",");
+        int index = subprotocols.indexOf(BEARER + ",");
         return Optional.of(
                 index < 0
                         ? ""
-                        : BEARER + " " + protocols.substring(index + BEARER.length() + 1).strip());
+                        : BEARER
+                                + " "
+                                + subprotocols.substring(index + BEARER.length() + 1).strip());
     }
 }

@@ -21,7 +21,7 @@ import java.util.List;
 
 /** Fuzz targets for WebSocket frames, and for the paths, headers and bodies of requests. */
 class GrpcGatewayFuzzTest {
-    private static final HttpRequest UPGRADE =
+    private static final HttpRequest UPGRADE_REQUEST =
             new HttpRequest("GET", "/v3/watch", List.of(), Attributes.EMPTY);
 
     /** Only Watch is implemented. The other methods parse their request and then fail. */
@@ -40,7 +40,9 @@ class GrpcGatewayFuzzTest {
      */
     @FuzzTarget
     void webSocket(byte[] input) {
-        assertEquals(receive(input, input.length), receive(input, 1 + input.length % 7));
+        assertEquals(
+                recordCallEvents(input, input.length),
+                recordCallEvents(input, 1 + input.length % 7));
     }
 
     static List<byte[]> webSocketSeeds() {
@@ -62,7 +64,7 @@ class GrpcGatewayFuzzTest {
         return frame.toByteArray();
     }
 
-    private static String receive(byte[] input, int readSize) {
+    private static String recordCallEvents(byte[] input, int readSize) {
         StringBuilder events = new StringBuilder();
         HttpRequestListener recorder =
                 new HttpRequestListener() {
@@ -86,9 +88,9 @@ class GrpcGatewayFuzzTest {
                     }
                 };
         boolean clientStreaming = input.length % 2 == 0;
-        feed(
+        sendInChunks(
                 new WebSocketCall(
-                        UPGRADE,
+                        UPGRADE_REQUEST,
                         new RecordingResponseWriter(),
                         clientStreaming,
                         (rpcRequest, responseWriter) -> recorder),
@@ -106,18 +108,18 @@ class GrpcGatewayFuzzTest {
     void request(byte[] input) throws InterruptedException {
         String[] parts = new String(input, StandardCharsets.ISO_8859_1).split("\n\n", 2);
         String[] lines = parts[0].split("\n", -1);
-        List<String> fields = new ArrayList<>();
+        List<String> headers = new ArrayList<>();
         for (int i = 1; i < lines.length; i++) {
-            String[] field = lines[i].split(":", 2);
-            if (field.length == 2) fields.addAll(List.of(field));
+            String[] header = lines[i].split(":", 2);
+            if (header.length == 2) headers.addAll(List.of(header));
         }
-        var request = new HttpRequest("POST", "/v3/" + lines[0], fields, Attributes.EMPTY);
+        var request = new HttpRequest("POST", "/v3/" + lines[0], headers, Attributes.EMPTY);
         WebSocketHandshake.responseHeaders(request);
         WebSocketHandshake.toRpcRequest(request);
         RecordingResponseWriter writer = new RecordingResponseWriter();
         HttpRequestListener call = gateway.open(request, writer);
         byte[] body = (parts.length == 2 ? parts[1] : "").getBytes(StandardCharsets.ISO_8859_1);
-        feed(call, body, 1 + input.length % 61);
+        sendInChunks(call, body, 1 + input.length % 61);
         call.onRequestEnd();
         String response = writer.awaitResponse();
         assertFalse(response.contains("\"code\":2,"), response);
@@ -145,7 +147,7 @@ class GrpcGatewayFuzzTest {
         return seeds;
     }
 
-    private static void feed(HttpRequestListener call, byte[] bytes, int readSize) {
+    private static void sendInChunks(HttpRequestListener call, byte[] bytes, int readSize) {
         for (int position = 0; position < bytes.length; position += readSize) {
             call.onBody(bytes, position, Math.min(readSize, bytes.length - position));
         }

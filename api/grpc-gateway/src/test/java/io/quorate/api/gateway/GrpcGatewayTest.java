@@ -58,7 +58,8 @@ final class GrpcGatewayTest {
     private static final int MAX_REQUEST_BYTES = 1000;
 
     /**
-     * Put returns a fixed revision. Range returns the length of the caller's token as its count.
+     * A KV service whose Put returns a fixed revision, and whose Range returns the length of the
+     * caller's token as its count.
      */
     private static final class FakeKvService extends KVGrpc.KVImplBase {
         static final Context.Key<String> TOKEN = Context.key("token");
@@ -93,39 +94,39 @@ final class GrpcGatewayTest {
         }
     }
 
-    private static HttpRequest request(String method, String target, String... fields) {
-        return new HttpRequest(method, target, List.of(fields), Attributes.EMPTY);
+    private static HttpRequest newRequest(String method, String target, String... headers) {
+        return new HttpRequest(method, target, List.of(headers), Attributes.EMPTY);
     }
 
-    private static GrpcGateway gateway(BindableService... services) {
+    private static GrpcGateway newGateway(BindableService... services) {
         List<ServerServiceDefinition> definitions = new ArrayList<>();
         for (BindableService service : services) definitions.add(service.bindService());
         return new GrpcGateway(definitions, MAX_REQUEST_BYTES, request -> false);
     }
 
-    private static void send(HttpRequestListener call, String text) {
+    private static void sendBody(HttpRequestListener call, String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         call.onBody(bytes, 0, bytes.length);
     }
 
     /** Sends a complete request and returns the status and body of the response. */
-    private static String post(GrpcGateway gateway, HttpRequest request, String body)
+    private static String execute(GrpcGateway gateway, HttpRequest request, String body)
             throws InterruptedException {
         RecordingResponseWriter response = new RecordingResponseWriter();
         HttpRequestListener call = gateway.open(request, response);
-        send(call, body);
+        sendBody(call, body);
         call.onRequestEnd();
         return response.awaitResponse();
     }
 
-    private static String post(GrpcGateway gateway, String path, String body)
+    private static String execute(GrpcGateway gateway, String path, String body)
             throws InterruptedException {
-        return post(gateway, request("POST", path), body);
+        return execute(gateway, newRequest("POST", path), body);
     }
 
     @Test
     @Tag("GW-22")
-    void everyMethodHasRoute() {
+    void everyMethodExceptRangeStreamHasRoute() {
         Set<String> methods = new TreeSet<>();
         for (var service :
                 List.of(
@@ -142,7 +143,7 @@ final class GrpcGatewayTest {
             }
         }
         Set<String> routedMethods = new TreeSet<>();
-        for (var method : GatewayRoutes.METHODS.values()) {
+        for (var method : GatewayRoutes.METHODS_BY_PATH.values()) {
             routedMethods.add(method.getFullMethodName());
         }
         routedMethods.add(KVGrpc.getRangeStreamMethod().getFullMethodName());
@@ -174,7 +175,8 @@ final class GrpcGatewayTest {
             })
     void responsesMatchEtcdGateway(String method, String path, String body, String expected)
             throws InterruptedException {
-        assertEquals(expected, post(gateway(new FakeKvService()), request(method, path), body));
+        assertEquals(
+                expected, execute(newGateway(new FakeKvService()), newRequest(method, path), body));
     }
 
     @Test
@@ -193,7 +195,7 @@ final class GrpcGatewayTest {
     @Test
     void otherPathsAreNotHandled() {
         for (String path : List.of("/", "/health", "/v3alpha/kv/put", "/v2/keys", "/v3x")) {
-            assertFalse(gateway().canHandle(request("POST", path)), path);
+            assertFalse(newGateway().canHandle(newRequest("POST", path)), path);
         }
     }
 
@@ -227,12 +229,18 @@ final class GrpcGatewayTest {
         GrpcGateway gateway = new GrpcGateway(services, MAX_REQUEST_BYTES, request -> false);
         assertEquals(
                 "200 {\"count\":\"4\"}",
-                post(gateway, request("POST", "/v3/kv/range", "authorization", "four"), "{}"));
+                execute(
+                        gateway,
+                        newRequest("POST", "/v3/kv/range", "authorization", "four"),
+                        "{}"));
         assertEquals(
                 "200 {\"count\":\"3\"}",
-                post(gateway, request("POST", "/v3/kv/range", "grpc-metadata-token", "abc"), ""));
+                execute(
+                        gateway,
+                        newRequest("POST", "/v3/kv/range", "grpc-metadata-token", "abc"),
+                        ""));
         RecordingResponseWriter rejectedResponse = new RecordingResponseWriter();
-        gateway.open(request("POST", "/v3/kv/range", "authorization", "bad"), rejectedResponse)
+        gateway.open(newRequest("POST", "/v3/kv/range", "authorization", "bad"), rejectedResponse)
                 .onRequestEnd();
         assertEquals(
                 "401 {\"code\":16,\"message\":\"bad token\"}", rejectedResponse.awaitResponse());
@@ -242,14 +250,14 @@ final class GrpcGatewayTest {
         // The message of an unexpected exception must not reach the client.
         assertEquals(
                 "500 {\"code\":2,\"message\":\"Application error processing RPC\"}",
-                post(gateway, "/v3/kv/range", "{}"));
+                execute(gateway, "/v3/kv/range", "{}"));
     }
 
     @Test
     @Tag("GW-14")
     void rejectsClientCertificateWithCommonName() throws InterruptedException {
         GrpcGateway gateway = new GrpcGateway(List.of(), MAX_REQUEST_BYTES, request -> true);
-        String response = post(gateway, "/v3/kv/put", "{}");
+        String response = execute(gateway, "/v3/kv/put", "{}");
         assertTrue(response.startsWith("400 CommonName of client"), response);
     }
 
@@ -260,12 +268,15 @@ final class GrpcGatewayTest {
         assertEquals(
                 "429 {\"code\":8,\"message\":\"grpc: received message larger than max (1203 vs."
                         + " 1000)\"}",
-                post(gateway(new FakeKvService()), "/v3/kv/put", "{\"key\":\"" + value + "\"}"));
+                execute(
+                        newGateway(new FakeKvService()),
+                        "/v3/kv/put",
+                        "{\"key\":\"" + value + "\"}"));
         assertEquals(
                 "429 {\"code\":8,\"message\":\"grpc: received message larger than max (1600010 vs."
                         + " 1000)\"}",
-                post(
-                        gateway(new FakeKvService()),
+                execute(
+                        newGateway(new FakeKvService()),
                         "/v3/kv/put",
                         "{\"key\":\"" + value.repeat(1000) + "\"}"));
     }
@@ -304,11 +315,11 @@ final class GrpcGatewayTest {
     void streamingCallIsFullDuplex() throws InterruptedException {
         RecordingResponseWriter response = new RecordingResponseWriter();
         HttpRequestListener call =
-                gateway(new FakeLeaseService())
-                        .open(request("POST", "/v3/lease/keepalive"), response);
-        send(call, "{\"ID\":1}{\"I");
+                newGateway(new FakeLeaseService())
+                        .open(newRequest("POST", "/v3/lease/keepalive"), response);
+        sendBody(call, "{\"ID\":1}{\"I");
         assertEquals("{\"result\":{\"ID\":\"1\"}}\n", response.nextChunk());
-        send(call, "D\":2}\n");
+        sendBody(call, "D\":2}\n");
         assertEquals("{\"result\":{\"ID\":\"2\"}}\n", response.nextChunk());
         call.onRequestEnd();
         assertEquals("200 ", response.awaitResponse());
@@ -321,20 +332,20 @@ final class GrpcGatewayTest {
     @Tag("GW-07")
     void failedStreamEndsWithErrorLine() throws InterruptedException {
         String errorLine = "{\"error\":{\"code\":7,\"message\":\"no\"}}\n";
-        GrpcGateway gateway = gateway(new FakeLeaseService());
-        assertEquals("403 " + errorLine, post(gateway, "/v3/lease/keepalive", "{\"ID\":13}"));
+        GrpcGateway gateway = newGateway(new FakeLeaseService());
+        assertEquals("403 " + errorLine, execute(gateway, "/v3/lease/keepalive", "{\"ID\":13}"));
         assertEquals(
                 "200 {\"result\":{\"ID\":\"1\"}}\n" + errorLine,
-                post(gateway, "/v3/lease/keepalive", "{\"ID\":1}{\"ID\":13}"));
+                execute(gateway, "/v3/lease/keepalive", "{\"ID\":1}{\"ID\":13}"));
         assertEquals(
                 "400 {\"error\":{\"code\":3,\"message\":\"Failed to decode request: unexpected"
                         + " EOF\"}}\n",
-                post(gateway, "/v3/lease/keepalive", "{\"ID\":"));
+                execute(gateway, "/v3/lease/keepalive", "{\"ID\":"));
     }
 
     @Test
     void slowClientAppliesBackpressure() throws InterruptedException {
-        List<Runnable> onReady = new ArrayList<>();
+        List<Runnable> onReadyHandlers = new ArrayList<>();
         CountDownLatch notReady = new CountDownLatch(1);
         var maintenanceService =
                 new MaintenanceGrpc.MaintenanceImplBase() {
@@ -342,7 +353,7 @@ final class GrpcGatewayTest {
                     public void snapshot(
                             SnapshotRequest request, StreamObserver<SnapshotResponse> responses) {
                         var observer = (ServerCallStreamObserver<SnapshotResponse>) responses;
-                        Runnable send =
+                        Runnable sendIfReady =
                                 () -> {
                                     if (!observer.isReady()) {
                                         notReady.countDown();
@@ -353,15 +364,15 @@ final class GrpcGatewayTest {
                                             SnapshotResponse.newBuilder().setBlob(blob).build());
                                     observer.onCompleted();
                                 };
-                        observer.setOnReadyHandler(send);
-                        onReady.add(send);
+                        observer.setOnReadyHandler(sendIfReady);
+                        onReadyHandlers.add(sendIfReady);
                     }
                 };
         RecordingResponseWriter response = new RecordingResponseWriter();
         response.setReady(false);
         HttpRequestListener call =
-                gateway(maintenanceService)
-                        .open(request("POST", "/v3/maintenance/snapshot"), response);
+                newGateway(maintenanceService)
+                        .open(newRequest("POST", "/v3/maintenance/snapshot"), response);
         call.onRequestEnd();
         notReady.await();
         response.setReady(true);
@@ -383,8 +394,8 @@ final class GrpcGatewayTest {
                     }
                 };
         HttpRequestListener call =
-                gateway(lockService)
-                        .open(request("POST", "/v3/lock/lock"), new RecordingResponseWriter());
+                newGateway(lockService)
+                        .open(newRequest("POST", "/v3/lock/lock"), new RecordingResponseWriter());
         call.onRequestEnd();
         lockRequested.await();
         call.onCancel();
@@ -400,15 +411,15 @@ final class GrpcGatewayTest {
                 };
         assertEquals(
                 "504 {\"code\":4,\"message\":\"context deadline exceeded\"}",
-                post(
-                        gateway(lockService),
-                        request("POST", "/v3/lock/lock", "grpc-timeout", "10m"),
+                execute(
+                        newGateway(lockService),
+                        newRequest("POST", "/v3/lock/lock", "grpc-timeout", "10m"),
                         ""));
         assertEquals(
                 "400 {\"code\":3,\"message\":\"invalid grpc-timeout: soon\"}",
-                post(
-                        gateway(lockService),
-                        request("POST", "/v3/lock/lock", "grpc-timeout", "soon"),
+                execute(
+                        newGateway(lockService),
+                        newRequest("POST", "/v3/lock/lock", "grpc-timeout", "soon"),
                         ""));
     }
 }

@@ -65,7 +65,7 @@ final class RecordingResponseWriter implements HttpResponseWriter {
         return ended.getCount() == 0;
     }
 
-    /** Waits for the next chunk of the body. */
+    /** Waits for the next chunk of the body. Returns the string {@code "null"} on timeout. */
     String nextChunk() throws InterruptedException {
         return String.valueOf(chunks.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }

@@ -33,7 +33,7 @@ import java.util.List;
 final class WebSocketCallTest {
     private static final byte[] MASK = {1, 2, 3, 4};
 
-    private final RecordingResponseWriter response = new RecordingResponseWriter();
+    private final RecordingResponseWriter responseWriter = new RecordingResponseWriter();
 
     private static final class FakeKvService extends KVGrpc.KVImplBase {
         @Override
@@ -69,8 +69,8 @@ final class WebSocketCallTest {
         }
     }
 
-    private HttpRequestListener open(String path, String... extraHeaders) {
-        List<String> fields =
+    private HttpRequestListener openWebSocket(String path, String... extraHeaders) {
+        List<String> headers =
                 new ArrayList<>(
                         List.of(
                                 "connection",
@@ -81,11 +81,11 @@ final class WebSocketCallTest {
                                 "13",
                                 "sec-websocket-key",
                                 "dGhlIHNhbXBsZSBub25jZQ=="));
-        fields.addAll(List.of(extraHeaders));
+        headers.addAll(List.of(extraHeaders));
         var services =
                 List.of(new FakeKvService().bindService(), new FakeLeaseService().bindService());
         return new GrpcGateway(services, 1000, request -> false)
-                .open(new HttpRequest("GET", path, fields, Attributes.EMPTY), response);
+                .open(new HttpRequest("GET", path, headers, Attributes.EMPTY), responseWriter);
     }
 
     /** Returns a masked client frame. */
@@ -93,15 +93,15 @@ final class WebSocketCallTest {
         byte[] bytes = payload.getBytes(StandardCharsets.UTF_8);
         byte[] frame = WebSocketCall.encodeFrame(0, bytes, bytes.length);
         int headerLength = frame.length - bytes.length;
-        byte[] masked = new byte[frame.length + MASK.length];
-        System.arraycopy(frame, 0, masked, 0, headerLength);
-        masked[0] = (byte) firstByte;
-        masked[1] |= (byte) 0x80;
-        System.arraycopy(MASK, 0, masked, headerLength, MASK.length);
+        byte[] maskedFrame = new byte[frame.length + MASK.length];
+        System.arraycopy(frame, 0, maskedFrame, 0, headerLength);
+        maskedFrame[0] = (byte) firstByte;
+        maskedFrame[1] |= (byte) 0x80;
+        System.arraycopy(MASK, 0, maskedFrame, headerLength, MASK.length);
         for (int i = 0; i < bytes.length; i++) {
-            masked[headerLength + MASK.length + i] = (byte) (bytes[i] ^ MASK[i % MASK.length]);
+            maskedFrame[headerLength + MASK.length + i] = (byte) (bytes[i] ^ MASK[i % MASK.length]);
         }
-        return masked;
+        return maskedFrame;
     }
 
     private static void send(HttpRequestListener call, byte[] bytes) {
@@ -116,37 +116,41 @@ final class WebSocketCallTest {
 
     @Test
     void streamsMessagesRegardlessOfFragmentation() throws InterruptedException {
-        HttpRequestListener call = open("/v3/lease/keepalive");
+        HttpRequestListener call = openWebSocket("/v3/lease/keepalive");
         assertTrue(
-                response.headers().contains("Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo="));
+                responseWriter
+                        .headers()
+                        .contains("Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo="));
         for (byte singleByte : clientFrame(0x81, "{\"ID\":1}")) send(call, new byte[] {singleByte});
-        assertEquals(serverFrame(1, "{\"result\":{\"ID\":\"1\"}}"), response.nextChunk());
+        assertEquals(serverFrame(1, "{\"result\":{\"ID\":\"1\"}}"), responseWriter.nextChunk());
         // Two fragments with a ping between them.
         send(call, clientFrame(0x01, "{\"ID\""));
         send(call, clientFrame(0x89, "hi"));
-        assertEquals(serverFrame(10, "hi"), response.nextChunk());
+        assertEquals(serverFrame(10, "hi"), responseWriter.nextChunk());
         send(call, clientFrame(0x80, ":2}"));
-        assertEquals(serverFrame(1, "{\"result\":{\"ID\":\"2\"}}"), response.nextChunk());
+        assertEquals(serverFrame(1, "{\"result\":{\"ID\":\"2\"}}"), responseWriter.nextChunk());
         send(call, clientFrame(0x88, "\u0003\u00e8"));
-        assertTrue(response.nextChunk().startsWith(serverFrame(8, "  ").substring(0, 1)));
-        assertTrue(response.isEnded());
+        assertTrue(responseWriter.nextChunk().startsWith(serverFrame(8, "  ").substring(0, 1)));
+        assertTrue(responseWriter.isEnded());
     }
 
     @Test
     void unaryCallRespondsToFirstMessage() throws InterruptedException {
-        HttpRequestListener call = open("/v3/kv/put");
+        HttpRequestListener call = openWebSocket("/v3/kv/put");
         // Long enough to need an extended payload length.
         send(call, clientFrame(0x82, "{\"key\":\"" + "A".repeat(400) + "\"}"));
-        assertEquals(serverFrame(1, "{\"header\":{\"revision\":\"300\"}}"), response.nextChunk());
-        response.nextChunk();
-        assertTrue(response.isEnded());
+        assertEquals(
+                serverFrame(1, "{\"header\":{\"revision\":\"300\"}}"), responseWriter.nextChunk());
+        responseWriter.nextChunk();
+        assertTrue(responseWriter.isEnded());
     }
 
     @Test
     void unknownPathIsReportedOverWebSocket() throws InterruptedException {
-        send(open("/v3/nosuch"), clientFrame(0x81, "{}"));
+        send(openWebSocket("/v3/nosuch"), clientFrame(0x81, "{}"));
         assertEquals(
-                serverFrame(1, "{\"code\":5,\"message\":\"Not Found\"}"), response.nextChunk());
+                serverFrame(1, "{\"code\":5,\"message\":\"Not Found\"}"),
+                responseWriter.nextChunk());
     }
 
     @Test
@@ -157,10 +161,11 @@ final class WebSocketCallTest {
                         "/v3/watch",
                         List.of("connection", "upgrade", "upgrade", "websocket"),
                         Attributes.EMPTY);
-        new GrpcGateway(List.of(), 1000, any -> false).open(request, response).onRequestEnd();
-        assertEquals("400 Bad Request\n", response.awaitResponse());
+        new GrpcGateway(List.of(), 1000, any -> false).open(request, responseWriter).onRequestEnd();
+        assertEquals("400 Bad Request\n", responseWriter.awaitResponse());
         assertTrue(
-                response.headers().contains("Sec-Websocket-Version: 13\r\n"), response.headers());
+                responseWriter.headers().contains("Sec-Websocket-Version: 13\r\n"),
+                responseWriter.headers());
     }
 
     @ParameterizedTest
@@ -172,11 +177,11 @@ final class WebSocketCallTest {
         "89fe007e00000000, control frame is fragmented or too long",
         "838000000000, unknown opcode 3"
     })
-    void invalidFrameClosesSocketWithReason(String bytes, String reason)
+    void invalidFrameClosesSocketWithReason(String frameHex, String reason)
             throws InterruptedException {
-        send(open("/v3/lease/keepalive"), HexFormat.of().parseHex(bytes));
-        assertTrue(response.nextChunk().endsWith(reason));
-        assertTrue(response.isEnded());
+        send(openWebSocket("/v3/lease/keepalive"), HexFormat.of().parseHex(frameHex));
+        assertTrue(responseWriter.nextChunk().endsWith(reason));
+        assertTrue(responseWriter.isEnded());
     }
 
     @ParameterizedTest
@@ -189,11 +194,12 @@ final class WebSocketCallTest {
                 "cookie|a=b; token=abc.1|Bearer abc.1",
                 "authorization|abc.1|none",
             })
-    void extractsTokenFromSubprotocolOrCookie(String field, String value, String token) {
-        var request = new HttpRequest("GET", "/v3/watch", List.of(field, value), Attributes.EMPTY);
-        List<String> fields = new ArrayList<>();
+    void extractsTokenFromSubprotocolOrCookie(String headerName, String value, String token) {
+        var request =
+                new HttpRequest("GET", "/v3/watch", List.of(headerName, value), Attributes.EMPTY);
+        List<String> headers = new ArrayList<>();
         WebSocketHandshake.toRpcRequest(request)
-                .forEachHeader((name, headerValue) -> fields.add(name + " " + headerValue));
-        assertEquals(token.equals("none") ? List.of() : List.of("authorization " + token), fields);
+                .forEachHeader((name, headerValue) -> headers.add(name + " " + headerValue));
+        assertEquals(token.equals("none") ? List.of() : List.of("authorization " + token), headers);
     }
 }

@@ -46,11 +46,11 @@ final class ByteOutput {
     }
 
     /** Inserts a varint length prefix before the bytes written since {@code start}. */
-    void insertLength(int start) {
+    void insertLengthPrefix(int start) {
         int count = length - start;
-        int width = (38 - Integer.numberOfLeadingZeros(count | 1)) / 7;
-        ensureCapacity(width);
-        System.arraycopy(bytes, start, bytes, start + width, count);
+        int prefixBytes = (38 - Integer.numberOfLeadingZeros(count | 1)) / 7;
+        ensureCapacity(prefixBytes);
+        System.arraycopy(bytes, start, bytes, start + prefixBytes, count);
         length = start;
         putVarint(count);
         length += count;
@@ -80,14 +80,14 @@ final class ByteOutput {
         } while (remaining != 0);
     }
 
-    private static int digitCount(long unsigned) {
-        if (unsigned < 0) {
-            return Long.compareUnsigned(unsigned, -8_446_744_073_709_551_616L) < 0
+    private static int digitCount(long unsignedValue) {
+        if (unsignedValue < 0) {
+            return Long.compareUnsigned(unsignedValue, -8_446_744_073_709_551_616L) < 0
                     ? MAX_LONG_DIGITS - 1
                     : MAX_LONG_DIGITS;
         }
         int count = 1;
-        for (long remaining = unsigned; remaining >= 10; remaining /= 10) {
+        for (long remaining = unsignedValue; remaining >= 10; remaining /= 10) {
             count++;
         }
         return count;

@@ -102,18 +102,18 @@ public final class EtcdctlJson {
     }
 
     private static String goName(String name) {
-        StringBuilder camel = new StringBuilder(name.length());
-        boolean upper = true;
+        StringBuilder camelCaseName = new StringBuilder(name.length());
+        boolean capitalizeNext = true;
         for (int i = 0; i < name.length(); i++) {
             char c = name.charAt(i);
             if (c == '_') {
-                upper = true;
+                capitalizeNext = true;
             } else {
-                camel.append(upper ? Character.toUpperCase(c) : c);
-                upper = false;
+                camelCaseName.append(capitalizeNext ? Character.toUpperCase(c) : c);
+                capitalizeNext = false;
             }
         }
-        return camel.toString();
+        return camelCaseName.toString();
     }
 
     private static void writeValue(FieldDescriptor field, Object value, JsonWriter json) {

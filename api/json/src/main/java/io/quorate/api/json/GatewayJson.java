@@ -43,16 +43,16 @@ public final class GatewayJson {
     /**
      * Returns a message as UTF-8 JSON without whitespace.
      *
-     * @param serialized the message as serialized by protobuf
+     * @param serializedMessage the message as serialized by protobuf
      * @param prefix bytes to write before the JSON
      * @param suffix bytes to write after the JSON
      */
-    public byte[] write(byte[] serialized, byte[] prefix, byte[] suffix) {
+    public byte[] write(byte[] serializedMessage, byte[] prefix, byte[] suffix) {
         // Base64 enlarges keys and values by a third, and field names dominate small messages.
-        int estimatedBytes = prefix.length + suffix.length + serialized.length * 3 / 2 + 160;
+        int estimatedBytes = prefix.length + suffix.length + serializedMessage.length * 3 / 2 + 160;
         ByteOutput json = new ByteOutput(estimatedBytes);
         json.put(prefix);
-        new GatewayJsonWriter(serialized, json).write(schema);
+        new GatewayJsonWriter(serializedMessage, json).write(schema);
         json.put(suffix);
         return json.toByteArray();
     }

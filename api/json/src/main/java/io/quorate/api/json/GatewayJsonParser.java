@@ -30,22 +30,22 @@ final class GatewayJsonParser {
             Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]{1,3})?");
 
     private final byte[] input;
-    private final int from;
-    private final int to;
+    private final int inputStart;
+    private final int inputEnd;
     private final ByteOutput output;
     private int position;
 
     /**
      * Creates a parser.
      *
-     * @param from the offset of the value's first byte, which must not be whitespace
+     * @param inputStart the offset of the value's first byte, which must not be whitespace
      */
-    GatewayJsonParser(byte[] input, int from, int to) {
+    GatewayJsonParser(byte[] input, int inputStart, int inputEnd) {
         this.input = input;
-        this.from = from;
-        this.to = to;
-        this.position = from;
-        this.output = new ByteOutput(to - from);
+        this.inputStart = inputStart;
+        this.inputEnd = inputEnd;
+        this.position = inputStart;
+        this.output = new ByteOutput(inputEnd - inputStart);
     }
 
     byte[] parse(MessageSchema schema) throws JsonException {
@@ -72,8 +72,8 @@ final class GatewayJsonParser {
             skipWhitespace();
             if (field == null) {
                 skipValue();
-            } else if ((seenFields & field.bit) != 0) {
-                throw error(nameStart, "duplicate field " + token(nameStart));
+            } else if ((seenFields & field.fieldBit) != 0) {
+                throw error(nameStart, "duplicate field " + tokenText(nameStart));
             } else if (input[position] == 'n') {
                 skipValue(); // null means that the field is absent
             } else if (field.repeated) {
@@ -84,7 +84,7 @@ final class GatewayJsonParser {
                 seenOneofs |= field.oneofBit;
                 parseValue(field, depth);
             }
-            seenFields |= field == null ? 0 : field.bit;
+            seenFields |= field == null ? 0 : field.fieldBit;
             skipSeparator();
         }
         position++;
@@ -129,7 +129,7 @@ final class GatewayJsonParser {
                 output.putVarint(field.tag);
                 int start = output.length();
                 parseMessage(field.messageSchema(), depth + 1);
-                output.insertLength(start);
+                output.insertLengthPrefix(start);
             }
             case STRING -> {
                 if (input[position] != '"') {
@@ -285,25 +285,25 @@ final class GatewayJsonParser {
                 end++;
             }
         }
-        byte[] raw = Arrays.copyOfRange(input, start + 1, end);
+        byte[] stringBytes = Arrays.copyOfRange(input, start + 1, end);
         if (!plainAscii) {
-            if (!UnsafeByteOperations.unsafeWrap(raw).isValidUtf8()) {
+            if (!UnsafeByteOperations.unsafeWrap(stringBytes).isValidUtf8()) {
                 throw syntaxError(start, "invalid UTF-8 in string");
             }
-            raw = unescape(raw, start);
+            stringBytes = unescape(stringBytes, start);
         }
         position = end + 1;
-        return raw;
+        return stringBytes;
     }
 
-    private byte[] unescape(byte[] raw, int start) throws JsonException {
-        ByteOutput out = new ByteOutput(raw.length);
-        for (int i = 0; i < raw.length; i++) {
-            if (raw[i] != '\\') {
-                out.put(raw[i]);
+    private byte[] unescape(byte[] stringBytes, int start) throws JsonException {
+        ByteOutput out = new ByteOutput(stringBytes.length);
+        for (int i = 0; i < stringBytes.length; i++) {
+            if (stringBytes[i] != '\\') {
+                out.put(stringBytes[i]);
                 continue;
             }
-            byte c = raw[++i];
+            byte c = stringBytes[++i];
             switch (c) {
                 case 'n' -> out.put('\n');
                 case 'r' -> out.put('\r');
@@ -311,15 +311,17 @@ final class GatewayJsonParser {
                 case 'b' -> out.put('\b');
                 case 'f' -> out.put('\f');
                 case 'u' -> {
-                    char codeUnit = parseHexCodeUnit(raw, i + 1);
+                    char codeUnit = parseHexCodeUnit(stringBytes, i + 1);
                     i += 4;
                     if (!Character.isSurrogate(codeUnit)) {
                         out.put(String.valueOf(codeUnit).getBytes(StandardCharsets.UTF_8));
                         continue;
                     }
                     boolean escapeFollows =
-                            i + 6 < raw.length && raw[i + 1] == '\\' && raw[i + 2] == 'u';
-                    char lowSurrogate = escapeFollows ? parseHexCodeUnit(raw, i + 3) : 0;
+                            i + 6 < stringBytes.length
+                                    && stringBytes[i + 1] == '\\'
+                                    && stringBytes[i + 2] == 'u';
+                    char lowSurrogate = escapeFollows ? parseHexCodeUnit(stringBytes, i + 3) : 0;
                     if (!Character.isSurrogatePair(codeUnit, lowSurrogate)) {
                         throw syntaxError(start, "invalid escape code in string");
                     }
@@ -333,10 +335,10 @@ final class GatewayJsonParser {
         return out.toByteArray();
     }
 
-    private static char parseHexCodeUnit(byte[] raw, int offset) {
+    private static char parseHexCodeUnit(byte[] stringBytes, int offset) {
         int value = 0;
         for (int i = offset; i < offset + 4; i++) {
-            value = value << 4 | Character.digit(raw[i], 16);
+            value = value << 4 | Character.digit(stringBytes[i], 16);
         }
         return (char) value;
     }
@@ -394,21 +396,21 @@ final class GatewayJsonParser {
             }
             return end + 1;
         }
-        while (end < to && ",:]} \n\r\t".indexOf(input[end]) < 0) {
+        while (end < inputEnd && ",:]} \n\r\t".indexOf(input[end]) < 0) {
             end++;
         }
         return end;
     }
 
     /** Returns a token as protojson quotes it: only the opening bracket of an object or array. */
-    private String token(int start) {
+    private String tokenText(int start) {
         boolean bracket = input[start] == '{' || input[start] == '[';
         int end = bracket ? start + 1 : tokenEnd(start);
         return new String(input, start, end - start, StandardCharsets.UTF_8);
     }
 
     private JsonException unexpectedToken() {
-        return syntaxError(position, "unexpected token " + token(position));
+        return syntaxError(position, "unexpected token " + tokenText(position));
     }
 
     /** Returns the error for a value that is invalid for the field's type. */
@@ -420,14 +422,14 @@ final class GatewayJsonParser {
                         + " field "
                         + field.camelCaseName
                         + ": "
-                        + token(position));
+                        + tokenText(position));
     }
 
     private JsonException oneofAlreadySet(MessageSchema.Field field, int nameStart) {
         return error(
                 nameStart,
                 "error parsing "
-                        + token(nameStart)
+                        + tokenText(nameStart)
                         + ", oneof "
                         + field.oneofName
                         + " is already set");
@@ -444,7 +446,7 @@ final class GatewayJsonParser {
     private String formatPosition(int offset) {
         int line = 1;
         int column = 1;
-        for (int i = from; i < offset; i++) {
+        for (int i = inputStart; i < offset; i++) {
             if (input[i] == '\n') {
                 line++;
                 column = 1;

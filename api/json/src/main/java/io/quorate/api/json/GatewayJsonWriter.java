@@ -11,7 +11,7 @@ import java.util.Optional;
 final class GatewayJsonWriter {
     private static final byte[] TRUE = {'t', 'r', 'u', 'e'};
     private static final byte[] FALSE = {'f', 'a', 'l', 's', 'e'};
-    private static final String HEX = "0123456789abcdef";
+    private static final String HEX_DIGITS = "0123456789abcdef";
     private static final int WIRE_TYPE_BITS = 3;
     private static final int LENGTH_DELIMITED = 2;
 
@@ -43,7 +43,7 @@ final class GatewayJsonWriter {
                 json.put(',');
             }
             first = false;
-            json.put(field.quotedName);
+            json.put(field.jsonKeyPrefix);
             if (field.repeated) {
                 writeRepeated(field, tag, end);
             } else {
@@ -77,39 +77,39 @@ final class GatewayJsonWriter {
     }
 
     private void writeValue(MessageSchema.Field field) {
-        long number = readVarint();
+        long valueOrLength = readVarint();
         switch (field.kind) {
-            case INT32 -> json.putDecimal(number);
-            case UINT32 -> json.putUnsignedDecimal(number);
+            case INT32 -> json.putDecimal(valueOrLength);
+            case UINT32 -> json.putUnsignedDecimal(valueOrLength);
             case INT64 -> {
                 json.put('"');
-                json.putDecimal(number);
+                json.putDecimal(valueOrLength);
                 json.put('"');
             }
             case UINT64 -> {
                 json.put('"');
-                json.putUnsignedDecimal(number);
+                json.putUnsignedDecimal(valueOrLength);
                 json.put('"');
             }
-            case BOOL -> json.put(number == 0 ? FALSE : TRUE);
+            case BOOL -> json.put(valueOrLength == 0 ? FALSE : TRUE);
             case ENUM -> {
-                Optional<byte[]> name = field.quotedEnumName((int) number);
+                Optional<byte[]> name = field.quotedEnumName((int) valueOrLength);
                 if (name.isPresent()) {
                     json.put(name.get());
                 } else {
-                    json.putDecimal(number);
+                    json.putDecimal(valueOrLength);
                 }
             }
-            case STRING -> writeString(position + (int) number);
+            case STRING -> writeString(position + (int) valueOrLength);
             case BYTES -> {
                 json.put('"');
-                ByteBuffer bytes = ByteBuffer.wrap(input, position, (int) number);
+                ByteBuffer bytes = ByteBuffer.wrap(input, position, (int) valueOrLength);
                 ByteBuffer encoded = Base64.getEncoder().encode(bytes);
                 json.put(encoded.array(), 0, encoded.limit());
                 json.put('"');
-                position += (int) number;
+                position += (int) valueOrLength;
             }
-            case MESSAGE -> writeMessage(field.messageSchema(), position + (int) number);
+            case MESSAGE -> writeMessage(field.messageSchema(), position + (int) valueOrLength);
         }
     }
 
@@ -141,8 +141,8 @@ final class GatewayJsonWriter {
                 json.put('u');
                 json.put('0');
                 json.put('0');
-                json.put(HEX.charAt(c >> 4));
-                json.put(HEX.charAt(c & 15));
+                json.put(HEX_DIGITS.charAt(c >> 4));
+                json.put(HEX_DIGITS.charAt(c & 15));
             }
         }
     }
@@ -164,9 +164,9 @@ final class GatewayJsonWriter {
 
     /** Skips an unknown field. The API uses only the varint and length-delimited wire types. */
     private void skipField(int tag) {
-        long number = readVarint();
+        long valueOrLength = readVarint();
         if ((tag & 7) == LENGTH_DELIMITED) {
-            position += (int) number;
+            position += (int) valueOrLength;
         }
     }
 }

@@ -48,10 +48,10 @@ public final class JsonValueScanner {
         DONE(true);
 
         /** Whether a number may end in this state. */
-        final boolean complete;
+        final boolean canEnd;
 
-        NumberState(boolean complete) {
-            this.complete = complete;
+        NumberState(boolean canEnd) {
+            this.canEnd = canEnd;
         }
     }
 
@@ -62,7 +62,7 @@ public final class JsonValueScanner {
 
     private boolean inputEnded;
 
-    private int start;
+    private int valueStart;
     private int position;
     private State state = State.VALUE;
 
@@ -79,7 +79,7 @@ public final class JsonValueScanner {
     private NumberState numberState = NumberState.DONE;
     private String literal = "";
     private int literalIndex;
-    private int hexDigits;
+    private int hexDigitCount;
 
     /** Creates a scanner for a body that is supplied through {@link #add}. */
     public JsonValueScanner() {
@@ -104,16 +104,16 @@ public final class JsonValueScanner {
     public void add(byte[] bytes, int offset, int length) {
         if (limit + length > buffer.length) {
             // Compacts the buffer by discarding consumed values.
-            int retained = limit - start;
+            int retainedBytes = limit - valueStart;
             byte[] target =
-                    retained + length > buffer.length
-                            ? new byte[Math.max(2 * buffer.length, retained + length)]
+                    retainedBytes + length > buffer.length
+                            ? new byte[Math.max(2 * buffer.length, retainedBytes + length)]
                             : buffer;
-            System.arraycopy(buffer, start, target, 0, retained);
+            System.arraycopy(buffer, valueStart, target, 0, retainedBytes);
             buffer = target;
-            position -= start;
-            limit = retained;
-            start = 0;
+            position -= valueStart;
+            limit = retainedBytes;
+            valueStart = 0;
         }
         System.arraycopy(bytes, offset, buffer, limit, length);
         limit += length;
@@ -126,7 +126,7 @@ public final class JsonValueScanner {
 
     /** Returns the number of buffered bytes that have not been consumed. */
     public int bufferedBytes() {
-        return limit - start;
+        return limit - valueStart;
     }
 
     /** Returns the array that contains the value found by {@link #next}. */
@@ -136,7 +136,7 @@ public final class JsonValueScanner {
 
     /** Returns the offset of the value in {@link #buffer()}. */
     public int valueStart() {
-        return start;
+        return valueStart;
     }
 
     /** Returns the exclusive end offset of the value. */
@@ -153,17 +153,17 @@ public final class JsonValueScanner {
      */
     public boolean next() throws JsonException {
         if (state == State.VALUE && depth == 0) {
-            start = position;
+            valueStart = position;
         }
         while (position < limit) {
-            if (step(buffer[position])) {
+            if (scanNext(buffer[position])) {
                 return true;
             }
         }
         if (!inputEnded || state == State.VALUE && depth == 0) {
             return false;
         }
-        if (depth == 0 && state == State.NUMBER && numberState.complete) {
+        if (depth == 0 && state == State.NUMBER && numberState.canEnd) {
             state = State.VALUE;
             return true;
         }
@@ -173,12 +173,12 @@ public final class JsonValueScanner {
     /**
      * Consumes one byte, or several bytes of a string. Returns true if a top-level value has ended.
      */
-    private boolean step(byte c) throws JsonException {
+    private boolean scanNext(byte c) throws JsonException {
         switch (state) {
             case VALUE, FIRST_ELEMENT -> scanValue(c);
             case FIRST_NAME, NAME -> scanName(c);
             case COLON -> {
-                if (!isSpace(c)) {
+                if (!isWhitespace(c)) {
                     expect(c == ':', c, "after object key");
                     state = State.VALUE;
                 }
@@ -189,12 +189,12 @@ public final class JsonValueScanner {
             case ESCAPE -> {
                 expect("\"\\/bfnrtu".indexOf(c) >= 0, c, "in string escape code");
                 state = c == 'u' ? State.HEX : State.STRING;
-                hexDigits = 0;
+                hexDigitCount = 0;
                 position++;
             }
             case HEX -> {
                 expect(Character.digit(c, 16) >= 0, c, "in \\u hexadecimal character escape");
-                if (++hexDigits == 4) {
+                if (++hexDigitCount == 4) {
                     state = State.STRING;
                 }
                 position++;
@@ -209,26 +209,26 @@ public final class JsonValueScanner {
         return false;
     }
 
-    private static boolean isSpace(byte c) {
+    private static boolean isWhitespace(byte c) {
         return c == ' ' || c == '\n' || c == '\r' || c == '\t';
     }
 
     private void scanValue(byte c) throws JsonException {
-        if (isSpace(c)) {
+        if (isWhitespace(c)) {
             position++;
             if (depth == 0) {
-                start = position;
+                valueStart = position;
             }
             return;
         }
         if (c == ']' && state == State.FIRST_ELEMENT) {
-            pop();
+            closeContainer();
             return;
         }
         state =
                 switch (c) {
-                    case '{' -> push(c, State.FIRST_NAME);
-                    case '[' -> push(c, State.FIRST_ELEMENT);
+                    case '{' -> openContainer(c, State.FIRST_NAME);
+                    case '[' -> openContainer(c, State.FIRST_ELEMENT);
                     case '"' -> {
                         inName = false;
                         yield State.STRING;
@@ -266,7 +266,7 @@ public final class JsonValueScanner {
         return State.NUMBER;
     }
 
-    private State push(byte bracket, State nextState) throws JsonException {
+    private State openContainer(byte bracket, State nextState) throws JsonException {
         if (depth == MAX_DEPTH) {
             throw new JsonException("exceeded max depth");
         }
@@ -277,7 +277,7 @@ public final class JsonValueScanner {
         return nextState;
     }
 
-    private void pop() {
+    private void closeContainer() {
         depth--;
         position++;
         state = State.AFTER_VALUE;
@@ -285,10 +285,10 @@ public final class JsonValueScanner {
 
     private void scanName(byte c) throws JsonException {
         if (c == '}' && state == State.FIRST_NAME) {
-            pop();
+            closeContainer();
             return;
         }
-        if (!isSpace(c)) {
+        if (!isWhitespace(c)) {
             expect(c == '"', c, "looking for beginning of object key string");
             inName = true;
             state = State.STRING;
@@ -297,13 +297,13 @@ public final class JsonValueScanner {
     }
 
     private void scanAfterValue(byte c) throws JsonException {
-        if (isSpace(c)) {
+        if (isWhitespace(c)) {
             position++;
             return;
         }
         boolean inObject = openBrackets[depth - 1] == '{';
         if (c == (inObject ? '}' : ']')) {
-            pop();
+            closeContainer();
             return;
         }
         expect(c == ',', c, inObject ? "after object key:value pair" : "after array element");

@@ -130,7 +130,7 @@ final class MessageSchema {
         final int number;
 
         /** A bit mask that identifies this field within its message. */
-        final long bit;
+        final long fieldBit;
 
         final Kind kind;
         final boolean repeated;
@@ -139,7 +139,7 @@ final class MessageSchema {
         final int tag;
 
         /** The JSON prefix of a value: {@code "name":}. */
-        final byte[] quotedName;
+        final byte[] jsonKeyPrefix;
 
         /** The name used in error messages. */
         final String camelCaseName;
@@ -164,7 +164,7 @@ final class MessageSchema {
         private Field(FieldDescriptor descriptor) {
             this.descriptor = descriptor;
             this.number = descriptor.getNumber();
-            this.bit = 1L << descriptor.getIndex();
+            this.fieldBit = 1L << descriptor.getIndex();
             this.kind = Kind.of(descriptor);
             this.repeated = descriptor.isRepeated();
             this.tag = number << 3 | (kind.varint ? VARINT : LENGTH_DELIMITED);
@@ -174,7 +174,7 @@ final class MessageSchema {
             this.camelCaseName = descriptor.getJsonName();
             this.protoName = descriptor.getName().getBytes(StandardCharsets.UTF_8);
             this.jsonName = camelCaseName.getBytes(StandardCharsets.UTF_8);
-            this.quotedName = quoted(descriptor.getName(), ":");
+            this.jsonKeyPrefix = quoted(descriptor.getName(), ":");
             if (kind == Kind.ENUM) {
                 for (EnumValueDescriptor value : descriptor.getEnumType().getValues()) {
                     quotedEnumNames.put(value.getNumber(), quoted(value.getName(), ""));
@@ -189,12 +189,12 @@ final class MessageSchema {
 
         /** Returns the schema of this field's message type. */
         MessageSchema messageSchema() {
-            MessageSchema cached = messageSchema;
-            if (cached == null) {
-                cached = MessageSchema.of(descriptor.getMessageType());
-                messageSchema = cached;
+            MessageSchema cachedSchema = messageSchema;
+            if (cachedSchema == null) {
+                cachedSchema = MessageSchema.of(descriptor.getMessageType());
+                messageSchema = cachedSchema;
             }
-            return cached;
+            return cachedSchema;
         }
 
         /** Returns the quoted name of an enum number, or empty if the number is unknown. */

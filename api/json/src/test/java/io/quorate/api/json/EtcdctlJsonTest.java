@@ -102,7 +102,7 @@ final class EtcdctlJsonTest {
     @Test
     @Tag("CT-08")
     void writesEnumsAsNumbers() {
-        Event deleted = Event.newBuilder().setType(Event.EventType.DELETE).build();
-        assertEquals("{\"type\":1}", EtcdctlJson.toJson(deleted));
+        Event deleteEvent = Event.newBuilder().setType(Event.EventType.DELETE).build();
+        assertEquals("{\"type\":1}", EtcdctlJson.toJson(deleteEvent));
     }
 }

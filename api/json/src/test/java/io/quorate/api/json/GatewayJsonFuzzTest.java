@@ -18,17 +18,19 @@ import java.util.List;
 /** Fuzz target for the JSON bodies of the gateway. */
 class GatewayJsonFuzzTest {
     private static final byte[] NO_BYTES = {};
-    private static final List<Message> TYPES =
+    private static final List<Message> MESSAGE_PROTOTYPES =
             List.of(
                     TxnRequest.getDefaultInstance(),
                     WatchRequest.getDefaultInstance(),
                     MemberAddRequest.getDefaultInstance(),
                     AlarmRequest.getDefaultInstance());
     private static final List<GatewayJson> CODECS =
-            TYPES.stream().map(type -> GatewayJson.of(type.getDescriptorForType())).toList();
+            MESSAGE_PROTOTYPES.stream()
+                    .map(type -> GatewayJson.of(type.getDescriptorForType()))
+                    .toList();
 
     /** The first byte selects the message type and the chunk size of the body. */
-    @FuzzTarget(rejects = JsonException.class)
+    @FuzzTarget(allowedExceptions = JsonException.class)
     void body(byte[] input) throws Exception {
         if (input.length == 0) return;
         int typeIndex = input[0] & 3;
@@ -44,7 +46,7 @@ class GatewayJsonFuzzTest {
 
     private static void checkRoundTrip(int typeIndex, JsonValueScanner scanner) throws Exception {
         GatewayJson codec = CODECS.get(typeIndex);
-        Parser<? extends Message> parser = TYPES.get(typeIndex).getParserForType();
+        Parser<? extends Message> parser = MESSAGE_PROTOTYPES.get(typeIndex).getParserForType();
         Message message = parser.parseFrom(codec.parse(scanner));
         byte[] json = codec.write(message.toByteArray(), NO_BYTES, NO_BYTES);
         var outputScanner = new JsonValueScanner(json, json.length);

@@ -71,11 +71,11 @@ final class GatewayJsonTest {
     @Tag("GW-23")
     @Tag("SE-27")
     void writes64BitIntegersAsStrings() {
-        var put = PutResponse.newBuilder().setHeader(HEADER).build();
+        var putResponse = PutResponse.newBuilder().setHeader(HEADER).build();
         assertEquals(
                 "{\"header\":{\"cluster_id\":\"17368989521238926805\","
                         + "\"member_id\":\"17628310501313495538\",\"revision\":\"4\",\"raft_term\":\"2\"}}",
-                toJson(put));
+                toJson(putResponse));
         assertEquals(
                 "{\"ID\":\"5\",\"TTL\":\"10\"}",
                 toJson(LeaseGrantResponse.newBuilder().setID(5).setTTL(10).build()));
@@ -84,7 +84,7 @@ final class GatewayJsonTest {
     @Test
     @Tag("GW-24")
     void acceptsProtoAndCamelCaseNames() throws JsonException {
-        var parsed =
+        var parsedBuilder =
                 parse(
                         "{\"compare\":[{\"key\":\"Zm9v\",\"result\":\"EQUAL\",\"target\":\"CREATE\",\"create_revision\":\"0\"}],"
                                 + "\"success\":[{\"requestPut\":{\"key\":\"Zm9v\",\"value\":\"YmFy\"}}]}",
@@ -104,7 +104,7 @@ final class GatewayJsonTest {
                                                         .setKey(ByteString.copyFromUtf8("foo"))
                                                         .setValue(ByteString.copyFromUtf8("bar"))))
                         .build();
-        assertEquals(expected, parsed.build());
+        assertEquals(expected, parsedBuilder.build());
     }
 
     @ParameterizedTest
@@ -119,10 +119,10 @@ final class GatewayJsonTest {
                 "`\n{ \"key\" : \"\\u0059Q==\" }\n`",
             })
     void acceptsSameLenientInputAsEtcd(String text) throws JsonException {
-        var parsed = parse(text, RangeRequest.newBuilder());
+        var parsedBuilder = parse(text, RangeRequest.newBuilder());
         assertEquals(
                 RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build(),
-                parsed.build());
+                parsedBuilder.build());
     }
 
     @ParameterizedTest
@@ -136,19 +136,19 @@ final class GatewayJsonTest {
         "9223372036854775807,9223372036854775807"
     })
     void acceptsAllIntegerNotations(String text, long value) throws JsonException {
-        var parsed = parse("{\"limit\":" + text + "}", RangeRequest.newBuilder());
-        assertEquals(value, parsed.getLimit());
+        var parsedBuilder = parse("{\"limit\":" + text + "}", RangeRequest.newBuilder());
+        assertEquals(value, parsedBuilder.getLimit());
     }
 
     @Test
     @Tag("GW-04")
     void acceptsEnumNamesAndNumbers() throws JsonException {
         for (String order : List.of("\"DESCEND\"", "2", "2.0")) {
-            var parsed = parse("{\"sortOrder\":" + order + "}", RangeRequest.newBuilder());
-            assertEquals(RangeRequest.SortOrder.DESCEND, parsed.getSortOrder());
+            var parsedBuilder = parse("{\"sortOrder\":" + order + "}", RangeRequest.newBuilder());
+            assertEquals(RangeRequest.SortOrder.DESCEND, parsedBuilder.getSortOrder());
         }
-        var unknownValue = parse("{\"sort_order\":7}", RangeRequest.newBuilder());
-        assertEquals(7, unknownValue.getSortOrderValue());
+        var unknownOrderRequest = parse("{\"sort_order\":7}", RangeRequest.newBuilder());
+        assertEquals(7, unknownOrderRequest.getSortOrderValue());
     }
 
     @ParameterizedTest
@@ -201,25 +201,25 @@ final class GatewayJsonTest {
         assertEquals(
                 "{\"name\":\"\\\"\\\\/\\n\\u0001<&>\u00e9\u20ac\ud83d\ude00\"}", toJson(member));
         assertEquals(member, parse(toJson(member), Member.newBuilder()).build());
-        var escaped = parse("{\"name\":\"\\u00e9\\ud83d\\ude00\\/\"}", Member.newBuilder());
-        assertEquals("\u00e9\ud83d\ude00/", escaped.getName());
+        var unescapedMember = parse("{\"name\":\"\\u00e9\\ud83d\\ude00\\/\"}", Member.newBuilder());
+        assertEquals("\u00e9\ud83d\ude00/", unescapedMember.getName());
     }
 
     @Test
     void acceptsLineWrappedBase64() throws JsonException {
-        var parsed = parse("{\"key\":\"Zm9v\\nYmFy\\r\\n\"}", RangeRequest.newBuilder());
-        assertEquals("foobar", parsed.getKey().toStringUtf8());
+        var parsedBuilder = parse("{\"key\":\"Zm9v\\nYmFy\\r\\n\"}", RangeRequest.newBuilder());
+        assertEquals("foobar", parsedBuilder.getKey().toStringUtf8());
     }
 
     /** Repeated enums are packed on the wire. Responses of a newer server may contain them. */
     @Test
     void writesRepeatedEnumsByName() {
-        var watch =
+        var watchRequest =
                 WatchCreateRequest.newBuilder()
                         .addFilters(WatchCreateRequest.FilterType.NOPUT)
                         .addFilters(WatchCreateRequest.FilterType.NODELETE)
                         .build();
-        assertEquals("{\"filters\":[\"NOPUT\",\"NODELETE\"]}", toJson(watch));
+        assertEquals("{\"filters\":[\"NOPUT\",\"NODELETE\"]}", toJson(watchRequest));
     }
 
     @Test
@@ -234,20 +234,20 @@ final class GatewayJsonTest {
         assertEquals("proto: exceeded max recursion depth", error.getMessage());
     }
 
-    /** Replay with {@code -Dseed=N}. */
+    /** To reproduce a failure, run with {@code -Dseed=N}. */
     @Test
     @Tag("GW-04")
     void everyApiMessageRoundTrips() throws JsonException {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("seed " + seed);
         Random random = new Random(seed);
-        FileDescriptor rpc = RangeRequest.getDescriptor().getFile();
-        for (Descriptor type : rpc.getMessageTypes()) {
+        FileDescriptor rpcFile = RangeRequest.getDescriptor().getFile();
+        for (Descriptor type : rpcFile.getMessageTypes()) {
             for (int i = 0; i < 30; i++) {
                 Message message = randomMessage(type, random, 4);
-                var parsed = DynamicMessage.newBuilder(type);
-                parse(toJson(message), parsed);
-                assertEquals(message, parsed.build(), () -> "seed " + seed);
+                var parsedBuilder = DynamicMessage.newBuilder(type);
+                parse(toJson(message), parsedBuilder);
+                assertEquals(message, parsedBuilder.build(), () -> "seed " + seed);
             }
         }
     }

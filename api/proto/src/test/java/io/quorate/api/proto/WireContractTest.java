@@ -70,7 +70,7 @@ class WireContractTest {
         assertEquals(
                 readExpectedSections(),
                 FILES.stream()
-                        .map(WireContractTest::sections)
+                        .map(WireContractTest::describeFile)
                         .reduce(new TreeMap<>(), WireContractTest::merge));
     }
 
@@ -108,7 +108,7 @@ class WireContractTest {
     @Test
     @Tag("KV-01")
     void parsesRangeRequestFromGoClient() throws InvalidProtocolBufferException {
-        byte[] wire = {0x0a, 1, 'a', 0x12, 1, 'b', 0x18, 5, 0x28, 2, 0x30, 3};
+        byte[] serializedRequest = {0x0a, 1, 'a', 0x12, 1, 'b', 0x18, 5, 0x28, 2, 0x30, 3};
         assertEquals(
                 RangeRequest.newBuilder()
                         .setKey(com.google.protobuf.ByteString.copyFromUtf8("a"))
@@ -117,7 +117,7 @@ class WireContractTest {
                         .setSortOrder(RangeRequest.SortOrder.DESCEND)
                         .setSortTarget(RangeRequest.SortTarget.MOD)
                         .build(),
-                RangeRequest.parseFrom(wire));
+                RangeRequest.parseFrom(serializedRequest));
     }
 
     private static TreeMap<String, List<String>> readExpectedSections() throws IOException {
@@ -138,12 +138,13 @@ class WireContractTest {
     }
 
     private static TreeMap<String, List<String>> merge(
-            TreeMap<String, List<String>> all, TreeMap<String, List<String>> additional) {
-        all.putAll(additional);
-        return all;
+            TreeMap<String, List<String>> allSections,
+            TreeMap<String, List<String>> additionalSections) {
+        allSections.putAll(additionalSections);
+        return allSections;
     }
 
-    private static TreeMap<String, List<String>> sections(FileDescriptor file) {
+    private static TreeMap<String, List<String>> describeFile(FileDescriptor file) {
         TreeMap<String, List<String>> sections = new TreeMap<>();
         for (ServiceDescriptor service : file.getServices()) {
             sections.put("service " + service.getFullName(), describeMethods(service));

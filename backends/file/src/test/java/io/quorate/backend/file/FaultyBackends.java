@@ -45,13 +45,14 @@ public final class FaultyBackends {
         Object call(Method method, Object[] arguments) throws Throwable;
     }
 
-    public static <T> T intercept(Class<T> type, T delegate, String name, Interceptor interceptor) {
+    public static <T> T intercept(
+            Class<T> type, T delegate, String methodName, Interceptor interceptor) {
         return type.cast(
                 Proxy.newProxyInstance(
                         type.getClassLoader(),
                         new Class<?>[] {type},
                         (proxy, method, arguments) -> {
-                            if (method.getName().equals(name)) {
+                            if (method.getName().equals(methodName)) {
                                 return interceptor.call(method, arguments);
                             }
                             return invoke(delegate, method, arguments);
@@ -67,7 +68,10 @@ public final class FaultyBackends {
         }
     }
 
-    /** Implements no part, so opening one means that the caller did not check {@code parts()}. */
+    /**
+     * Implements neither the log nor the state store, so an attempt to open either means that the
+     * caller did not check {@code parts()}.
+     */
     static final class NoParts extends DelegatingProvider {
         @Override
         public Set<Part> parts() {
@@ -140,7 +144,7 @@ public final class FaultyBackends {
     }
 
     /** Ignores the upper bound of cursors. */
-    public static final class IgnoresBounds extends DelegatingProvider {
+    public static final class IgnoresUpperBound extends DelegatingProvider {
         @Override
         public StateStore openState(StorageEnv env) {
             StateStore store = super.openState(env);
@@ -165,7 +169,7 @@ public final class FaultyBackends {
     }
 
     /** Ignores the byte limit of reads. */
-    public static final class IgnoresLimits extends DelegatingProvider {
+    public static final class IgnoresReadLimit extends DelegatingProvider {
         @Override
         public RaftLog openLog(StorageEnv env) {
             RaftLog log = super.openLog(env);
@@ -182,14 +186,14 @@ public final class FaultyBackends {
         @Override
         public RaftLog openLog(StorageEnv env) {
             RaftLog log = super.openLog(env);
-            AtomicReference<Thread> owner = new AtomicReference<>();
+            AtomicReference<Thread> ownerThread = new AtomicReference<>();
             return intercept(
                     RaftLog.class,
                     log,
                     "append",
                     (method, args) -> {
-                        owner.compareAndSet(null, Thread.currentThread());
-                        if (owner.get() != Thread.currentThread()) {
+                        ownerThread.compareAndSet(null, Thread.currentThread());
+                        if (ownerThread.get() != Thread.currentThread()) {
                             throw new IllegalStateException("this log belongs to another thread");
                         }
                         return invoke(log, method, args);
@@ -234,7 +238,7 @@ public final class FaultyBackends {
         @Override
         public RaftLog openLog(StorageEnv env) {
             RaftLog log = super.openLog(env);
-            List<CompletableFuture<Void>> deferred = new ArrayList<>();
+            List<CompletableFuture<Void>> deferredFutures = new ArrayList<>();
             return intercept(
                     RaftLog.class,
                     log,
@@ -243,11 +247,11 @@ public final class FaultyBackends {
                         CompletableFuture<?> delegate =
                                 (CompletableFuture<?>) invoke(log, method, args);
                         CompletableFuture<Void> result = new CompletableFuture<>();
-                        if (deferred.isEmpty()) {
-                            deferred.add(result);
+                        if (deferredFutures.isEmpty()) {
+                            deferredFutures.add(result);
                             return result;
                         }
-                        CompletableFuture<Void> previousFuture = deferred.removeFirst();
+                        CompletableFuture<Void> previousFuture = deferredFutures.removeFirst();
                         delegate.thenRun(() -> {
                             result.complete(null);
                             previousFuture.complete(null);
@@ -341,7 +345,7 @@ public final class FaultyBackends {
     }
 
     private static StorageEnv withSyncAction(StorageEnv env, SyncAction action) {
-        return withChannels(
+        return withChannelDecorator(
                 env,
                 channel ->
                         intercept(
@@ -354,7 +358,7 @@ public final class FaultyBackends {
                                 }));
     }
 
-    private static StorageEnv withChannels(
+    private static StorageEnv withChannelDecorator(
             StorageEnv env, UnaryOperator<FileIo.Channel> decorator) {
         FileIo io = env.io();
         FileIo faultyIo =
@@ -364,7 +368,7 @@ public final class FaultyBackends {
                         "open",
                         (method, args) ->
                                 decorator.apply(io.open((Path) args[0], (FileIo.Mode) args[1])));
-        return new Env(env, faultyIo);
+        return new EnvWithFileIo(env, faultyIo);
     }
 
     /** Assumes that every read fills its buffer. */
@@ -388,7 +392,7 @@ public final class FaultyBackends {
 
         @Override
         public RaftLog openLog(StorageEnv env) {
-            return super.openLog(withChannels(env, IgnoresShortReads::ignoreShortReads));
+            return super.openLog(withChannelDecorator(env, IgnoresShortReads::ignoreShortReads));
         }
     }
 
@@ -417,7 +421,7 @@ public final class FaultyBackends {
         }
     }
 
-    private record Env(StorageEnv delegate, FileIo io) implements StorageEnv {
+    private record EnvWithFileIo(StorageEnv delegate, FileIo io) implements StorageEnv {
         @Override
         public Path directory() {
             return delegate.directory();
@@ -468,7 +472,7 @@ public final class FaultyBackends {
                                                 writeAndReport(
                                                         env, channel, innerMethod, innerArgs));
                             });
-            return super.openState(new Env(env, reportingIo));
+            return super.openState(new EnvWithFileIo(env, reportingIo));
         }
 
         private static Object writeAndReport(

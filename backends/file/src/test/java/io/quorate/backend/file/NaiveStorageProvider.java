@@ -76,11 +76,11 @@ public final class NaiveStorageProvider implements StorageProvider {
             var path = env.directory().resolve("state");
             boolean exists = env.io().exists(path);
             file = env.io().open(path, exists ? FileIo.Mode.READ_WRITE : FileIo.Mode.CREATE_NEW);
-            if (exists) read();
+            if (exists) loadFromFile();
             env.io().syncDirectory(env.directory());
         }
 
-        private void read() throws IOException {
+        private void loadFromFile() throws IOException {
             ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
             while (bytes.hasRemaining() && file.read(bytes, bytes.position()) > 0) continue;
             bytes.flip();
@@ -100,7 +100,7 @@ public final class NaiveStorageProvider implements StorageProvider {
             return bytes;
         }
 
-        private void write(boolean sync) {
+        private void writeToFile(boolean sync) {
             int size = 20;
             for (Map.Entry<byte[], byte[]> e : map.entrySet()) {
                 size += 8 + e.getKey().length + e.getValue().length;
@@ -150,7 +150,7 @@ public final class NaiveStorageProvider implements StorageProvider {
                 }
             }
             applied = position;
-            write(durability == Durability.SYNC);
+            writeToFile(durability == Durability.SYNC);
             return CompletableFuture.completedFuture(null);
         }
 
@@ -172,7 +172,7 @@ public final class NaiveStorageProvider implements StorageProvider {
                 public void commit() {
                     map = receivedEntries;
                     applied = position;
-                    write(true);
+                    writeToFile(true);
                 }
 
                 @Override

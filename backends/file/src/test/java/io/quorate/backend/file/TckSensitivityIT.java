@@ -10,10 +10,10 @@ import io.quorate.spi.storage.tck.BlackBoxContract;
 import io.quorate.spi.storage.tck.CompositionContract;
 import io.quorate.spi.storage.tck.FaultContract;
 import io.quorate.spi.storage.tck.FullDiskContract;
-import io.quorate.spi.storage.tck.InstallContract;
 import io.quorate.spi.storage.tck.InterruptContract;
 import io.quorate.spi.storage.tck.RaftLogContract;
 import io.quorate.spi.storage.tck.ReopenContract;
+import io.quorate.spi.storage.tck.SnapshotInstallContract;
 import io.quorate.spi.storage.tck.StateStoreContract;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,11 +47,11 @@ class TckSensitivityIT {
      */
     enum Mutation {
         STATE_CONTRACT(
-                IgnoresBoundsSuite.class,
+                IgnoresUpperBoundSuite.class,
                 "orderIsUnsignedLexicographic",
                 "expected: <4> but was: <9>"),
         LOG_CONTRACT(
-                IgnoresLimitsSuite.class,
+                IgnoresReadLimitSuite.class,
                 "readHonorsByteLimitButReturnsAtLeastOneEntry",
                 "expected: <3> but was: <10>"),
         LOG_THREADS(
@@ -156,8 +156,8 @@ class TckSensitivityIT {
     }
 
     /**
-     * A plugin may implement only one part. This one implements neither, so the TCK must not open
-     * anything.
+     * A plugin may implement only the log or only the state store. The provider in these suites
+     * implements neither, so the TCK must not open anything.
      */
     @ParameterizedTest
     @ValueSource(classes = {NoPartsFaultSuite.class, NoPartsFullDiskSuite.class})
@@ -209,17 +209,17 @@ class TckSensitivityIT {
 
     // These names do not end in Test, so that the build does not run the suites directly.
 
-    static final class IgnoresBoundsSuite extends StateStoreContract {
+    static final class IgnoresUpperBoundSuite extends StateStoreContract {
         @Override
         protected StorageProvider provider() {
-            return new FaultyBackends.IgnoresBounds();
+            return new FaultyBackends.IgnoresUpperBound();
         }
     }
 
-    static final class IgnoresLimitsSuite extends RaftLogContract {
+    static final class IgnoresReadLimitSuite extends RaftLogContract {
         @Override
         protected StorageProvider provider() {
-            return new FaultyBackends.IgnoresLimits();
+            return new FaultyBackends.IgnoresReadLimit();
         }
     }
 
@@ -392,7 +392,7 @@ class TckSensitivityIT {
         }
     }
 
-    static final class BuffersSnapshotSuite extends InstallContract {
+    static final class BuffersSnapshotSuite extends SnapshotInstallContract {
         @Override
         protected StorageProvider provider() {
             return new FaultyBackends.BuffersSnapshot();

@@ -16,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
  * An in-memory Raft log. Append futures are already complete when they are returned. Thread-safe.
  */
 final class MemoryRaftLog implements RaftLog {
-    private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+    private static final CompletableFuture<Void> COMPLETED_FUTURE =
+            CompletableFuture.completedFuture(null);
 
     // All fields are guarded by this.
     private final ArrayList<LogEntry> entries = new ArrayList<>();
@@ -24,7 +25,7 @@ final class MemoryRaftLog implements RaftLog {
     private HardState hardState = HardState.EMPTY;
     private long baseIndex;
     private long baseTerm;
-    private long bytes;
+    private long payloadBytes;
     private boolean closed;
 
     @Override
@@ -88,11 +89,11 @@ final class MemoryRaftLog implements RaftLog {
             truncateSuffix(newEntries.getFirst().index());
             for (LogEntry entry : newEntries) {
                 entries.add(entry);
-                bytes += entry.data().length;
+                payloadBytes += entry.data().length;
             }
         }
         if (newHardState != null) hardState = newHardState;
-        return DONE;
+        return COMPLETED_FUTURE;
     }
 
     @Override
@@ -119,7 +120,7 @@ final class MemoryRaftLog implements RaftLog {
         requireInRange(index);
         long term = entry(index).term();
         List<LogEntry> removedEntries = entries.subList(0, (int) (index - baseIndex));
-        for (LogEntry entry : removedEntries) bytes -= entry.data().length;
+        for (LogEntry entry : removedEntries) payloadBytes -= entry.data().length;
         removedEntries.clear();
         baseIndex = index;
         baseTerm = term;
@@ -129,7 +130,7 @@ final class MemoryRaftLog implements RaftLog {
     public synchronized void reset(long index, long term) {
         requireOpen();
         entries.clear();
-        bytes = 0;
+        payloadBytes = 0;
         baseIndex = index;
         baseTerm = term;
         long commit = Math.max(hardState.commit(), index);
@@ -139,7 +140,7 @@ final class MemoryRaftLog implements RaftLog {
     @Override
     public synchronized long sizeOnDisk() {
         requireOpen();
-        return bytes;
+        return payloadBytes;
     }
 
     @Override
@@ -155,7 +156,7 @@ final class MemoryRaftLog implements RaftLog {
     private void truncateSuffix(long index) {
         int retainedCount = (int) (index - baseIndex - 1);
         List<LogEntry> removedEntries = entries.subList(retainedCount, entries.size());
-        for (LogEntry entry : removedEntries) bytes -= entry.data().length;
+        for (LogEntry entry : removedEntries) payloadBytes -= entry.data().length;
         removedEntries.clear();
     }
 

@@ -21,7 +21,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * reference to one root.
  */
 final class MemoryStateStore implements StateStore {
-    private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+    private static final CompletableFuture<Void> COMPLETED_FUTURE =
+            CompletableFuture.completedFuture(null);
 
     private final Object commitLock = new Object();
     private volatile Root root = new Root(LogPosition.NONE, KeyspaceTrees.EMPTY);
@@ -52,9 +53,9 @@ final class MemoryStateStore implements StateStore {
                                 + ": already at index "
                                 + oldRoot.applied.index());
             }
-            root = new Root(position, oldRoot.keyspaces.with(batch));
+            root = new Root(position, oldRoot.keyspaces.withBatch(batch));
         }
-        return DONE;
+        return COMPLETED_FUTURE;
     }
 
     @Override
@@ -122,7 +123,7 @@ final class MemoryStateStore implements StateStore {
             return keyspace.id() < trees.length ? trees[keyspace.id()] : ByteTree.empty();
         }
 
-        KeyspaceTrees with(WriteBatch batch) {
+        KeyspaceTrees withBatch(WriteBatch batch) {
             KeyspaceTreesEditor editor = new KeyspaceTreesEditor(this);
             for (WriteBatch.Op op : batch.ops()) {
                 switch (op) {

@@ -82,14 +82,14 @@ record Checkpoint(
                 latest = checkpoint;
             }
         }
-        if (latest == null || !latest.isValid() || bytes.hasRemaining()) {
+        if (latest == null || !latest.hasValidFields() || bytes.hasRemaining()) {
             throw new StorageException.CorruptionException(
                     path + " is corrupt; restore the member from its peers or from a backup", null);
         }
         return latest;
     }
 
-    private boolean isValid() {
+    private boolean hasValidFields() {
         return highAddress >= 0 && XodusSettings.isValidGeometry(fileBytes, pageBytes);
     }
 

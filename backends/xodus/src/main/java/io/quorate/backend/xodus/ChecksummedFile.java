@@ -67,7 +67,7 @@ final class ChecksummedFile {
         file.length = fileBytes;
         file.flushedBytes = fileBytes;
         file.sealed = true;
-        file.truncated = file.channel.size() < file.sealedBytes();
+        file.truncated = file.channel.size() < file.sealedFileBytes();
         return file;
     }
 
@@ -82,7 +82,7 @@ final class ChecksummedFile {
         ChecksummedFile file = create(io, path, fileBytes, pageBytes);
         file.channel = io.open(path, FileIo.Mode.READ_WRITE);
         try {
-            file.load(length, tailCrc);
+            file.loadAndVerifyTail(length, tailCrc);
             return file;
         } catch (IOException | RuntimeException e) {
             file.close();
@@ -90,7 +90,7 @@ final class ChecksummedFile {
         }
     }
 
-    private synchronized void load(long newLength, int tailCrc) throws IOException {
+    private synchronized void loadAndVerifyTail(long newLength, int tailCrc) throws IOException {
         byte[] page = new byte[pageBytes];
         while (length < newLength) {
             int count = (int) Math.min(pageBytes, newLength - length);
@@ -100,11 +100,13 @@ final class ChecksummedFile {
         }
         if (tailCrc() != tailCrc) throw corruptionError("[0, " + newLength + ")");
         sealed = isFull();
-        if (sealed && channel().size() < sealedBytes()) throw corruptionError("its checksum table");
+        if (sealed && channel().size() < sealedFileBytes()) {
+            throw corruptionError("its checksum table");
+        }
     }
 
     /** Returns the size of a full file, including its checksum table. */
-    private long sealedBytes() {
+    private long sealedFileBytes() {
         return fileBytes + 4 * (fileBytes / pageBytes) + 4;
     }
 
@@ -204,7 +206,7 @@ final class ChecksummedFile {
 
     private void writeChecksumTable() throws IOException {
         ByteBuffer table = ByteBuffer.allocate(4 * pageCount() + 4);
-        for (int crc : crcs()) table.putInt(crc);
+        for (int crc : loadPageCrcs()) table.putInt(crc);
         table.putInt(crcOf(table.array(), 4 * pageCount()));
         channel().write(table.rewind(), fileBytes);
     }
@@ -219,7 +221,7 @@ final class ChecksummedFile {
 
     /** Returns the checksum of all page checksums up to the current length. */
     synchronized int tailCrc() throws IOException {
-        int[] crcs = crcs();
+        int[] crcs = loadPageCrcs();
         ByteBuffer table = ByteBuffer.allocate(4 * pageCount());
         for (int i = 0; i < pageCount(); i++) table.putInt(crcs[i]);
         return crcOf(table.array(), table.capacity());
@@ -236,12 +238,12 @@ final class ChecksummedFile {
      * @return the number of bytes read
      */
     int read(byte[] output, long position, int offset, int count) throws IOException {
-        int total = (int) Math.min(count, length - position);
+        int bytesToRead = (int) Math.min(count, length - position);
         int bytesCopied = 0;
-        while (bytesCopied < total) {
+        while (bytesCopied < bytesToRead) {
             long fileOffset = position + bytesCopied;
             int pageOffset = (int) (fileOffset % pageBytes);
-            int copyLength = Math.min(total - bytesCopied, pageBytes - pageOffset);
+            int copyLength = Math.min(bytesToRead - bytesCopied, pageBytes - pageOffset);
             if (copyLength == pageBytes) {
                 readPage(output, offset + bytesCopied, fileOffset);
             } else {
@@ -255,9 +257,9 @@ final class ChecksummedFile {
     }
 
     private void readPage(byte[] output, int offset, long position) throws IOException {
-        int page = (int) (position / pageBytes);
+        int pageIndex = (int) (position / pageBytes);
         if (position + pageBytes <= length) {
-            int expectedCrc = crcs()[page];
+            int expectedCrc = loadPageCrcs()[pageIndex];
             readFully(output, offset, position, pageBytes);
             verifyChecksum(output, offset, pageBytes, expectedCrc, position);
             return;
@@ -265,7 +267,7 @@ final class ChecksummedFile {
         synchronized (this) { // the last, incomplete page
             int count = (int) Math.min(pageBytes, length - position);
             readFully(output, offset, position, count);
-            verifyChecksum(output, offset, count, crcs()[page], position);
+            verifyChecksum(output, offset, count, loadPageCrcs()[pageIndex], position);
         }
     }
 
@@ -278,16 +280,16 @@ final class ChecksummedFile {
         }
     }
 
-    private int[] crcs() throws IOException {
+    private int[] loadPageCrcs() throws IOException {
         int[] loadedCrcs = pageCrcs;
         if (loadedCrcs != null) return loadedCrcs;
         synchronized (this) {
-            if (pageCrcs == null) pageCrcs = readCrcs();
+            if (pageCrcs == null) pageCrcs = readChecksumTable();
             return pageCrcs;
         }
     }
 
-    private int[] readCrcs() throws IOException {
+    private int[] readChecksumTable() throws IOException {
         int pageCount = (int) (fileBytes / pageBytes);
         byte[] table = new byte[4 * pageCount + 4];
         readFully(table, 0, fileBytes, table.length);
@@ -309,16 +311,20 @@ final class ChecksummedFile {
     }
 
     private void readFully(byte[] target, int offset, long position, int count) throws IOException {
-        int fromDisk = count;
+        int bytesFromDisk = count;
         synchronized (this) {
             if (position < fileBytes && position + count > flushedBytes) {
-                fromDisk = (int) Math.max(0, flushedBytes - position);
-                int bufferOffset = (int) (position + fromDisk - flushedBytes);
+                bytesFromDisk = (int) Math.max(0, flushedBytes - position);
+                int bufferOffset = (int) (position + bytesFromDisk - flushedBytes);
                 System.arraycopy(
-                        writeBuffer, bufferOffset, target, offset + fromDisk, count - fromDisk);
+                        writeBuffer,
+                        bufferOffset,
+                        target,
+                        offset + bytesFromDisk,
+                        count - bytesFromDisk);
             }
         }
-        ByteBuffer buffer = ByteBuffer.wrap(target, offset, fromDisk);
+        ByteBuffer buffer = ByteBuffer.wrap(target, offset, bytesFromDisk);
         while (buffer.hasRemaining()) {
             int bytesRead = channel().read(buffer, position + buffer.position() - offset);
             if (bytesRead < 0) throw corruptionError("the truncated data from offset " + position);

@@ -60,13 +60,13 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
 
     // Guarded by checkpointLock; read under the commit lock.
     private @Nullable Thread checkpointThread;
-    private @Nullable LogCapture capture;
+    private @Nullable LogCapture capturedLog;
     private final Object checkpointLock = new Object();
     private final List<ChecksummedFile> garbageFiles = new ArrayList<>(); // guarded by itself
 
     /**
-     * Held while flushing. The queue of unflushed files is in address order, and its last file may
-     * still grow.
+     * Held while flushing {@link #unflushedFiles}, which is in address order and whose last file
+     * may still grow.
      */
     private final ReentrantLock flushLock = new ReentrantLock();
 
@@ -152,7 +152,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             files =
                     new ChecksummedLogFiles(
                             io, directory, prefix, channel, checkpoint, failureLatch);
-            files.load();
+            files.openLogFiles();
             return files;
         } catch (IOException | RuntimeException e) {
             if (files == null) channel.close();
@@ -161,7 +161,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         }
     }
 
-    private void load() throws IOException {
+    private void openLogFiles() throws IOException {
         long tailAddress = tailAddress(checkpoint.highAddress());
         for (Path path : io.list(directory)) {
             long address = parseAddress(path);
@@ -259,19 +259,19 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
      * Makes all committed transactions durable and writes a checkpoint. Calls must be serialized,
      * and the calling thread must not be interrupted.
      *
-     * @param sync makes Xodus call {@link #sync()} between two transactions
+     * @param triggerSync makes Xodus call {@link #sync()} between two transactions
      * @throws StorageException.NoSpaceException if the disk is full; a later call retries
      */
-    void makeDurable(Runnable sync) {
+    void makeDurable(Runnable triggerSync) {
         requireUsable();
         LogCapture capturedState;
         synchronized (checkpointLock) {
             checkpointThread = Thread.currentThread();
         }
-        sync.run();
+        triggerSync.run();
         synchronized (checkpointLock) {
-            capturedState = capture;
-            capture = null;
+            capturedState = capturedLog;
+            capturedLog = null;
             checkpointThread = null;
         }
         if (capturedState == null) throw new IllegalStateException("the environment is closed");
@@ -306,7 +306,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         if (closing) return;
         requireUsable();
         synchronized (checkpointLock) {
-            if (checkpointThread == Thread.currentThread()) capture = captureLog();
+            if (checkpointThread == Thread.currentThread()) capturedLog = captureLog();
         }
     }
 

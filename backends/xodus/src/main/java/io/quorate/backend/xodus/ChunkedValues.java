@@ -1,7 +1,7 @@
 package io.quorate.backend.xodus;
 
-import static io.quorate.backend.xodus.XodusDatabase.bytes;
-import static io.quorate.backend.xodus.XodusDatabase.iterable;
+import static io.quorate.backend.xodus.XodusDatabase.toByteArray;
+import static io.quorate.backend.xodus.XodusDatabase.toByteIterable;
 
 import io.quorate.spi.storage.StorageException;
 
@@ -45,18 +45,18 @@ final class ChunkedValues {
             byte[] storedValue = new byte[1 + value.length];
             storedValue[0] = INLINE;
             System.arraycopy(value, 0, storedValue, 1, value.length);
-            return iterable(storedValue);
+            return toByteIterable(storedValue);
         }
         for (int chunkIndex = 0, offset = 0;
                 offset < value.length;
                 chunkIndex++, offset += chunkBytes) {
             int end = Math.min(value.length, offset + chunkBytes);
             byte[] bytes = Arrays.copyOfRange(value, offset, end);
-            blobStore.put(transaction, key(blobId, chunkIndex), iterable(bytes));
+            blobStore.put(transaction, chunkKey(blobId, chunkIndex), toByteIterable(bytes));
         }
         ByteBuffer reference = ByteBuffer.allocate(REFERENCE_BYTES);
         reference.put(CHUNKED).putInt(value.length).putLong(blobId);
-        return iterable(reference.array());
+        return toByteIterable(reference.array());
     }
 
     byte[] decode(Transaction transaction, ByteIterable storedValue) {
@@ -66,12 +66,12 @@ final class ChunkedValues {
         byte[] value = new byte[reference.getInt()];
         long blobId = reference.getLong();
         for (int chunkIndex = 0, offset = 0; offset < value.length; chunkIndex++) {
-            ByteIterable chunk = blobStore.get(transaction, key(blobId, chunkIndex));
+            ByteIterable chunk = blobStore.get(transaction, chunkKey(blobId, chunkIndex));
             if (chunk == null) {
                 throw new StorageException.CorruptionException(
                         "a chunk of a large value is missing", null);
             }
-            byte[] chunkData = bytes(chunk);
+            byte[] chunkData = toByteArray(chunk);
             System.arraycopy(chunkData, 0, value, offset, chunkData.length);
             offset += chunkData.length;
         }
@@ -79,11 +79,11 @@ final class ChunkedValues {
     }
 
     /** Returns the first {@code count} bytes of a value, which must be at least that long. */
-    byte[] prefix(Transaction transaction, ByteIterable storedValue, int count) {
+    byte[] readPrefix(Transaction transaction, ByteIterable storedValue, int count) {
         byte[] bytes = storedValue.getBytesUnsafe();
         if (bytes[0] == INLINE) return Arrays.copyOfRange(bytes, 1, 1 + count);
         long blobId = ByteBuffer.wrap(bytes).getLong(5);
-        ByteIterable chunk = blobStore.get(transaction, key(blobId, 0));
+        ByteIterable chunk = blobStore.get(transaction, chunkKey(blobId, 0));
         if (chunk == null) {
             throw new StorageException.CorruptionException(
                     "a chunk of a large value is missing", null);
@@ -106,11 +106,11 @@ final class ChunkedValues {
         int length = reference.getInt();
         long blobId = reference.getLong();
         for (int chunkIndex = 0; (long) chunkIndex * chunkBytes < length; chunkIndex++) {
-            blobStore.delete(transaction, key(blobId, chunkIndex));
+            blobStore.delete(transaction, chunkKey(blobId, chunkIndex));
         }
     }
 
-    private static ByteIterable key(long blobId, int chunkIndex) {
-        return iterable(ByteBuffer.allocate(12).putLong(blobId).putInt(chunkIndex).array());
+    private static ByteIterable chunkKey(long blobId, int chunkIndex) {
+        return toByteIterable(ByteBuffer.allocate(12).putLong(blobId).putInt(chunkIndex).array());
     }
 }

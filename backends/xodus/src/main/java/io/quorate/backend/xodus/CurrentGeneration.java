@@ -47,7 +47,7 @@ final class CurrentGeneration {
         DirectoryLock.recover(io, directory);
         if (io.exists(directory.resolve(FILE_NAME))) {
             if (!hasMarker) marker.verifyOrCreate(io, directory);
-            long generation = read(io, directory);
+            long generation = readGeneration(io, directory);
             deleteOtherGenerations(io, directory, generation);
             return XodusDatabase.open(io, directory, generation, settings, failureLatch);
         }
@@ -63,7 +63,7 @@ final class CurrentGeneration {
         deleteOtherGenerations(io, directory, 0);
         XodusDatabase database = XodusDatabase.create(io, directory, 1, settings, failureLatch);
         try {
-            write(io, directory, 1);
+            activate(io, directory, 1);
             marker.verifyOrCreate(io, directory);
             return database;
         } catch (IOException | RuntimeException e) {
@@ -73,7 +73,7 @@ final class CurrentGeneration {
     }
 
     /** Makes a generation the active one. The change is durable on return. */
-    static void write(FileIo io, Path directory, long generation) throws IOException {
+    static void activate(FileIo io, Path directory, long generation) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES).putLong(MAGIC).putLong(generation);
         bytes.putInt(crc(bytes.array())).rewind();
         Path tempFile = directory.resolve(FILE_NAME + DirectoryLock.TEMP_SUFFIX);
@@ -86,7 +86,7 @@ final class CurrentGeneration {
         io.syncDirectory(directory);
     }
 
-    private static long read(FileIo io, Path directory) throws IOException {
+    private static long readGeneration(FileIo io, Path directory) throws IOException {
         Path path = directory.resolve(FILE_NAME);
         ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES);
         try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ)) {
@@ -136,7 +136,7 @@ final class CurrentGeneration {
 
     private static void deleteOtherGenerations(FileIo io, Path directory, long generation)
             throws IOException {
-        String currentPrefix = XodusDatabase.prefix(generation);
+        String currentPrefix = XodusDatabase.filePrefix(generation);
         for (Path path : io.list(directory)) {
             String name = path.getFileName().toString();
             boolean isEnvironmentFile = name.endsWith(".xd") || name.endsWith(".mark");

@@ -23,9 +23,11 @@ record LogMetadata(
     static final LogMetadata EMPTY =
             new LogMetadata(0, 0, 0, TermRuns.EMPTY, HardState.EMPTY, null);
 
-    LogMetadata append(List<LogEntry> entries, @Nullable HardState newHardState) {
+    LogMetadata afterAppend(List<LogEntry> entries, @Nullable HardState newHardState) {
         TermRuns newTerms = terms;
-        for (LogEntry entry : entries) newTerms = newTerms.with(entry.index(), entry.term());
+        for (LogEntry entry : entries) {
+            newTerms = newTerms.withTermFrom(entry.index(), entry.term());
+        }
         return new LogMetadata(
                 baseIndex,
                 baseTerm,
@@ -36,19 +38,19 @@ record LogMetadata(
     }
 
     /** Returns the state after a compaction. An index at or below the base index has no effect. */
-    LogMetadata compact(long index, long term) {
+    LogMetadata afterCompaction(long index, long term) {
         if (index <= baseIndex) return this;
         return new LogMetadata(
                 index, term, lastIndex, terms.truncatePrefix(index + 1), hardState, identity);
     }
 
-    LogMetadata reset(long index, long term) {
+    LogMetadata afterReset(long index, long term) {
         long commit = Math.max(hardState.commit(), index);
         HardState newHardState = new HardState(hardState.term(), hardState.vote(), commit);
         return new LogMetadata(index, term, index, TermRuns.EMPTY, newHardState, identity);
     }
 
-    LogMetadata initialize(LogIdentity newIdentity) {
+    LogMetadata withIdentity(LogIdentity newIdentity) {
         return new LogMetadata(baseIndex, baseTerm, lastIndex, terms, hardState, newIdentity);
     }
 

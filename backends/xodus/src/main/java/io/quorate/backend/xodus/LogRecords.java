@@ -1,7 +1,7 @@
 package io.quorate.backend.xodus;
 
-import static io.quorate.backend.xodus.XodusDatabase.bytes;
-import static io.quorate.backend.xodus.XodusDatabase.iterable;
+import static io.quorate.backend.xodus.XodusDatabase.toByteArray;
+import static io.quorate.backend.xodus.XodusDatabase.toByteIterable;
 
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
@@ -24,42 +24,44 @@ import java.util.List;
  * The base index, hard state and identity are in the {@code meta} store.
  */
 final class LogRecords {
-    private static final ByteIterable BASE = iterable(new byte[] {2});
-    private static final ByteIterable HARD_STATE = iterable(new byte[] {3});
-    private static final ByteIterable IDENTITY = iterable(new byte[] {4});
+    private static final ByteIterable BASE_KEY = toByteIterable(new byte[] {2});
+    private static final ByteIterable HARD_STATE_KEY = toByteIterable(new byte[] {3});
+    private static final ByteIterable IDENTITY_KEY = toByteIterable(new byte[] {4});
 
     /** Size of the term and type that precede the payload. */
     private static final int HEADER_BYTES = 8 + 1;
 
     private LogRecords() {}
 
-    private static ByteIterable key(long index) {
-        return iterable(ByteBuffer.allocate(8).putLong(index).array());
+    private static ByteIterable entryKey(long index) {
+        return toByteIterable(ByteBuffer.allocate(8).putLong(index).array());
     }
 
     static void put(XodusDatabase database, Transaction transaction, LogEntry entry) {
         byte[] record = new byte[HEADER_BYTES + entry.data().length];
         ByteBuffer.wrap(record).putLong(entry.term()).put((byte) entry.type());
         System.arraycopy(entry.data(), 0, record, HEADER_BYTES, entry.data().length);
-        ByteIterable storedValue = database.values().encode(transaction, record, entry.index());
-        database.dataStore().put(transaction, key(entry.index()), storedValue);
+        ByteIterable storedValue =
+                database.chunkedValues().encode(transaction, record, entry.index());
+        database.dataStore().put(transaction, entryKey(entry.index()), storedValue);
     }
 
-    static void delete(XodusDatabase database, Transaction transaction, long from, long to) {
-        for (long index = from; index <= to; index++) {
-            ByteIterable oldValue = database.dataStore().get(transaction, key(index));
+    static void deleteEntries(
+            XodusDatabase database, Transaction transaction, long from, long toInclusive) {
+        for (long index = from; index <= toInclusive; index++) {
+            ByteIterable oldValue = database.dataStore().get(transaction, entryKey(index));
             if (oldValue == null) continue;
-            database.values().deleteChunks(transaction, oldValue);
-            database.dataStore().delete(transaction, key(index));
+            database.chunkedValues().deleteChunks(transaction, oldValue);
+            database.dataStore().delete(transaction, entryKey(index));
         }
     }
 
     static LogEntry read(XodusDatabase database, Transaction transaction, long index) {
-        ByteIterable storedValue = database.dataStore().get(transaction, key(index));
+        ByteIterable storedValue = database.dataStore().get(transaction, entryKey(index));
         if (storedValue == null) {
             throw new StorageException.CorruptionException("entry " + index + " is missing", null);
         }
-        byte[] record = database.values().decode(transaction, storedValue);
+        byte[] record = database.chunkedValues().decode(transaction, storedValue);
         ByteBuffer header = ByteBuffer.wrap(record);
         return new LogEntry(
                 index,
@@ -69,35 +71,35 @@ final class LogRecords {
     }
 
     static void putBase(XodusDatabase database, Transaction transaction, long index, long term) {
-        put(database, transaction, BASE, index, term);
+        put(database, transaction, BASE_KEY, index, term);
     }
 
     static void putHardState(XodusDatabase database, Transaction transaction, HardState state) {
-        put(database, transaction, HARD_STATE, state.term(), state.vote(), state.commit());
+        put(database, transaction, HARD_STATE_KEY, state.term(), state.vote(), state.commit());
     }
 
     static void putIdentity(XodusDatabase database, Transaction transaction, LogIdentity identity) {
-        put(database, transaction, IDENTITY, identity.clusterId(), identity.memberId());
+        put(database, transaction, IDENTITY_KEY, identity.clusterId(), identity.memberId());
     }
 
     private static void put(
             XodusDatabase database, Transaction transaction, ByteIterable key, long... fields) {
         ByteBuffer value = ByteBuffer.allocate(8 * fields.length);
         for (long field : fields) value.putLong(field);
-        database.metaStore().put(transaction, key, iterable(value.array()));
+        database.metaStore().put(transaction, key, toByteIterable(value.array()));
     }
 
-    private static @Nullable ByteBuffer get(
+    private static @Nullable ByteBuffer getMetaValue(
             XodusDatabase database, Transaction transaction, ByteIterable key) {
         ByteIterable value = database.metaStore().get(transaction, key);
-        return value == null ? null : ByteBuffer.wrap(bytes(value));
+        return value == null ? null : ByteBuffer.wrap(toByteArray(value));
     }
 
     /** Loads the log's metadata, which requires a scan of all entries. */
-    static LogMetadata load(XodusDatabase database, Transaction transaction) {
-        ByteBuffer base = get(database, transaction, BASE);
-        ByteBuffer state = get(database, transaction, HARD_STATE);
-        ByteBuffer identity = get(database, transaction, IDENTITY);
+    static LogMetadata loadMetadata(XodusDatabase database, Transaction transaction) {
+        ByteBuffer base = getMetaValue(database, transaction, BASE_KEY);
+        ByteBuffer state = getMetaValue(database, transaction, HARD_STATE_KEY);
+        ByteBuffer identity = getMetaValue(database, transaction, IDENTITY_KEY);
         LogMetadata metadata =
                 new LogMetadata(
                         base == null ? 0 : base.getLong(),
@@ -110,23 +112,24 @@ final class LogRecords {
                         identity == null
                                 ? null
                                 : new LogIdentity(identity.getLong(), identity.getLong()));
-        return withTerms(database, transaction, metadata);
+        return scanTerms(database, transaction, metadata);
     }
 
-    private static LogMetadata withTerms(
+    private static LogMetadata scanTerms(
             XodusDatabase database, Transaction transaction, LogMetadata metadata) {
         TermRuns terms = TermRuns.EMPTY;
         long lastIndex = metadata.baseIndex();
         try (Cursor cursor = database.dataStore().openCursor(transaction)) {
             while (cursor.getNext()) {
-                long index = ByteBuffer.wrap(bytes(cursor.getKey())).getLong();
+                long index = ByteBuffer.wrap(toByteArray(cursor.getKey())).getLong();
                 if (index != lastIndex + 1) {
                     throw new StorageException.CorruptionException(
                             "entry " + index + " follows entry " + lastIndex, null);
                 }
                 lastIndex = index;
-                byte[] prefix = database.values().prefix(transaction, cursor.getValue(), 8);
-                terms = terms.with(index, ByteBuffer.wrap(prefix).getLong());
+                byte[] prefix =
+                        database.chunkedValues().readPrefix(transaction, cursor.getValue(), 8);
+                terms = terms.withTermFrom(index, ByteBuffer.wrap(prefix).getLong());
             }
         }
         return new LogMetadata(

@@ -6,10 +6,10 @@ import jetbrains.exodus.env.Transaction;
 
 /**
  * The Xodus read transaction behind a view. If no commit intervenes, it is reused for the next
- * view, because beginning one costs as much as a read. Not thread-safe.
+ * view, because beginning a transaction costs as much as a read. Not thread-safe.
  *
- * @param commitNumber the last commit that it is guaranteed to include
- * @param release ends the transaction and frees the data that only it can see
+ * @param commitNumber the last commit that the transaction is guaranteed to include
+ * @param release ends the transaction and frees the data that no other transaction can see
  */
 record ReadSnapshot(
         XodusDatabase database,

@@ -1,7 +1,7 @@
 package io.quorate.backend.xodus;
 
-import static io.quorate.backend.xodus.XodusDatabase.bytes;
-import static io.quorate.backend.xodus.XodusDatabase.iterable;
+import static io.quorate.backend.xodus.XodusDatabase.toByteArray;
+import static io.quorate.backend.xodus.XodusDatabase.toByteIterable;
 
 import io.quorate.spi.storage.LogPosition;
 
@@ -19,12 +19,12 @@ import java.nio.ByteBuffer;
  */
 record StateMetadata(LogPosition applied, long liveBytes, long nextBlobId) {
     static final StateMetadata EMPTY = new StateMetadata(LogPosition.NONE, 0, 1);
-    private static final ByteIterable KEY = iterable(new byte[] {1});
+    private static final ByteIterable KEY = toByteIterable(new byte[] {1});
 
     static StateMetadata read(XodusDatabase database, Transaction transaction) {
         ByteIterable storedValue = database.metaStore().get(transaction, KEY);
         if (storedValue == null) return EMPTY;
-        ByteBuffer value = ByteBuffer.wrap(bytes(storedValue));
+        ByteBuffer value = ByteBuffer.wrap(toByteArray(storedValue));
         LogPosition applied = new LogPosition(value.getLong(), value.getLong());
         return new StateMetadata(applied, value.getLong(), value.getLong());
     }
@@ -35,6 +35,6 @@ record StateMetadata(LogPosition applied, long liveBytes, long nextBlobId) {
                 .putLong(applied.term())
                 .putLong(liveBytes)
                 .putLong(nextBlobId);
-        database.metaStore().put(transaction, KEY, iterable(value.array()));
+        database.metaStore().put(transaction, KEY, toByteIterable(value.array()));
     }
 }

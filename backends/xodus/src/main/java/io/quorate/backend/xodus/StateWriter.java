@@ -1,6 +1,6 @@
 package io.quorate.backend.xodus;
 
-import static io.quorate.backend.xodus.XodusDatabase.iterable;
+import static io.quorate.backend.xodus.XodusDatabase.toByteIterable;
 
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
@@ -35,19 +35,19 @@ final class StateWriter {
      * Returns the Xodus key for a key. All keyspaces share one store, so it is prefixed with the
      * keyspace ID.
      */
-    static ByteIterable key(Keyspace keyspace, byte[] key) {
+    static ByteIterable toXodusKey(Keyspace keyspace, byte[] key) {
         byte[] prefixedKey = new byte[1 + key.length];
         prefixedKey[0] = (byte) keyspace.id();
         System.arraycopy(key, 0, prefixedKey, 1, key.length);
-        return iterable(prefixedKey);
+        return toByteIterable(prefixedKey);
     }
 
     void apply(WriteBatch batch) {
         for (WriteBatch.Op op : batch.ops()) {
             switch (op) {
                 case WriteBatch.Put(var keyspace, var key, var value) ->
-                        put(key(keyspace, key), value);
-                case WriteBatch.Delete(var keyspace, var key) -> delete(key(keyspace, key));
+                        put(toXodusKey(keyspace, key), value);
+                case WriteBatch.Delete(var keyspace, var key) -> delete(toXodusKey(keyspace, key));
                 case WriteBatch.Clear(var keyspace) -> clear(keyspace);
             }
         }
@@ -55,7 +55,7 @@ final class StateWriter {
 
     void put(ByteIterable key, byte[] value) {
         releaseOldValue(key, database.dataStore().get(transaction, key));
-        ChunkedValues values = database.values();
+        ChunkedValues values = database.chunkedValues();
         long blobId = values.isChunked(value) ? nextBlobId++ : 0;
         database.dataStore().put(transaction, key, values.encode(transaction, value, blobId));
         liveBytes += key.getLength() - 1 + value.length;
@@ -70,26 +70,26 @@ final class StateWriter {
 
     private void releaseOldValue(ByteIterable key, @Nullable ByteIterable oldValue) {
         if (oldValue == null) return;
-        liveBytes -= key.getLength() - 1 + database.values().length(oldValue);
-        database.values().deleteChunks(transaction, oldValue);
+        liveBytes -= key.getLength() - 1 + database.chunkedValues().length(oldValue);
+        database.chunkedValues().deleteChunks(transaction, oldValue);
     }
 
     private void clear(Keyspace keyspace) {
         List<ByteIterable> keys;
         do {
-            keys = firstKeys(keyspace);
+            keys = nextKeysToClear(keyspace);
             keys.forEach(this::delete);
         } while (keys.size() == CLEAR_BATCH_SIZE);
     }
 
-    private List<ByteIterable> firstKeys(Keyspace keyspace) {
+    private List<ByteIterable> nextKeysToClear(Keyspace keyspace) {
         List<ByteIterable> keys = new ArrayList<>();
         try (Cursor cursor = database.dataStore().openCursor(transaction)) {
-            boolean found = cursor.getSearchKeyRange(key(keyspace, new byte[0])) != null;
+            boolean found = cursor.getSearchKeyRange(toXodusKey(keyspace, new byte[0])) != null;
             while (found && keys.size() < CLEAR_BATCH_SIZE) {
-                byte[] key = XodusDatabase.bytes(cursor.getKey());
+                byte[] key = XodusDatabase.toByteArray(cursor.getKey());
                 if (key[0] != (byte) keyspace.id()) break;
-                keys.add(iterable(key));
+                keys.add(toByteIterable(key));
                 found = cursor.getNext();
             }
         }

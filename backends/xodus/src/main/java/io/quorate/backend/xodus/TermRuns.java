@@ -6,43 +6,43 @@ import java.util.Arrays;
  * The terms of a log's entries, run-length encoded. There are few runs, because terms never
  * decrease. Immutable.
  *
- * @param starts the index of the first entry of each run, in ascending order
+ * @param startIndexes the index of the first entry of each run, in ascending order
  * @param terms the term of each run
  */
-record TermRuns(long[] starts, long[] terms) {
+record TermRuns(long[] startIndexes, long[] terms) {
     static final TermRuns EMPTY = new TermRuns(new long[0], new long[0]);
 
     /** Returns the term of an entry, which must be covered by a run. */
     long termAt(long index) {
-        int searchResult = Arrays.binarySearch(starts, index);
+        int searchResult = Arrays.binarySearch(startIndexes, index);
         return terms[searchResult >= 0 ? searchResult : -searchResult - 2];
     }
 
     /** Returns a copy in which all entries from {@code index} onward have the given term. */
-    TermRuns with(long index, long term) {
-        int retainedRuns = Arrays.binarySearch(starts, index);
+    TermRuns withTermFrom(long index, long term) {
+        int retainedRuns = Arrays.binarySearch(startIndexes, index);
         if (retainedRuns < 0) retainedRuns = -retainedRuns - 1;
         if (retainedRuns > 0 && terms[retainedRuns - 1] == term) {
-            return retainedRuns == starts.length
+            return retainedRuns == startIndexes.length
                     ? this
                     : new TermRuns(
-                            Arrays.copyOf(starts, retainedRuns),
+                            Arrays.copyOf(startIndexes, retainedRuns),
                             Arrays.copyOf(terms, retainedRuns));
         }
-        long[] newStarts = Arrays.copyOf(starts, retainedRuns + 1);
+        long[] newStartIndexes = Arrays.copyOf(startIndexes, retainedRuns + 1);
         long[] newTerms = Arrays.copyOf(terms, retainedRuns + 1);
-        newStarts[retainedRuns] = index;
+        newStartIndexes[retainedRuns] = index;
         newTerms[retainedRuns] = term;
-        return new TermRuns(newStarts, newTerms);
+        return new TermRuns(newStartIndexes, newTerms);
     }
 
     /** Returns a copy without the runs that end before {@code index}. */
     TermRuns truncatePrefix(long index) {
-        int searchResult = Arrays.binarySearch(starts, index);
+        int searchResult = Arrays.binarySearch(startIndexes, index);
         int firstRun = searchResult >= 0 ? searchResult : Math.max(0, -searchResult - 2);
         if (firstRun == 0) return this;
         return new TermRuns(
-                Arrays.copyOfRange(starts, firstRun, starts.length),
+                Arrays.copyOfRange(startIndexes, firstRun, startIndexes.length),
                 Arrays.copyOfRange(terms, firstRun, terms.length));
     }
 }

@@ -23,12 +23,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A Xodus environment on {@link ChecksummedLogFiles}, with three stores: {@code dataStore}, {@code
- * blobs} for the chunks of large values, and {@code metaStore}. All Xodus exceptions are converted
- * to {@link StorageException}.
+ * A Xodus environment on {@link ChecksummedLogFiles}, with three stores: {@code data}, {@code
+ * blobs} for the chunks of large values, and {@code meta}. All Xodus exceptions are converted to
+ * {@link StorageException}.
  *
  * <p>The environments of a directory are numbered by generation; a snapshot install or a
- * defragmentation fills the next one. Thread-safe, provided that writes are serialized.
+ * defragmentation fills the environment of the next generation. Thread-safe, provided that writes
+ * are serialized.
  */
 final class XodusDatabase implements AutoCloseable {
     private final FileIo io;
@@ -38,7 +39,7 @@ final class XodusDatabase implements AutoCloseable {
     private final EnvironmentImpl environment;
     private final Store dataStore;
     private final Store metaStore;
-    private final ChunkedValues values;
+    private final ChunkedValues chunkedValues;
     private volatile boolean closed;
 
     private XodusDatabase(
@@ -54,13 +55,13 @@ final class XodusDatabase implements AutoCloseable {
         this.files = files;
         this.environment = environment;
         Store[] stores = new Store[3];
-        transact(transaction -> {
+        runTransaction(transaction -> {
             stores[0] = openStore("data", transaction);
             stores[1] = openStore("blobs", transaction);
             stores[2] = openStore("meta", transaction);
         });
         dataStore = stores[0];
-        values = new ChunkedValues(stores[1], settings.chunkBytes());
+        chunkedValues = new ChunkedValues(stores[1], settings.chunkBytes());
         metaStore = stores[2];
     }
 
@@ -78,7 +79,7 @@ final class XodusDatabase implements AutoCloseable {
             throws IOException {
         ChecksummedLogFiles files =
                 ChecksummedLogFiles.create(
-                        io, directory, prefix(generation), settings, failureLatch);
+                        io, directory, filePrefix(generation), settings, failureLatch);
         XodusDatabase database = openEnvironment(io, directory, generation, settings, files);
         try {
             database.sync();
@@ -98,7 +99,7 @@ final class XodusDatabase implements AutoCloseable {
             FailureLatch failureLatch)
             throws IOException {
         ChecksummedLogFiles files =
-                ChecksummedLogFiles.open(io, directory, prefix(generation), failureLatch);
+                ChecksummedLogFiles.open(io, directory, filePrefix(generation), failureLatch);
         return openEnvironment(io, directory, generation, settings, files);
     }
 
@@ -164,7 +165,7 @@ final class XodusDatabase implements AutoCloseable {
                 .setEnvGatherStatistics(false);
     }
 
-    static String prefix(long generation) {
+    static String filePrefix(long generation) {
         return "%08x".formatted(generation);
     }
 
@@ -180,8 +181,8 @@ final class XodusDatabase implements AutoCloseable {
         return metaStore;
     }
 
-    ChunkedValues values() {
-        return values;
+    ChunkedValues chunkedValues() {
+        return chunkedValues;
     }
 
     /**
@@ -191,14 +192,14 @@ final class XodusDatabase implements AutoCloseable {
     void update(Consumer<Transaction> changes) {
         // Fail early if data that an earlier transaction buffered still does not fit on disk.
         files.flush();
-        transact(changes);
+        runTransaction(changes);
     }
 
     /**
      * Runs a transaction without requiring disk space, so that an environment can be opened on a
      * full disk.
      */
-    private void transact(Consumer<Transaction> changes) {
+    private void runTransaction(Consumer<Transaction> changes) {
         try {
             // Exclusive, because a concurrent Xodus garbage collection could otherwise make the
             // commit fail.
@@ -297,7 +298,7 @@ final class XodusDatabase implements AutoCloseable {
     void delete() {
         if (files.hasFailed()) return;
         try {
-            ChecksummedLogFiles.delete(io, directory, prefix(generation));
+            ChecksummedLogFiles.delete(io, directory, filePrefix(generation));
             io.syncDirectory(directory);
         } catch (IOException e) {
             throw StorageException.of(
@@ -343,13 +344,13 @@ final class XodusDatabase implements AutoCloseable {
      * Returns the content of an iterable, without copying if its backing array has the exact
      * length.
      */
-    static byte[] bytes(ByteIterable iterable) {
+    static byte[] toByteArray(ByteIterable iterable) {
         byte[] bytes = iterable.getBytesUnsafe();
         int length = iterable.getLength();
         return bytes.length == length ? bytes : Arrays.copyOf(bytes, length);
     }
 
-    static ByteIterable iterable(byte[] bytes) {
+    static ByteIterable toByteIterable(byte[] bytes) {
         return new ArrayByteIterable(bytes);
     }
 }

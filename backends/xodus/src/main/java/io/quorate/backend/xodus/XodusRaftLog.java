@@ -69,12 +69,18 @@ final class XodusRaftLog implements RaftLog {
     private long firstStoredIndex;
     private long lastStoredIndex;
 
-    /** An atomic change to the log. {@code after} is the metadata once it is applied. */
-    private record Batch(Change change, LogMetadata after, CompletableFuture<Void> future) {}
+    /**
+     * An atomic change to the log.
+     *
+     * @param metadataAfter the metadata once the change is applied
+     */
+    private record Batch(
+            Change change, LogMetadata metadataAfter, CompletableFuture<Void> future) {}
 
     private sealed interface Change {}
 
-    private record Append(List<LogEntry> entries, @Nullable HardState state) implements Change {}
+    private record Append(List<LogEntry> entries, @Nullable HardState hardState)
+            implements Change {}
 
     private record Reset() implements Change {}
 
@@ -96,16 +102,16 @@ final class XodusRaftLog implements RaftLog {
 
     /** Opens and recovers the log in a directory, or creates a new one. */
     static XodusRaftLog open(StorageEnv env) {
-        XodusSettings settings = XodusSettings.ofLog(env.settings());
+        XodusSettings settings = XodusSettings.forLog(env.settings());
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
-        IoThread opener = new IoThread("quorate-log-open");
+        IoThread openerThread = new IoThread("quorate-log-open");
         try {
-            XodusRaftLog log = opener.call(() -> openLocked(env, settings, directoryLock));
+            XodusRaftLog log = openerThread.call(() -> openLocked(env, settings, directoryLock));
             opened = true;
             return log;
         } finally {
-            opener.shutdown();
+            openerThread.shutdown();
             if (!opened) DirectoryLock.release(directoryLock);
         }
     }
@@ -128,7 +134,8 @@ final class XodusRaftLog implements RaftLog {
         Transaction transaction = openedDatabase.beginReadTransaction();
         try {
             durableMetadata =
-                    XodusDatabase.callXodus(() -> LogRecords.load(openedDatabase, transaction));
+                    XodusDatabase.callXodus(
+                            () -> LogRecords.loadMetadata(openedDatabase, transaction));
         } finally {
             transaction.abort();
         }
@@ -222,43 +229,43 @@ final class XodusRaftLog implements RaftLog {
                 throw new IllegalArgumentException(
                         "the log belongs to " + currentMetadata.identity());
             }
-            future = enqueue(new Initialize(), currentMetadata.initialize(newIdentity));
+            future = enqueue(new Initialize(), currentMetadata.withIdentity(newIdentity));
         }
         IoThread.await(future);
     }
 
     @Override
-    public CompletableFuture<Void> append(List<LogEntry> entries, @Nullable HardState state) {
+    public CompletableFuture<Void> append(List<LogEntry> entries, @Nullable HardState hardState) {
         synchronized (lock) {
             LogMetadata currentMetadata = currentMetadata();
             if (!entries.isEmpty()) {
                 requireContiguous(currentMetadata, entries);
-                long first = entries.getFirst().index();
-                pendingEntries.tailMap(first, true).clear();
+                long firstIndex = entries.getFirst().index();
+                pendingEntries.tailMap(firstIndex, true).clear();
                 for (LogEntry entry : entries) pendingEntries.put(entry.index(), entry);
-                durableIndex = Math.min(durableIndex, first - 1);
+                durableIndex = Math.min(durableIndex, firstIndex - 1);
             }
             return enqueue(
-                    new Append(List.copyOf(entries), state),
-                    currentMetadata.append(entries, state));
+                    new Append(List.copyOf(entries), hardState),
+                    currentMetadata.afterAppend(entries, hardState));
         }
     }
 
     private static void requireContiguous(LogMetadata metadata, List<LogEntry> entries) {
-        long first = entries.getFirst().index();
-        if (first > metadata.lastIndex() + 1) {
+        long nextIndex = entries.getFirst().index();
+        if (nextIndex > metadata.lastIndex() + 1) {
             throw new IllegalArgumentException(
-                    "entry " + first + " leaves a gap after " + metadata.lastIndex());
+                    "entry " + nextIndex + " leaves a gap after " + metadata.lastIndex());
         }
         long lastCommittedIndex = Math.min(metadata.hardState().commit(), metadata.lastIndex());
-        if (first <= Math.max(metadata.baseIndex(), lastCommittedIndex)) {
+        if (nextIndex <= Math.max(metadata.baseIndex(), lastCommittedIndex)) {
             throw new IllegalArgumentException(
-                    "entry " + first + " would replace a committed entry");
+                    "entry " + nextIndex + " would replace a committed entry");
         }
         for (LogEntry entry : entries) {
-            if (entry.index() != first++) {
+            if (entry.index() != nextIndex++) {
                 throw new IllegalArgumentException(
-                        "expected entry " + (first - 1) + ", but got " + entry.index());
+                        "expected entry " + (nextIndex - 1) + ", but got " + entry.index());
             }
         }
     }
@@ -270,21 +277,21 @@ final class XodusRaftLog implements RaftLog {
             LogMetadata currentMetadata = currentMetadata();
             pendingEntries.clear();
             durableIndex = Math.min(durableIndex, index);
-            future = enqueue(new Reset(), currentMetadata.reset(index, term));
+            future = enqueue(new Reset(), currentMetadata.afterReset(index, term));
         }
         IoThread.await(future);
     }
 
     /** Queues a change for the writer thread. The caller must hold {@link #lock}. */
-    private CompletableFuture<Void> enqueue(Change change, LogMetadata after) {
-        metadata = after;
+    private CompletableFuture<Void> enqueue(Change change, LogMetadata metadataAfter) {
+        metadata = metadataAfter;
         CompletableFuture<Void> future = new CompletableFuture<>();
-        queue.add(new Batch(change, after, future));
-        schedule();
+        queue.add(new Batch(change, metadataAfter, future));
+        scheduleWriter();
         return future;
     }
 
-    private void schedule() {
+    private void scheduleWriter() {
         if (writerScheduled) return;
         writerScheduled = true;
         writer.execute(this::processQueue);
@@ -299,9 +306,9 @@ final class XodusRaftLog implements RaftLog {
                 throw new IllegalArgumentException(
                         "cannot compact to " + index + ": the durable index is " + durableIndex);
             }
-            metadata = currentMetadata.compact(index, currentMetadata.term(index));
-            durableMetadata = durableMetadata.compact(index, currentMetadata.term(index));
-            schedule();
+            metadata = currentMetadata.afterCompaction(index, currentMetadata.term(index));
+            durableMetadata = durableMetadata.afterCompaction(index, currentMetadata.term(index));
+            scheduleWriter();
         }
     }
 
@@ -319,12 +326,12 @@ final class XodusRaftLog implements RaftLog {
                 }
             }
             try {
-                write(group);
+                writeAndSync(group);
             } catch (StorageException e) {
                 rollBack(group, e);
                 continue;
             } catch (RuntimeException | Error e) {
-                fail(group, e);
+                failPermanently(group, e);
                 continue;
             }
             acknowledge(group);
@@ -356,12 +363,12 @@ final class XodusRaftLog implements RaftLog {
         return group;
     }
 
-    private void write(List<Batch> group) {
+    private void writeAndSync(List<Batch> group) {
         failureLatch.throwIfFailed();
         long startNanos = System.nanoTime();
         XodusDatabase target = database;
-        long first = firstStoredIndex;
-        long last = lastStoredIndex;
+        long previousFirstIndex = firstStoredIndex;
+        long previousLastIndex = lastStoredIndex;
         boolean written = false;
         try {
             target.update(transaction -> {
@@ -370,8 +377,8 @@ final class XodusRaftLog implements RaftLog {
             written = true;
         } finally {
             if (!written) {
-                firstStoredIndex = first;
-                lastStoredIndex = last;
+                firstStoredIndex = previousFirstIndex;
+                lastStoredIndex = previousLastIndex;
             }
         }
         long writtenNanos = System.nanoTime();
@@ -379,35 +386,38 @@ final class XodusRaftLog implements RaftLog {
         try {
             target.sync();
         } catch (StorageException.NoSpaceException e) {
-            if (!reopen()) throw e;
+            if (!reopenAtLastCheckpoint()) throw e;
         }
         env.observe(StorageEnv.Timing.LOG_FSYNC, System.nanoTime() - writtenNanos);
     }
 
     private void apply(XodusDatabase target, Transaction transaction, Batch batch) {
         switch (batch.change) {
-            case Append(var entries, var state) -> {
-                if (!entries.isEmpty()) put(target, transaction, entries);
-                if (state != null) LogRecords.putHardState(target, transaction, state);
+            case Append(var entries, var hardState) -> {
+                if (!entries.isEmpty()) putEntries(target, transaction, entries);
+                if (hardState != null) LogRecords.putHardState(target, transaction, hardState);
             }
             case Reset() -> {
-                LogRecords.delete(target, transaction, firstStoredIndex, lastStoredIndex);
-                LogMetadata after = batch.after;
-                LogRecords.putBase(target, transaction, after.baseIndex(), after.baseTerm());
-                LogRecords.putHardState(target, transaction, after.hardState());
-                firstStoredIndex = after.baseIndex() + 1;
-                lastStoredIndex = after.baseIndex();
+                LogRecords.deleteEntries(target, transaction, firstStoredIndex, lastStoredIndex);
+                LogMetadata metadataAfter = batch.metadataAfter;
+                LogRecords.putBase(
+                        target, transaction, metadataAfter.baseIndex(), metadataAfter.baseTerm());
+                LogRecords.putHardState(target, transaction, metadataAfter.hardState());
+                firstStoredIndex = metadataAfter.baseIndex() + 1;
+                lastStoredIndex = metadataAfter.baseIndex();
             }
             case Initialize() ->
                     LogRecords.putIdentity(
-                            target, transaction, Objects.requireNonNull(batch.after.identity()));
+                            target,
+                            transaction,
+                            Objects.requireNonNull(batch.metadataAfter.identity()));
         }
     }
 
-    private void put(XodusDatabase target, Transaction transaction, List<LogEntry> entries) {
-        long first = entries.getFirst().index();
-        if (first <= lastStoredIndex) {
-            LogRecords.delete(target, transaction, first, lastStoredIndex);
+    private void putEntries(XodusDatabase target, Transaction transaction, List<LogEntry> entries) {
+        long firstIndex = entries.getFirst().index();
+        if (firstIndex <= lastStoredIndex) {
+            LogRecords.deleteEntries(target, transaction, firstIndex, lastStoredIndex);
         }
         for (LogEntry entry : entries) LogRecords.put(target, transaction, entry);
         lastStoredIndex = entries.getLast().index();
@@ -415,25 +425,25 @@ final class XodusRaftLog implements RaftLog {
 
     private void acknowledge(List<Batch> group) {
         synchronized (lock) {
-            Batch last = group.getLast();
+            Batch lastBatch = group.getLast();
             // A compaction can happen while an append is in flight, but not during a reset, which
             // blocks its caller.
             durableMetadata =
-                    last.change instanceof Reset
-                            ? last.after
-                            : last.after.compact(
+                    lastBatch.change instanceof Reset
+                            ? lastBatch.metadataAfter
+                            : lastBatch.metadataAfter.afterCompaction(
                                     durableMetadata.baseIndex(), durableMetadata.baseTerm());
             for (Batch batch : group) {
                 if (!(batch.change instanceof Append append)) continue;
                 // Keep entries that a later append has put at the same index.
                 for (LogEntry entry : append.entries) pendingEntries.remove(entry.index(), entry);
             }
-            long replacedFrom =
+            long firstPendingIndex =
                     pendingEntries.isEmpty() ? Long.MAX_VALUE : pendingEntries.firstKey();
             durableIndex =
                     Math.min(
                             durableMetadata.lastIndex(),
-                            Math.min(replacedFrom - 1, metadata.lastIndex()));
+                            Math.min(firstPendingIndex - 1, metadata.lastIndex()));
         }
         for (Batch batch : group) batch.future.complete(null);
     }
@@ -451,18 +461,18 @@ final class XodusRaftLog implements RaftLog {
         for (Batch batch : failedBatches) batch.future.completeExceptionally(cause);
     }
 
-    private void fail(List<Batch> group, Throwable e) {
-        StorageException.FatalException fatal =
+    private void failPermanently(List<Batch> group, Throwable e) {
+        StorageException.FatalException fatalException =
                 new StorageException.FatalException("the raft log writer failed: " + e, e);
-        failureLatch.markFailed(fatal);
-        rollBack(group, fatal);
+        failureLatch.markFailed(fatalException);
+        rollBack(group, fatalException);
     }
 
     /**
      * Reopens the environment at its last checkpoint. Returns true if that is the checkpoint whose
      * write reported a full disk, in which case the group is durable after all.
      */
-    private boolean reopen() {
+    private boolean reopenAtLastCheckpoint() {
         environmentLock.writeLock().lock();
         try {
             long checkpointSequence = database.checkpointSequence();
@@ -473,24 +483,25 @@ final class XodusRaftLog implements RaftLog {
             XodusDatabase openedDatabase = database;
             Transaction transaction = openedDatabase.beginReadTransaction();
             LogMetadata recoveredMetadata =
-                    XodusDatabase.callXodus(() -> LogRecords.load(openedDatabase, transaction));
+                    XodusDatabase.callXodus(
+                            () -> LogRecords.loadMetadata(openedDatabase, transaction));
             transaction.abort();
             firstStoredIndex = recoveredMetadata.baseIndex() + 1;
             lastStoredIndex = recoveredMetadata.lastIndex();
             return openedDatabase.checkpointSequence() > checkpointSequence;
         } catch (IOException | StorageException e) {
-            throw reopenFailed(e);
+            throw markReopenFailed(e);
         } finally {
             environmentLock.writeLock().unlock();
         }
     }
 
     /** Fails the log permanently, because it no longer has an open environment. */
-    private StorageException reopenFailed(Exception e) {
-        var fatal =
+    private StorageException markReopenFailed(Exception e) {
+        var fatalException =
                 new StorageException.FatalException("cannot reopen the log after a full disk", e);
-        failureLatch.markFailed(fatal);
-        return fatal;
+        failureLatch.markFailed(fatalException);
+        return fatalException;
     }
 
     /**
@@ -505,15 +516,15 @@ final class XodusRaftLog implements RaftLog {
             baseIndex = durableMetadata.baseIndex();
         }
         if (firstStoredIndex > baseIndex || failureLatch.hasFailed()) return false;
-        long to = Math.min(baseIndex, firstStoredIndex + maxEntries - 1);
+        long lastIndexToDelete = Math.min(baseIndex, firstStoredIndex + maxEntries - 1);
         XodusDatabase target = database;
         try {
             target.update(transaction -> {
-                long term = LogRecords.read(target, transaction, to).term();
-                LogRecords.delete(target, transaction, firstStoredIndex, to);
-                LogRecords.putBase(target, transaction, to, term);
+                long term = LogRecords.read(target, transaction, lastIndexToDelete).term();
+                LogRecords.deleteEntries(target, transaction, firstStoredIndex, lastIndexToDelete);
+                LogRecords.putBase(target, transaction, lastIndexToDelete, term);
             });
-            firstStoredIndex = to + 1;
+            firstStoredIndex = lastIndexToDelete + 1;
             return true;
         } catch (StorageException e) {
             // On a full disk, this is retried after the next group. Any other failure is permanent,

@@ -39,7 +39,9 @@ final class XodusReadView implements ReadView {
     public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
         return read(() -> {
             ByteIterable storedValue =
-                    database().dataStore().get(transaction(), StateWriter.key(keyspace, key));
+                    database()
+                            .dataStore()
+                            .get(transaction(), StateWriter.toXodusKey(keyspace, key));
             return storedValue == null ? null : decode(storedValue);
         });
     }
@@ -53,19 +55,19 @@ final class XodusReadView implements ReadView {
     }
 
     private byte[] decode(ByteIterable storedValue) {
-        return database().values().decode(transaction(), storedValue);
+        return database().chunkedValues().decode(transaction(), storedValue);
     }
 
     /**
      * Runs a read. Synchronized, because a Xodus tree reads its pages through one shared iterator.
      * An exception caused by closing the store concurrently is not treated as corruption.
      */
-    private synchronized <T> T read(Supplier<T> call) {
+    private synchronized <T> T read(Supplier<T> operation) {
         if (closed || storeClosed.getAsBoolean()) {
             throw new StorageException.ClosedException("read view");
         }
         try {
-            return XodusDatabase.callXodus(call);
+            return XodusDatabase.callXodus(operation);
         } catch (StorageException e) {
             if (storeClosed.getAsBoolean()) throw new StorageException.ClosedException("read view");
             throw database().onReadFailure(e);
@@ -130,7 +132,7 @@ final class XodusReadView implements ReadView {
             boolean found = started ? advance() : seekFirst();
             started = true;
             if (!found) return null;
-            byte[] prefixedKey = XodusDatabase.bytes(cursor.getKey());
+            byte[] prefixedKey = XodusDatabase.toByteArray(cursor.getKey());
             boolean inRange =
                     Arrays.compareUnsigned(prefixedKey, from) >= 0
                             && (toExclusive == null
@@ -144,10 +146,12 @@ final class XodusReadView implements ReadView {
         }
 
         private boolean seekFirst() {
-            if (!descending) return cursor.getSearchKeyRange(XodusDatabase.iterable(from)) != null;
+            if (!descending) {
+                return cursor.getSearchKeyRange(XodusDatabase.toByteIterable(from)) != null;
+            }
             boolean hasKeyAfterRange =
                     toExclusive != null
-                            && cursor.getSearchKeyRange(XodusDatabase.iterable(toExclusive))
+                            && cursor.getSearchKeyRange(XodusDatabase.toByteIterable(toExclusive))
                                     != null;
             return hasKeyAfterRange ? cursor.getPrev() : cursor.getLast();
         }

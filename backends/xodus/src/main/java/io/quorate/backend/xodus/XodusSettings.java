@@ -13,15 +13,15 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
     private static final long KIB = 1 << 10;
     private static final long MIB = 1 << 20;
 
-    static XodusSettings ofLog(Settings settings) {
-        return of(settings, Math.min(16 * MIB, Runtime.getRuntime().maxMemory() / 32));
+    static XodusSettings forLog(Settings settings) {
+        return parse(settings, Math.min(16 * MIB, Runtime.getRuntime().maxMemory() / 32));
     }
 
-    static XodusSettings ofState(Settings settings) {
-        return of(settings, Math.min(128 * MIB, Runtime.getRuntime().maxMemory() / 8));
+    static XodusSettings forState(Settings settings) {
+        return parse(settings, Math.min(128 * MIB, Runtime.getRuntime().maxMemory() / 8));
     }
 
-    private static XodusSettings of(Settings settings, long defaultCacheBytes) {
+    private static XodusSettings parse(Settings settings, long defaultCacheBytes) {
         long fileBytes = settings.getByteSize("file-bytes", 16 * MIB, 64 * KIB, 1024 * MIB);
         int pageBytes = (int) settings.getByteSize("page-bytes", 4 * KIB, KIB, 64 * KIB);
         long configuredCacheBytes =

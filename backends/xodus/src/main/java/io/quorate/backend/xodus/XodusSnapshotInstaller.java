@@ -47,7 +47,7 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
             throw new IllegalStateException("the snapshot is already prepared; commit it");
         }
         requireAscending(keyspace.id(), key);
-        pendingEntries.add(new Entry(StateWriter.key(keyspace, key), value));
+        pendingEntries.add(new Entry(StateWriter.toXodusKey(keyspace, key), value));
         pendingBytes += key.length + value.length;
         if (pendingBytes >= BATCH_BYTES || pendingEntries.size() >= BATCH_ENTRIES) {
             ioThread.call(this::writePending);
@@ -78,7 +78,7 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
     @SuppressWarnings("NullAway") // prepare() sets the loader and the metadata
     public synchronized void commit() {
         prepare();
-        store.replace(loader.database(), preparedMetadata);
+        store.switchToDatabase(loader.database(), preparedMetadata);
         loader = null;
         markClosed();
     }
@@ -110,14 +110,14 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
         if (closed) throw new StorageException.ClosedException("install");
     }
 
-    private void requireAscending(int id, byte[] key) {
+    private void requireAscending(int keyspaceId, byte[] key) {
         boolean ascends =
-                id > lastKeyspaceId
-                        || id == lastKeyspaceId && Arrays.compareUnsigned(key, lastKey) > 0;
+                keyspaceId > lastKeyspaceId
+                        || keyspaceId == lastKeyspaceId && Arrays.compareUnsigned(key, lastKey) > 0;
         if (!ascends) {
             throw new IllegalArgumentException("keyspace IDs and keys must be in ascending order");
         }
-        lastKeyspaceId = id;
+        lastKeyspaceId = keyspaceId;
         lastKey = key;
     }
 }

@@ -40,7 +40,7 @@ final class XodusStateStore implements StateStore {
     private final XodusSettings settings;
     private final AutoCloseable directoryLock;
     private final IoThread writer = new IoThread("quorate-state-commit");
-    private final IoThread syncer = new IoThread("quorate-state-force");
+    private final IoThread syncer = new IoThread("quorate-state-sync");
     private final Set<DatabaseRef> databaseRefs = ConcurrentHashMap.newKeySet();
     private final FailureLatch failureLatch;
     private final AtomicInteger queuedSyncs = new AtomicInteger();
@@ -55,7 +55,7 @@ final class XodusStateStore implements StateStore {
     // Reusable snapshots of the latest commit.
     private final Deque<ReadSnapshot> idleSnapshots = new ArrayDeque<>();
     private long commitCount;
-    private long lastGeneration;
+    private long lastGenerationNumber;
     private @Nullable XodusSnapshotInstaller installer;
 
     /**
@@ -103,7 +103,7 @@ final class XodusStateStore implements StateStore {
         this.directoryLock = directoryLock;
         this.failureLatch = failureLatch;
         currentRef = new DatabaseRef(database);
-        lastGeneration = database.generation();
+        lastGenerationNumber = database.generation();
         Transaction transaction = database.beginReadTransaction();
         metadata = XodusDatabase.callXodus(() -> StateMetadata.read(database, transaction));
         transaction.abort();
@@ -112,7 +112,7 @@ final class XodusStateStore implements StateStore {
 
     /** Opens and recovers the state store in a directory, or creates a new one. */
     static XodusStateStore open(StorageEnv env) {
-        XodusSettings settings = XodusSettings.ofState(env.settings());
+        XodusSettings settings = XodusSettings.forState(env.settings());
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
         IoThread opener = new IoThread("quorate-state-open");
@@ -166,7 +166,7 @@ final class XodusStateStore implements StateStore {
             case LAZY -> CompletableFuture.completedFuture(null);
             case SYNC -> {
                 CompletableFuture<Void> future = new CompletableFuture<>();
-                syncer.execute(() -> sync(future, startNanos));
+                syncer.execute(() -> syncAndComplete(future, startNanos));
                 yield future;
             }
         };
@@ -189,7 +189,7 @@ final class XodusStateStore implements StateStore {
             stateWriter.apply(batch);
             newMetadata[0] = stateWriter.finish(position);
         });
-        publish(newMetadata[0]);
+        publishMetadata(newMetadata[0]);
         // Files that Xodus has garbage-collected are deleted only by a sync.
         if (database.hasGarbage() && queuedSyncs.get() == 0) {
             queuedSyncs.incrementAndGet();
@@ -207,7 +207,7 @@ final class XodusStateStore implements StateStore {
         }
     }
 
-    private void publish(StateMetadata newMetadata) {
+    private void publishMetadata(StateMetadata newMetadata) {
         List<ReadSnapshot> staleSnapshots;
         synchronized (lock) {
             metadata = newMetadata;
@@ -218,10 +218,10 @@ final class XodusStateStore implements StateStore {
         for (ReadSnapshot snapshot : staleSnapshots) snapshot.release().run();
     }
 
-    private void sync(CompletableFuture<Void> future, long startNanos) {
+    private void syncAndComplete(CompletableFuture<Void> future, long startNanos) {
         try {
             requireUsable();
-            syncCurrent();
+            syncCurrentDatabase();
             env.observe(StorageEnv.Timing.STATE_COMMIT, System.nanoTime() - startNanos);
             future.complete(null);
         } catch (StorageException e) {
@@ -231,14 +231,14 @@ final class XodusStateStore implements StateStore {
 
     private void syncQuietly() {
         try {
-            if (!closed && !failureLatch.hasFailed()) syncCurrent();
+            if (!closed && !failureLatch.hasFailed()) syncCurrentDatabase();
         } catch (StorageException e) {
-            // After a full disk, the next sync retries. Any other failure has already been
+            // If the disk was full, the next sync retries. Any other failure has already been
             // reported.
         }
     }
 
-    private void syncCurrent() {
+    private void syncCurrentDatabase() {
         DatabaseRef ref;
         LogPosition syncedPosition;
         synchronized (lock) {
@@ -278,7 +278,7 @@ final class XodusStateStore implements StateStore {
                     transaction,
                     position,
                     commitNumber,
-                    () -> endSnapshot(ref, transaction));
+                    () -> releaseSnapshot(ref, transaction));
         } catch (StorageException e) {
             ref.release();
             // Xodus throws if it is closed during a read; that is not corruption.
@@ -297,7 +297,7 @@ final class XodusStateStore implements StateStore {
         snapshot.release().run();
     }
 
-    private void endSnapshot(DatabaseRef ref, Transaction transaction) {
+    private void releaseSnapshot(DatabaseRef ref, Transaction transaction) {
         if (!closed) transaction.abort();
         ref.release();
     }
@@ -321,16 +321,19 @@ final class XodusStateStore implements StateStore {
         }
     }
 
-    /** Creates an empty environment of the next generation, which is not yet active. */
+    /**
+     * Creates an empty environment with the next generation (sequence) number. It becomes active
+     * only when the store switches to it.
+     */
     XodusDatabase createDatabase() {
         requireUsable();
-        long generation;
+        long generationNumber;
         synchronized (lock) {
-            generation = ++lastGeneration;
+            generationNumber = ++lastGenerationNumber;
         }
         try {
             return XodusDatabase.create(
-                    env.io(), env.directory(), generation, settings, failureLatch);
+                    env.io(), env.directory(), generationNumber, settings, failureLatch);
         } catch (IOException e) {
             throw toStorageException("cannot create a Xodus environment in " + env.directory(), e);
         }
@@ -345,14 +348,14 @@ final class XodusStateStore implements StateStore {
     }
 
     /** Makes a loaded and synced environment the active one. */
-    void replace(XodusDatabase database, StateMetadata newMetadata) {
-        writer.call(() -> replaceOnWriterThread(database, newMetadata));
+    void switchToDatabase(XodusDatabase database, StateMetadata newMetadata) {
+        writer.call(() -> switchOnWriterThread(database, newMetadata));
     }
 
-    private Void replaceOnWriterThread(XodusDatabase database, StateMetadata newMetadata) {
+    private Void switchOnWriterThread(XodusDatabase database, StateMetadata newMetadata) {
         requireUsable();
         try {
-            CurrentGeneration.write(env.io(), env.directory(), database.generation());
+            CurrentGeneration.activate(env.io(), env.directory(), database.generation());
         } catch (IOException e) {
             StorageException exception =
                     StorageException.of(
@@ -369,7 +372,7 @@ final class XodusStateStore implements StateStore {
             currentRef = new DatabaseRef(database);
             durableApplied = newMetadata.applied();
         }
-        publish(newMetadata);
+        publishMetadata(newMetadata);
         oldRef.release();
         return null;
     }
@@ -413,7 +416,7 @@ final class XodusStateStore implements StateStore {
         BulkLoader loader = new BulkLoader(createDatabase());
         boolean success = false;
         try {
-            replaceOnWriterThread(loader.database(), copy(source, loader));
+            switchOnWriterThread(loader.database(), copyRecords(source, loader));
             success = true;
         } finally {
             if (!success) loader.discard();
@@ -421,14 +424,15 @@ final class XodusStateStore implements StateStore {
         return null;
     }
 
-    private StateMetadata copy(XodusDatabase source, BulkLoader loader) {
+    private StateMetadata copyRecords(XodusDatabase source, BulkLoader loader) {
         Transaction transaction = source.beginReadTransaction();
         try (Cursor cursor = source.dataStore().openCursor(transaction)) {
             while (XodusDatabase.callXodus(cursor::getNext)) {
-                ByteIterable key = XodusDatabase.iterable(XodusDatabase.bytes(cursor.getKey()));
+                ByteIterable key =
+                        XodusDatabase.toByteIterable(XodusDatabase.toByteArray(cursor.getKey()));
                 byte[] value =
-                        XodusDatabase.callXodus(
-                                () -> source.values().decode(transaction, cursor.getValue()));
+                        XodusDatabase.callXodus(() ->
+                                source.chunkedValues().decode(transaction, cursor.getValue()));
                 loader.put(key, value);
             }
             return loader.finish(metadata.applied());

@@ -24,14 +24,14 @@ class ChecksummedLogFilesFuzzTest {
     private static final int DATA_BYTES = 1500;
 
     private final UnaryOperator<byte[]> corruptor =
-            FuzzInputs.corrupt(assertDoesNotThrow(ChecksummedLogFilesFuzzTest::validInput));
+            FuzzInputs.corruptorOf(assertDoesNotThrow(ChecksummedLogFilesFuzzTest::validInput));
 
     /**
      * Mutates the fields of a checkpoint, which then gets valid checksums, and the data that
      * follows them.
      */
     @FuzzTarget(
-            rejects = StorageException.CorruptionException.class,
+            allowedExceptions = StorageException.CorruptionException.class,
             maxLength = 24,
             allocationMiB = 16)
     void files(byte[] input) throws IOException {

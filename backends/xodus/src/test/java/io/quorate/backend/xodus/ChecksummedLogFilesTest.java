@@ -44,14 +44,14 @@ class ChecksummedLogFilesTest {
             files.write(new byte[10], 0, 10);
             files.removeBlock(0, RemoveBlockType.Delete);
         });
-        assertEquals(List.of(0L, (long) FILE_BYTES), addresses(disk.copy()));
+        assertEquals(List.of(0L, (long) FILE_BYTES), recoveredFileAddresses(disk.copy()));
 
         files.makeDurable(files::sync);
         assertFalse(files.hasGarbage());
-        assertEquals(List.of((long) FILE_BYTES), addresses(disk.crash(new Random(1))));
+        assertEquals(List.of((long) FILE_BYTES), recoveredFileAddresses(disk.crash(new Random(1))));
     }
 
-    private List<Long> addresses(SimulatedDisk restartedDisk) throws IOException {
+    private List<Long> recoveredFileAddresses(SimulatedDisk restartedDisk) throws IOException {
         List<Long> addresses = new ArrayList<>();
         ChecksummedLogFiles.open(restartedDisk, DIRECTORY, "a", failureLatch)
                 .getBlocks()

@@ -18,14 +18,14 @@ final class DiskOperationBlocker {
     DiskOperationBlocker(SimulatedDisk disk, Predicate<Operation> shouldBlock) {
         this.disk = disk;
         this.shouldBlock = shouldBlock;
-        disk.injectFaults(this::block);
+        disk.injectFaults(this::blockIfMatching);
     }
 
     /**
      * Called with the disk's monitor held. Waiting releases the monitor, so other operations
      * proceed.
      */
-    private void block(Operation operation, Path path) throws InterruptedIOException {
+    private void blockIfMatching(Operation operation, Path path) throws InterruptedIOException {
         if (!shouldBlock.test(operation)) return;
         firstBlocked.countDown();
         try {

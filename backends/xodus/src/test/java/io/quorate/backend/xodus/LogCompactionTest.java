@@ -23,46 +23,49 @@ import java.util.concurrent.TimeUnit;
  * must keep serving writes meanwhile.
  */
 class LogCompactionTest {
-    private static final int COUNT = 5_000;
+    private static final int ENTRY_COUNT = 5_000;
 
     private final SimulatedDisk disk = new SimulatedDisk();
 
     @Test
     void appendDoesNotWaitForWholeCompaction() throws Exception {
         SimulatedDisk diskAfterAppend;
-        try (RaftLog log = open(disk)) {
-            log.append(entries(1, COUNT - 1), null).join();
-            // Each group allows twice its entry count to be deleted, so keep the last group small.
-            log.append(entries(COUNT, 1), new HardState(1, 1, COUNT)).join();
+        try (RaftLog log = openLog(disk)) {
+            log.append(entries(1, ENTRY_COUNT - 1), null).join();
+            // A group commit may delete up to twice as many entries as it appends, so keep the last
+            // append small.
+            log.append(entries(ENTRY_COUNT, 1), new HardState(1, 1, ENTRY_COUNT)).join();
             DiskOperationBlocker writeBlocker =
                     new DiskOperationBlocker(disk, operation -> operation == Operation.EXTEND);
-            log.compact(COUNT);
+            log.compact(ENTRY_COUNT);
             writeBlocker.awaitBlocked();
-            CompletableFuture<SimulatedDisk> diskSnapshot =
-                    log.append(entries(COUNT + 1, 1), null).thenApply(done -> disk.copy());
+            CompletableFuture<SimulatedDisk> diskCopyFuture =
+                    log.append(entries(ENTRY_COUNT + 1, 1), null).thenApply(done -> disk.copy());
             writeBlocker.release();
-            diskAfterAppend = diskSnapshot.get(60, TimeUnit.SECONDS);
+            diskAfterAppend = diskCopyFuture.get(60, TimeUnit.SECONDS);
         }
-        try (RaftLog log = open(diskAfterAppend)) {
-            assertTrue(log.baseIndex() < COUNT, "the whole compaction ran before the append");
-            assertEquals(COUNT + 1, log.lastIndex());
+        try (RaftLog log = openLog(diskAfterAppend)) {
+            assertTrue(log.baseIndex() < ENTRY_COUNT, "the whole compaction ran before the append");
+            assertEquals(ENTRY_COUNT + 1, log.lastIndex());
             assertEquals(1, log.baseTerm());
         }
         // The remaining entries are deleted by the time the log is closed.
-        try (RaftLog log = open(disk)) {
-            assertEquals(COUNT, log.baseIndex());
+        try (RaftLog log = openLog(disk)) {
+            assertEquals(ENTRY_COUNT, log.baseIndex());
             assertEquals(1, log.baseTerm());
         }
     }
 
-    private static RaftLog open(SimulatedDisk disk) {
+    private static RaftLog openLog(SimulatedDisk disk) {
         return new XodusStorageProvider()
                 .openLog(TestStorageEnv.forDirectory(Path.of("log")).withFileIo(disk));
     }
 
-    private static List<LogEntry> entries(long from, int count) {
+    private static List<LogEntry> entries(long firstIndex, int count) {
         List<LogEntry> entries = new ArrayList<>(count);
-        for (long i = from; i < from + count; i++) entries.add(new LogEntry(i, 1, 0, new byte[9]));
+        for (long i = firstIndex; i < firstIndex + count; i++) {
+            entries.add(new LogEntry(i, 1, 0, new byte[9]));
+        }
         return entries;
     }
 }

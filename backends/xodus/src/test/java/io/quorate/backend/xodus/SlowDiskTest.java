@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Verifies that views do not block each other on disk reads. */
 class SlowDiskTest {
-    private static final Keyspace KEYS = new Keyspace(0, "key");
-    private static final int COUNT = 2_000;
+    private static final Keyspace KEYSPACE = new Keyspace(0, "key");
+    private static final int KEY_COUNT = 2_000;
     private static final byte[] VALUE = new byte[300];
 
     private final SimulatedDisk disk = new SimulatedDisk();
@@ -36,7 +36,7 @@ class SlowDiskTest {
                         .with("page-bytes", "1KiB")
                         .with("cache-bytes", "64KiB");
         try (StateStore store = new XodusStorageProvider().openState(env)) {
-            fill(store);
+            populateStore(store);
             DiskOperationBlocker readBlocker =
                     new DiskOperationBlocker(
                             disk,
@@ -45,13 +45,13 @@ class SlowDiskTest {
                                             && Thread.currentThread() == slowReader);
             try (ReadView firstView = store.view();
                     ReadView secondView = store.view()) {
-                slowReader = Thread.ofPlatform().unstarted(() -> readAll(firstView));
+                slowReader = Thread.ofPlatform().unstarted(() -> readAllKeys(firstView));
                 slowReader.start();
                 try {
                     readBlocker.awaitBlocked();
                     CompletableFuture<byte[]> concurrentRead =
                             CompletableFuture.supplyAsync(
-                                    () -> secondView.get(KEYS, key(COUNT - 1)));
+                                    () -> secondView.get(KEYSPACE, key(KEY_COUNT - 1)));
                     assertArrayEquals(VALUE, concurrentRead.get(60, TimeUnit.SECONDS));
                 } finally {
                     readBlocker.release();
@@ -61,15 +61,15 @@ class SlowDiskTest {
         }
     }
 
-    private static void fill(StateStore store) {
+    private static void populateStore(StateStore store) {
         WriteBatch batch = new WriteBatch();
-        for (int i = 0; i < COUNT; i++) batch.put(KEYS, key(i), VALUE);
+        for (int i = 0; i < KEY_COUNT; i++) batch.put(KEYSPACE, key(i), VALUE);
         store.commit(batch, new LogPosition(1, 1), Durability.SYNC).join();
     }
 
     /** Reads more data than the cache holds. */
-    private static void readAll(ReadView view) {
-        for (int i = 0; i < COUNT; i++) view.get(KEYS, key(i));
+    private static void readAllKeys(ReadView view) {
+        for (int i = 0; i < KEY_COUNT; i++) view.get(KEYSPACE, key(i));
     }
 
     private static byte[] key(int i) {

@@ -1,11 +1,11 @@
 package io.quorate.backend.xodus;
 
 import io.quorate.spi.storage.StorageProvider;
-import io.quorate.spi.storage.tck.InstallContract;
+import io.quorate.spi.storage.tck.SnapshotInstallContract;
 
 import java.util.Map;
 
-class XodusSnapshotInstallerIT extends InstallContract {
+class XodusSnapshotInstallerIT extends SnapshotInstallContract {
     @Override
     protected StorageProvider provider() {
         return new XodusStorageProvider();

@@ -52,9 +52,12 @@ public final class DnsDiscoveryProvider implements DiscoveryProvider {
         String domain = settings.getString("srv", "");
         String clusterName = settings.getString("srv-name", "");
         String nameServer = settings.getString("name-server", "");
-        Duration retryTimeout =
+        // "patience" is the former name of "retry-timeout".
+        Duration fallback =
                 settings.getDuration(
                         "patience", DEFAULT_RETRY_TIMEOUT, Duration.ZERO, Duration.ofHours(1));
+        Duration retryTimeout =
+                settings.getDuration("retry-timeout", fallback, Duration.ZERO, Duration.ofHours(1));
         settings.rejectUnknown();
         if (domain.isEmpty()) {
             throw new DiscoveryException("no domain is configured; set --discovery-srv");

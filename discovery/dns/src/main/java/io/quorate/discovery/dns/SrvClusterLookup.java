@@ -93,28 +93,31 @@ final class SrvClusterLookup {
         String advertisedPeerUrl = env.peerUrls().getFirst();
         if (recordsByUrl.containsKey(advertisedPeerUrl)) return advertisedPeerUrl;
         MemberUrl advertisedUrl = MemberUrl.parse(advertisedPeerUrl);
-        Set<InetAddress> addresses = resolveAddresses(advertisedUrl.asciiHost());
-        List<String> matches = new ArrayList<>();
+        Set<InetAddress> localAddresses = resolveAddresses(advertisedUrl.asciiHost());
+        List<String> matchingUrls = new ArrayList<>();
         DnsException lookupFailure = null;
         for (Map.Entry<String, SrvRecord> entry : recordsByUrl.entrySet()) {
             SrvRecord target = entry.getValue();
             if (target.port() != advertisedUrl.port()) continue;
             try {
                 boolean isLocal =
-                        resolveAddresses(target.hostName()).stream().anyMatch(addresses::contains);
-                if (isLocal) matches.add(entry.getKey());
+                        resolveAddresses(target.hostName()).stream()
+                                .anyMatch(localAddresses::contains);
+                if (isLocal) matchingUrls.add(entry.getKey());
             } catch (DnsException e) {
                 lookupFailure = e;
             }
         }
-        if (matches.size() == 1) return requireSameScheme(advertisedUrl, matches.getFirst());
-        if (matches.isEmpty() && lookupFailure != null) throw lookupFailure;
+        if (matchingUrls.size() == 1) {
+            return requireSameScheme(advertisedUrl, matchingUrls.getFirst());
+        }
+        if (matchingUrls.isEmpty() && lookupFailure != null) throw lookupFailure;
         throw new DiscoveryException(
-                matches.isEmpty()
+                matchingUrls.isEmpty()
                         ? "cannot find local etcd member \"%s\" in SRV records; none of %s resolves to %s"
                                 .formatted(env.name(), recordsByUrl.keySet(), advertisedPeerUrl)
                         : "the SRV records %s all resolve to %s; keep only one of them"
-                                .formatted(matches, advertisedPeerUrl));
+                                .formatted(matchingUrls, advertisedPeerUrl));
     }
 
     private Set<InetAddress> resolveAddresses(String host) throws DnsException {

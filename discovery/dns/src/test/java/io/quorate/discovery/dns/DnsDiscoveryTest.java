@@ -33,12 +33,12 @@ class DnsDiscoveryTest extends DiscoveryContract {
     private FakeNameServer nameServer;
 
     @BeforeEach
-    void open() throws IOException {
+    void startNameServer() throws IOException {
         nameServer = new FakeNameServer(Map.of());
     }
 
     @AfterEach
-    void close() {
+    void stopNameServer() {
         nameServer.close();
     }
 
@@ -90,15 +90,15 @@ class DnsDiscoveryTest extends DiscoveryContract {
         Service b = new Service(0, 0, 2380, "b.example.com");
         Service unresolvableTarget = new Service(0, 0, 2380, "c.example.com");
         nameServer.serve(PLAINTEXT_SRV_NAME, a, b, unresolvableTarget);
-        InitialCluster first = discover("http://host-of-b.example.com:2380");
+        InitialCluster clusterSeenByB = discover("http://host-of-b.example.com:2380");
         nameServer.serve(PLAINTEXT_SRV_NAME, unresolvableTarget, b, a);
-        InitialCluster second = discover("http://10.0.0.1:2380");
+        InitialCluster clusterSeenByA = discover("http://10.0.0.1:2380");
         assertEquals(
                 "0=http://a.example.com:2380,1=http://b.example.com:2380,2=http://c.example.com:2380",
-                first.toString());
-        assertEquals(first.peerUrls(), second.peerUrls());
-        assertEquals("1", first.localName());
-        assertEquals("0", second.localName());
+                clusterSeenByB.toString());
+        assertEquals(clusterSeenByB.peerUrls(), clusterSeenByA.peerUrls());
+        assertEquals("1", clusterSeenByB.localName());
+        assertEquals("0", clusterSeenByA.localName());
     }
 
     @Test
@@ -109,13 +109,13 @@ class DnsDiscoveryTest extends DiscoveryContract {
         assertEquals(
                 "cannot find local etcd member \"q\" in SRV records; none of"
                         + " [http://a.example.com:2380] resolves to http://10.0.0.1:7001",
-                failureMessage("http://10.0.0.1:7001"));
-        assertTrue(failureMessage("https://10.0.0.1:2380").contains("has scheme mismatch"));
+                discoveryErrorMessage("http://10.0.0.1:7001"));
+        assertTrue(discoveryErrorMessage("https://10.0.0.1:2380").contains("has scheme mismatch"));
         nameServer.serve(
                 PLAINTEXT_SRV_NAME,
                 new Service(0, 0, 2380, "a.example.com"),
                 new Service(0, 0, 2380, "alias.example.com"));
-        assertTrue(failureMessage("http://10.0.0.1:2380").endsWith("keep only one of them"));
+        assertTrue(discoveryErrorMessage("http://10.0.0.1:2380").endsWith("keep only one of them"));
     }
 
     /** A typo in the domain must fail startup immediately. */
@@ -124,7 +124,7 @@ class DnsDiscoveryTest extends DiscoveryContract {
         assertEquals(
                 "dns lookup errors: lookup _etcd-server-ssl._tcp.example.com: no such host and"
                         + " lookup _etcd-server._tcp.example.com: no such host",
-                failureMessage("http://10.0.0.1:2380"));
+                discoveryErrorMessage("http://10.0.0.1:2380"));
     }
 
     /**
@@ -142,17 +142,17 @@ class DnsDiscoveryTest extends DiscoveryContract {
                         List.of(
                                 () -> nameServer = restartNameServer(port),
                                 () -> nameServer.addHost("a.example.com", "10.0.0.1")));
-        AtomicLong now = new AtomicLong();
+        AtomicLong nowNanos = new AtomicLong();
         DnsRetryLoop.Clock clock =
                 new DnsRetryLoop.Clock() {
                     @Override
                     public long nanoTime() {
-                        return now.get();
+                        return nowNanos.get();
                     }
 
                     @Override
                     public void sleep(Duration duration) {
-                        now.addAndGet(duration.toNanos());
+                        nowNanos.addAndGet(duration.toNanos());
                         if (!stepsBetweenRetries.isEmpty()) stepsBetweenRetries.removeFirst().run();
                     }
                 };
@@ -161,11 +161,11 @@ class DnsDiscoveryTest extends DiscoveryContract {
                 TestDiscoveryEnv.of(
                         "q", List.of("http://10.0.0.1:2380"), retryingProvider, settings);
         assertEquals("0", retryingProvider.discover(env).localName());
-        assertEquals(2, Duration.ofNanos(now.get()).toSeconds());
+        assertEquals(2, Duration.ofNanos(nowNanos.get()).toSeconds());
 
         nameServer.close();
         assertThrows(DiscoveryException.class, () -> retryingProvider.discover(env));
-        assertEquals(32, Duration.ofNanos(now.get()).toSeconds());
+        assertEquals(32, Duration.ofNanos(nowNanos.get()).toSeconds());
     }
 
     private static FakeNameServer restartNameServer(int port) {
@@ -178,11 +178,12 @@ class DnsDiscoveryTest extends DiscoveryContract {
         }
     }
 
-    private InitialCluster discover(String url) {
-        return provider().discover(TestDiscoveryEnv.of("q", List.of(url), provider(), settings()));
+    private InitialCluster discover(String peerUrl) {
+        return provider()
+                .discover(TestDiscoveryEnv.of("q", List.of(peerUrl), provider(), settings()));
     }
 
-    private String failureMessage(String url) {
-        return assertThrows(DiscoveryException.class, () -> discover(url)).getMessage();
+    private String discoveryErrorMessage(String peerUrl) {
+        return assertThrows(DiscoveryException.class, () -> discover(peerUrl)).getMessage();
     }
 }

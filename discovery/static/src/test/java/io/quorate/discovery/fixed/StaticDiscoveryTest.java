@@ -29,20 +29,23 @@ class StaticDiscoveryTest extends DiscoveryContract {
 
     @Test
     void usesConfiguredClusterToken() {
-        assertEquals("etcd-cluster", provider().discover(envWith("a=http://a:1")).token());
+        assertEquals(
+                "etcd-cluster", provider().discover(envWithInitialCluster("a=http://a:1")).token());
     }
 
     @Test
     void emptyListIsRejectedWithExample() {
         DiscoveryException error =
-                assertThrows(DiscoveryException.class, () -> provider().discover(envWith("")));
+                assertThrows(
+                        DiscoveryException.class,
+                        () -> provider().discover(envWithInitialCluster("")));
         assertEquals(
                 "the initial cluster is empty; list all members in --initial-cluster, such as"
                         + " a=http://a:1",
                 error.getMessage());
     }
 
-    private TestDiscoveryEnv envWith(String members) {
+    private TestDiscoveryEnv envWithInitialCluster(String members) {
         return TestDiscoveryEnv.of(
                 "a", List.of("http://a:1"), provider(), Map.of("initial-cluster", members));
     }

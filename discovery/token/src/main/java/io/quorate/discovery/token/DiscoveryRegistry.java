@@ -45,7 +45,7 @@ interface DiscoveryRegistry extends AutoCloseable {
     void awaitChange(long revision) throws UnavailableException, InterruptedException;
 
     /** Returns a shell command that sets the cluster size, for use in error messages. */
-    String setSizeCommand();
+    String commandToSetSize();
 
     @Override
     void close();

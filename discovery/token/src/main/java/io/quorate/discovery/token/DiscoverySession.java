@@ -60,14 +60,14 @@ final class DiscoverySession {
     /**
      * Registers this member and blocks until all initial members have registered.
      *
-     * @throws DiscoveryException if this member is not one of them
+     * @throws DiscoveryException if this member is not one of the initial members
      */
     InitialCluster join() {
         String id = Long.toHexString(env.memberId(token));
         Entry localEntry = new Entry(id, registrationValue());
         try {
             State state = readAndCheckNotFull(localEntry);
-            int size = clusterSize(state);
+            int size = parseClusterSize(state);
             withRetries(() -> {
                 registry.register(localEntry);
                 return true;
@@ -106,7 +106,7 @@ final class DiscoverySession {
     /** Reads the registry, and fails if the cluster is full without this member. */
     private State readAndCheckNotFull(Entry localEntry) throws InterruptedException {
         State state = withRetries(registry::read);
-        int size = clusterSize(state);
+        int size = parseClusterSize(state);
         List<String> ids = state.members().stream().map(Entry::id).toList();
         int position = ids.indexOf(localEntry.id());
         if (position >= size || position < 0 && ids.size() >= size) {
@@ -118,17 +118,17 @@ final class DiscoverySession {
         return state;
     }
 
-    private int clusterSize(State state) {
+    private int parseClusterSize(State state) {
         String text =
                 state.size()
                         .orElseThrow(() ->
                                 joinFailure(
                                         "size key not found",
-                                        "set the cluster size: " + registry.setSizeCommand()));
+                                        "set the cluster size: " + registry.commandToSetSize()));
         if (text.matches("0*[1-9]\\d{0,3}")) return Integer.parseInt(text);
         throw joinFailure(
                 "size key is bad",
-                "it is \"" + text + "\" and must be a number: " + registry.setSizeCommand());
+                "it is \"" + text + "\" and must be a number: " + registry.commandToSetSize());
     }
 
     private InitialCluster toCluster(List<Entry> members) {

@@ -13,16 +13,20 @@ abstract class RegistryDiscoveryProvider implements DiscoveryProvider {
      * @param registry where the members register
      * @param token the token of the new cluster
      */
-    record Target(DiscoveryRegistry registry, String token) {}
+    record RegistryAndToken(DiscoveryRegistry registry, String token) {}
 
-    /** Creates the target from the plugin's settings, without contacting the registry. */
-    abstract Target createTarget(Settings settings);
+    /**
+     * Creates the registry client and the cluster token from the plugin's settings, without
+     * contacting the registry.
+     */
+    abstract RegistryAndToken createRegistryAndToken(Settings settings);
 
     @Override
     public final InitialCluster discover(DiscoveryEnv env) {
-        Target target = createTarget(env.settings());
-        try (DiscoveryRegistry registry = target.registry()) {
-            return new DiscoverySession(registry, env, target.token(), Thread::sleep).join();
+        RegistryAndToken registryAndToken = createRegistryAndToken(env.settings());
+        try (DiscoveryRegistry registry = registryAndToken.registry()) {
+            return new DiscoverySession(registry, env, registryAndToken.token(), Thread::sleep)
+                    .join();
         }
     }
 

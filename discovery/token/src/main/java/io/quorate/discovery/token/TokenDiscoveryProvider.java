@@ -29,14 +29,14 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
     }
 
     @Override
-    Target createTarget(Settings settings) {
+    RegistryAndToken createRegistryAndToken(Settings settings) {
         String token = settings.getString("token", "");
         ClientConfig config = clientConfig(settings);
         settings.rejectUnknown();
         if (token.isEmpty()) {
             throw new DiscoveryException("no token is configured; set --discovery-token");
         }
-        return new Target(new V3DiscoveryRegistry(config, token), token);
+        return new RegistryAndToken(new V3DiscoveryRegistry(config, token), token);
     }
 
     private static ClientConfig clientConfig(Settings settings) {

@@ -37,24 +37,24 @@ public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
     }
 
     @Override
-    Target createTarget(Settings settings) {
+    RegistryAndToken createRegistryAndToken(Settings settings) {
         String url = settings.getString("url", "");
         String proxy = settings.getString("proxy", "");
         String caFile = settings.getString("cacert", "");
         settings.rejectUnknown();
-        HttpUrl directoryUrl = parse(url, "--discovery");
+        HttpUrl directoryUrl = parseUrl(url, "--discovery");
         Optional<MemberUrl> proxyUrl = Optional.empty();
         if (!proxy.isEmpty()) {
-            String withScheme = proxy.contains("://") ? proxy : "http://" + proxy;
-            proxyUrl = Optional.of(parse(withScheme, "--discovery-proxy").origin());
+            String proxyWithScheme = proxy.contains("://") ? proxy : "http://" + proxy;
+            proxyUrl = Optional.of(parseUrl(proxyWithScheme, "--discovery-proxy").origin());
         }
         TlsLayer tls = directoryUrl.origin().isSecure() ? tlsLayer(caFile) : TlsLayer.DEFAULT;
         var client = new HttpClient(tls, CONNECT_TIMEOUT, 1, proxyUrl);
         // The entire URL is the cluster token.
-        return new Target(new V2DiscoveryRegistry(client, url, LONG_POLL_TIMEOUT), url);
+        return new RegistryAndToken(new V2DiscoveryRegistry(client, url, LONG_POLL_TIMEOUT), url);
     }
 
-    private static HttpUrl parse(String text, String flag) {
+    private static HttpUrl parseUrl(String text, String flag) {
         try {
             boolean hasUser = GoUrl.parse(text).base().matches("[^/]*//[^/]*@.*");
             HttpUrl url = HttpUrl.parse(text);

@@ -39,7 +39,7 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
 
     private final HttpClient client;
     private final String directoryUrl;
-    private final HttpUrl location;
+    private final HttpUrl parsedDirectoryUrl;
     private final Duration longPollTimeout;
 
     /**
@@ -51,20 +51,20 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
         this.longPollTimeout = longPollTimeout;
         this.client = client;
         this.directoryUrl = url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
-        this.location = HttpUrl.parse(url);
+        this.parsedDirectoryUrl = HttpUrl.parse(url);
     }
 
     /**
      * A response of the keys API.
      *
      * @param errorCode etcd's error code; 0 on success
-     * @param node the requested node; empty on error
+     * @param parseNode the requested node; empty on error
      * @param index the service's current index
      */
-    record KeysResponse(int errorCode, Map<?, ?> node, long index) {
+    record KeysResponse(int errorCode, Map<?, ?> parseNode, long index) {
         KeysResponse {
 
-            if (node.get("nodes") instanceof List<?> children
+            if (parseNode.get("nodes") instanceof List<?> children
                     && !children.stream().allMatch(Map.class::isInstance)) {
                 throw new IllegalArgumentException("a node is not a JSON object");
             }
@@ -82,22 +82,22 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
 
     @Override
     public State read() throws UnavailableException, InterruptedException {
-        KeysResponse sizeResponse = request("/_config/size", "");
+        KeysResponse sizeResponse = sendAndParse("/_config/size", "");
         if (sizeResponse.errorCode == KEY_NOT_FOUND) {
             return new State(Optional.empty(), List.of(), sizeResponse.index);
         }
-        KeysResponse directoryResponse = request("", "");
+        KeysResponse directoryResponse = sendAndParse("", "");
         if (directoryResponse.errorCode == KEY_NOT_FOUND) {
             throw DiscoverySession.joinFailure(
-                    "token not found", "create a new one: " + setSizeCommand());
+                    "token not found", "create a new one: " + commandToSetSize());
         }
         List<Entry> members =
-                childNodes(directoryResponse.node).stream()
+                childNodes(directoryResponse.parseNode).stream()
                         .sorted(Comparator.comparingLong(Node::createdIndex))
                         .map(node -> new Entry(node.name, node.value))
                         .toList();
         return new State(
-                Optional.of(node(sizeResponse.node).value.strip()),
+                Optional.of(parseNode(sizeResponse.parseNode).value.strip()),
                 members,
                 directoryResponse.index);
     }
@@ -105,13 +105,13 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     @Override
     public void register(Entry member) throws UnavailableException, InterruptedException {
         String form = "value=" + URLEncoder.encode(member.value(), StandardCharsets.UTF_8);
-        KeysResponse response = request("/" + member.id() + "?prevExist=false", form);
+        KeysResponse response = sendAndParse("/" + member.id() + "?prevExist=false", form);
         if (response.errorCode != NODE_EXISTS) return;
         // Either an earlier attempt of this member succeeded, or another member has the same peer
         // URLs.
-        KeysResponse existingResponse = request("/" + member.id(), "");
+        KeysResponse existingResponse = sendAndParse("/" + member.id(), "");
         if (existingResponse.errorCode == 0
-                && node(existingResponse.node).value.equals(member.value())) return;
+                && parseNode(existingResponse.parseNode).value.equals(member.value())) return;
         throw DiscoverySession.joinFailure(
                 "found duplicate id",
                 "another member has registered with the same --initial-advertise-peer-urls, "
@@ -126,14 +126,17 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
         } catch (SocketTimeoutException e) {
             // Either nothing changed or the service is down. The next read distinguishes the two.
         } catch (IOException e) {
-            throw unavailable(e);
+            throw toUnavailableException(e);
         }
     }
 
-    /** Sends a request below the directory; a non-empty form makes it a PUT. Follows redirects. */
+    /**
+     * Sends a request for a path relative to the discovery directory, and follows redirects. The
+     * method is PUT if {@code form} is not empty, and GET otherwise.
+     */
     private Response send(String path, String form, Duration timeout)
             throws IOException, InterruptedException {
-        HttpUrl url = new HttpUrl(location.origin(), location.resolve(path));
+        HttpUrl url = new HttpUrl(parsedDirectoryUrl.origin(), parsedDirectoryUrl.resolve(path));
         for (int redirects = 0; ; redirects++) {
             String target = url.target().startsWith("/") ? url.target() : "/" + url.target();
             Request request = Request.of(form.isEmpty() ? "GET" : "PUT", target, timeout);
@@ -158,25 +161,30 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     }
 
     /** Resolves a {@code Location} header that is an absolute URL or an absolute path. */
-    private static HttpUrl resolveRedirect(HttpUrl from, String location) throws IOException {
+    private static HttpUrl resolveRedirect(HttpUrl requestUrl, String parsedDirectoryUrl)
+            throws IOException {
         try {
-            HttpUrl to =
-                    HttpUrl.parse(location.startsWith("/") ? from.origin() + location : location);
-            boolean losesTls = from.origin().isSecure() && !to.origin().isSecure();
-            if (!losesTls && !to.origin().isUnixSocket()) return to;
+            HttpUrl redirectUrl =
+                    HttpUrl.parse(
+                            parsedDirectoryUrl.startsWith("/")
+                                    ? requestUrl.origin() + parsedDirectoryUrl
+                                    : parsedDirectoryUrl);
+            boolean downgradesToPlaintext =
+                    requestUrl.origin().isSecure() && !redirectUrl.origin().isSecure();
+            if (!downgradesToPlaintext && !redirectUrl.origin().isUnixSocket()) return redirectUrl;
         } catch (InvalidValueException e) {
             // Reported below.
         }
-        throw new IOException("cannot follow the redirect to " + location);
+        throw new IOException("cannot follow the redirect to " + parsedDirectoryUrl);
     }
 
-    private KeysResponse request(String path, String form)
+    private KeysResponse sendAndParse(String path, String form)
             throws UnavailableException, InterruptedException {
         Response response;
         try {
             response = send(path, form, REQUEST_TIMEOUT);
         } catch (IOException e) {
-            throw unavailable(e);
+            throw toUnavailableException(e);
         }
         if (response.status() >= 500) {
             throw new UnavailableException(
@@ -185,10 +193,13 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
         return parseResponse(response.status(), response.header("X-Etcd-Index"), response.text());
     }
 
-    private UnavailableException unavailable(IOException e) {
+    private UnavailableException toUnavailableException(IOException e) {
         if (e instanceof ConnectException || e instanceof UnknownHostException) {
             return new UnavailableException(
-                    "cannot connect to " + location.origin().hostPort() + " or to its proxy", e);
+                    "cannot connect to "
+                            + parsedDirectoryUrl.origin().hostPort()
+                            + " or to its proxy",
+                    e);
         }
         String reason = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
         return new UnavailableException(reason, e);
@@ -223,18 +234,18 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     }
 
     /** Returns the children of a directory, except hidden ones. */
-    static List<Node> childNodes(Map<?, ?> directoryUrl) {
+    static List<Node> childNodes(Map<?, ?> directoryNode) {
         List<Node> nodes = new ArrayList<>();
-        if (directoryUrl.get("nodes") instanceof List<?> children) {
+        if (directoryNode.get("nodes") instanceof List<?> children) {
             for (Object element : children) {
-                Node node = node((Map<?, ?>) element);
+                Node node = parseNode((Map<?, ?>) element);
                 if (!node.name.startsWith("_")) nodes.add(node);
             }
         }
         return nodes;
     }
 
-    private static Node node(Map<?, ?> fields) {
+    private static Node parseNode(Map<?, ?> fields) {
         String key = String.valueOf(fields.get("key"));
         Object value = fields.get("value");
         return new Node(
@@ -248,7 +259,7 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
     }
 
     @Override
-    public String setSizeCommand() {
+    public String commandToSetSize() {
         return "curl -X PUT " + directoryUrl + "/_config/size -d value=3";
     }
 

@@ -22,7 +22,7 @@ import java.util.Set;
 /** A registry stored as keys in an existing cluster (etcd's v3 discovery protocol). */
 final class V3DiscoveryRegistry implements DiscoveryRegistry {
     /** Errors that a retry cannot resolve. */
-    private static final Set<Status.Code> NON_RETRYABLE =
+    private static final Set<Status.Code> NON_RETRYABLE_CODES =
             Set.of(
                     Status.Code.INVALID_ARGUMENT,
                     Status.Code.PERMISSION_DENIED,
@@ -41,7 +41,7 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
 
     @Override
     public State read() throws UnavailableException, InterruptedException {
-        return execute(() -> {
+        return callAndTranslateErrors(() -> {
             Optional<String> clusterSize =
                     client.kv()
                             .get(sizeKey)
@@ -76,7 +76,7 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
 
     @Override
     public void register(Entry member) throws UnavailableException, InterruptedException {
-        execute(() -> client.kv().put(membersPrefix + member.id(), member.value()));
+        callAndTranslateErrors(() -> client.kv().put(membersPrefix + member.id(), member.value()));
     }
 
     @Override
@@ -87,7 +87,7 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
                         .setRangeEnd(membersPrefixEnd())
                         .setStartRevision(revision + 1)
                         .build();
-        execute(() -> {
+        callAndTranslateErrors(() -> {
             try (Watch watch = client.watch(request)) {
                 return watch.next();
             } catch (WatchCanceledException e) {
@@ -102,14 +102,14 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
         T run();
     }
 
-    private <T> T execute(Operation<T> operation)
+    private <T> T callAndTranslateErrors(Operation<T> operation)
             throws UnavailableException, InterruptedException {
         try {
             return operation.run();
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) throw new InterruptedException();
             String description = String.valueOf(e.getStatus().getDescription());
-            if (NON_RETRYABLE.contains(e.getStatus().getCode())) {
+            if (NON_RETRYABLE_CODES.contains(e.getStatus().getCode())) {
                 throw DiscoverySession.joinFailure(
                         description, "check --discovery-user, its password and its permissions");
             }
@@ -118,7 +118,7 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
     }
 
     @Override
-    public String setSizeCommand() {
+    public String commandToSetSize() {
         return "etcdctl put " + sizeKey + " 3";
     }
 

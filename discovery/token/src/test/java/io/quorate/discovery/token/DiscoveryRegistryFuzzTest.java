@@ -17,10 +17,10 @@ class DiscoveryRegistryFuzzTest {
     private final V2DiscoveryRegistry registry =
             new V2DiscoveryRegistry(null, "http://registry/token", Duration.ZERO);
 
-    @FuzzTarget(rejects = DiscoveryException.class)
+    @FuzzTarget(allowedExceptions = DiscoveryException.class)
     void response(byte[] input) {
         var response = registry.parseResponse(200, Optional.empty(), new String(input, UTF_8));
-        for (V2DiscoveryRegistry.Node node : V2DiscoveryRegistry.childNodes(response.node())) {
+        for (V2DiscoveryRegistry.Node node : V2DiscoveryRegistry.childNodes(response.parseNode())) {
             InitialCluster members = InitialCluster.parse(node.value(), "token");
             assertEquals(members, InitialCluster.parse(members.toString(), "token"));
         }

@@ -53,7 +53,7 @@ class DiscoverySessionTest {
                 "failed to join discovery cluster (discovery: cluster is full); create another"
                         + " token for a new cluster, or add this member to the running one with etcdctl"
                         + " member add",
-                failureMessage("d"));
+                joinErrorMessage("d"));
         assertEquals(3, members.size());
         // A registered member that retries after a crash keeps its position.
         assertEquals("a=http://a:1,b=http://b:1,c=http://c:1", join("b").toString());
@@ -94,7 +94,7 @@ class DiscoverySessionTest {
                 "failed to join discovery cluster (discovery: found duplicate name); give each"
                         + " member a unique --name and start again with a new token:"
                         + " [a=http://other:1, a=http://a:1]",
-                failureMessage("a"));
+                joinErrorMessage("a"));
     }
 
     @ParameterizedTest
@@ -105,7 +105,7 @@ class DiscoverySessionTest {
         assertEquals(
                 "failed to join discovery cluster (discovery: size key is bad); it is \"%s\" and must be a number: put 3"
                         .formatted(invalidSize),
-                failureMessage("a"));
+                joinErrorMessage("a"));
     }
 
     /**
@@ -146,7 +146,7 @@ class DiscoverySessionTest {
         backoffSeconds.add(duration.toSeconds());
     }
 
-    private String failureMessage(String name) {
+    private String joinErrorMessage(String name) {
         return assertThrows(DiscoveryException.class, () -> join(name)).getMessage();
     }
 
@@ -186,7 +186,7 @@ class DiscoverySessionTest {
         }
 
         @Override
-        public String setSizeCommand() {
+        public String commandToSetSize() {
             return "put 3";
         }
 

@@ -20,7 +20,7 @@ final class StubHttpServer implements AutoCloseable {
 
     StubHttpServer() throws IOException {
         socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        Thread.ofVirtual().start(this::serve);
+        Thread.ofVirtual().start(this::acceptLoop);
     }
 
     String url() {
@@ -43,19 +43,22 @@ final class StubHttpServer implements AutoCloseable {
         putAction = action;
     }
 
-    private void serve() {
+    private void acceptLoop() {
         while (!socket.isClosed()) {
             try (Socket client = socket.accept()) {
                 String request = readRequest(client);
                 if (request.startsWith("PUT")) putAction.run();
                 String response =
                         responses.getOrDefault(request, "404 Not Found\nno stub for " + request);
-                int end = response.replace("\r\n", "  ").indexOf('\n');
-                String body = response.substring(end + 1);
+                int headersEnd = response.replace("\r\n", "  ").indexOf('\n');
+                String body = response.substring(headersEnd + 1);
                 client.getOutputStream()
                         .write(
                                 "HTTP/1.1 %s\r\nX-Etcd-Index: 9\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
-                                        .formatted(response.substring(0, end), body.length(), body)
+                                        .formatted(
+                                                response.substring(0, headersEnd),
+                                                body.length(),
+                                                body)
                                         .getBytes(StandardCharsets.US_ASCII));
             } catch (IOException e) {
                 // The client disconnected, or the test has ended.
@@ -68,15 +71,15 @@ final class StubHttpServer implements AutoCloseable {
                 new BufferedReader(
                         new InputStreamReader(client.getInputStream(), StandardCharsets.US_ASCII));
         String request = in.readLine().replace(" HTTP/1.1", "");
-        int length = 0;
+        int contentLength = 0;
         for (String header = in.readLine(); !header.isEmpty(); header = in.readLine()) {
             if (header.toLowerCase().startsWith("content-length: ")) {
-                length = Integer.parseInt(header.substring(16));
+                contentLength = Integer.parseInt(header.substring(16));
             }
         }
-        char[] body = new char[length];
-        for (int position = 0; position < length; ) {
-            position += in.read(body, position, length - position);
+        char[] body = new char[contentLength];
+        for (int position = 0; position < contentLength; ) {
+            position += in.read(body, position, contentLength - position);
         }
         return (request + " " + new String(body)).strip();
     }

@@ -33,24 +33,24 @@ import java.util.Map;
 class UrlDiscoveryTest {
     private static final String SIZE_RESPONSE =
             "200 OK\n{\"node\":{\"key\":\"/t/_config/size\",\"value\":\"%s\"}}";
-    private static final String MEMBER_A = node("1", "a=http://a:1", 7);
+    private static final String MEMBER_A_JSON = nodeJson("1", "a=http://a:1", 7);
 
     private StubHttpServer server;
     private String localId;
 
     @BeforeEach
-    void open() throws IOException {
+    void startServer() throws IOException {
         server = new StubHttpServer();
         localId = Long.toHexString(memberEnv().memberId(server.url() + "/t"));
         server.stub("GET /t/_config/size", SIZE_RESPONSE.formatted("2"));
     }
 
     @AfterEach
-    void close() throws IOException {
+    void stopServer() throws IOException {
         server.close();
     }
 
-    private static String node(String id, String value, int createdIndex) {
+    private static String nodeJson(String id, String value, int createdIndex) {
         return "{\"key\":\"/t/%s\",\"value\":\"%s\",\"createdIndex\":%d}"
                 .formatted(id, value, createdIndex);
     }
@@ -68,12 +68,12 @@ class UrlDiscoveryTest {
     @Tag("DS-02")
     @Tag("DS-08")
     void memberRegistersAndUsesUrlAsClusterToken() {
-        String localNode = node(localId, "b=http://b:1", 8);
-        server.stub("GET /t", directoryResponse(MEMBER_A));
+        String localNode = nodeJson(localId, "b=http://b:1", 8);
+        server.stub("GET /t", directoryResponse(MEMBER_A_JSON));
         server.stub(
                 registerRequest(),
                 "201 Created\n{\"action\":\"create\",\"node\":" + localNode + "}");
-        server.onPut(() -> server.stub("GET /t", directoryResponse(localNode, MEMBER_A)));
+        server.onPut(() -> server.stub("GET /t", directoryResponse(localNode, MEMBER_A_JSON)));
         InitialCluster cluster = discover();
         assertEquals("a=http://a:1,b=http://b:1", cluster.toString());
         assertEquals(server.url() + "/t", cluster.token());
@@ -85,14 +85,17 @@ class UrlDiscoveryTest {
     void existingIdIsAcceptedOnlyWithSameValue() {
         String keyExistsResponse =
                 "412 Precondition Failed\n{\"errorCode\":105,\"message\":\"Key already exists\"}";
-        server.stub("GET /t", directoryResponse(MEMBER_A, node(localId, "b=http://b:1", 8)));
+        server.stub(
+                "GET /t", directoryResponse(MEMBER_A_JSON, nodeJson(localId, "b=http://b:1", 8)));
         server.stub(registerRequest(), keyExistsResponse);
         server.stub(
-                "GET /t/" + localId, "200 OK\n{\"node\":" + node(localId, "b=http://b:1", 8) + "}");
+                "GET /t/" + localId,
+                "200 OK\n{\"node\":" + nodeJson(localId, "b=http://b:1", 8) + "}");
         assertEquals("a=http://a:1,b=http://b:1", discover().toString());
         server.stub(
-                "GET /t/" + localId, "200 OK\n{\"node\":" + node(localId, "c=http://b:1", 8) + "}");
-        String message = failureMessage();
+                "GET /t/" + localId,
+                "200 OK\n{\"node\":" + nodeJson(localId, "c=http://b:1", 8) + "}");
+        String message = discoveryErrorMessage();
         assertTrue(message.contains("(discovery: found duplicate id)"), message);
     }
 
@@ -102,7 +105,7 @@ class UrlDiscoveryTest {
         server.stub(
                 "GET /t/_config/size",
                 "404 Not Found\n{\"errorCode\":100,\"message\":\"Key not found\",\"index\":5}");
-        String unknownTokenError = failureMessage();
+        String unknownTokenError = discoveryErrorMessage();
         assertTrue(
                 unknownTokenError.endsWith(
                         "(discovery: size key not found); set the cluster size: curl -X PUT "
@@ -110,7 +113,7 @@ class UrlDiscoveryTest {
                                 + "/t/_config/size -d value=3"),
                 unknownTokenError);
         server.stub("GET /t/_config/size", "200 OK\n<html>Welcome</html>");
-        String htmlError = failureMessage();
+        String htmlError = discoveryErrorMessage();
         assertTrue(htmlError.contains("(discovery: bad discovery endpoint)"), htmlError);
     }
 
@@ -123,9 +126,9 @@ class UrlDiscoveryTest {
         Map<String, String> settings = Map.of("url", url, "proxy", server.url());
         TestDiscoveryEnv env = TestDiscoveryEnv.of("b", List.of("http://b:1"), plugin, settings);
         localId = Long.toHexString(env.memberId(url));
-        String localNode = node(localId, "b=http://b:1", 8);
+        String localNode = nodeJson(localId, "b=http://b:1", 8);
         server.stub("GET " + url + "/_config/size", SIZE_RESPONSE.formatted("2"));
-        server.stub("GET " + url, directoryResponse(MEMBER_A, localNode));
+        server.stub("GET " + url, directoryResponse(MEMBER_A_JSON, localNode));
         server.stub(
                 registerRequest().replace("PUT /t", "PUT " + url),
                 "201 Created\n{\"node\":" + localNode + "}");
@@ -134,25 +137,28 @@ class UrlDiscoveryTest {
 
     @Test
     void redirectsAreFollowedWithTheSameMethodAndBody() {
-        String localNode = node(localId, "b=http://b:1", 8);
+        String localNode = nodeJson(localId, "b=http://b:1", 8);
         String redirectResponse = "307 Temporary Redirect\r\nLocation: %s\n";
         server.stub("GET /t", redirectResponse.formatted(server.url() + "/u"));
-        server.stub("GET /u", directoryResponse(MEMBER_A));
+        server.stub("GET /u", directoryResponse(MEMBER_A_JSON));
         server.stub(registerRequest(), redirectResponse.formatted("/u/self"));
         server.stub(
                 "PUT /u/self value=b%3Dhttp%3A%2F%2Fb%3A1",
                 "201 Created\n{\"node\":" + localNode + "}");
-        server.onPut(() -> server.stub("GET /u", directoryResponse(localNode, MEMBER_A)));
+        server.onPut(() -> server.stub("GET /u", directoryResponse(localNode, MEMBER_A_JSON)));
         assertEquals("a=http://a:1,b=http://b:1", discover().toString());
     }
 
-    /** A service whose machine loses power does not close its connections. */
+    /**
+     * A service whose machine loses power does not close its connections, so the long poll must
+     * time out on the client.
+     */
     @Test
     @Tag("DS-06")
     void longPollTimesOutAfterResponseHeaders() throws Exception {
-        try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Thread.ofVirtual().start(() -> sendHeadersAndStall(service));
-            String url = "http://127.0.0.1:" + service.getLocalPort() + "/t";
+        try (ServerSocket serverSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Thread.ofVirtual().start(() -> sendHeadersAndStall(serverSocket));
+            String url = "http://127.0.0.1:" + serverSocket.getLocalPort() + "/t";
             var client = new HttpClient(TlsLayer.DEFAULT, Duration.ofSeconds(30), 1);
             try (var registry = new V2DiscoveryRegistry(client, url, Duration.ofSeconds(1))) {
                 assertTimeoutPreemptively(Duration.ofSeconds(40), () -> registry.awaitChange(7));
@@ -160,11 +166,11 @@ class UrlDiscoveryTest {
         }
     }
 
-    private static void sendHeadersAndStall(ServerSocket service) {
-        String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
-        try (Socket client = service.accept()) {
+    private static void sendHeadersAndStall(ServerSocket serverSocket) {
+        String responseHeaders = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+        try (Socket client = serverSocket.accept()) {
             client.getInputStream().read();
-            client.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+            client.getOutputStream().write(responseHeaders.getBytes(StandardCharsets.US_ASCII));
             client.getInputStream().readAllBytes();
         } catch (IOException e) {
             // Expected: the client timed out.
@@ -194,7 +200,7 @@ class UrlDiscoveryTest {
                 Map.of("url", server.url() + "/t"));
     }
 
-    private String failureMessage() {
+    private String discoveryErrorMessage() {
         return assertThrows(DiscoveryException.class, this::discover).getMessage();
     }
 }

@@ -48,10 +48,13 @@ class EmbeddedExtensionIT {
         assertTrue(httpGet(server.endpoint() + "/health").contains("\"true\""));
         assertTrue(httpGet(server.endpoint() + "/metrics").contains("etcd_server_has_leader 1"));
         assertTrue(httpGet(server.endpoint() + "/v2/keys/").contains("\"action\":\"get\""));
-        URLConnection put = URI.create(server.endpoint() + "/v3/kv/put").toURL().openConnection();
-        put.setDoOutput(true);
-        put.getOutputStream().write("{\"key\":\"YQ==\"}".getBytes(StandardCharsets.UTF_8));
-        assertTrue(readBody(put).contains("\"revision\":\"2\""));
+        URLConnection putConnection =
+                URI.create(server.endpoint() + "/v3/kv/put").toURL().openConnection();
+        putConnection.setDoOutput(true);
+        putConnection
+                .getOutputStream()
+                .write("{\"key\":\"YQ==\"}".getBytes(StandardCharsets.UTF_8));
+        assertTrue(readBody(putConnection).contains("\"revision\":\"2\""));
     }
 
     @Test

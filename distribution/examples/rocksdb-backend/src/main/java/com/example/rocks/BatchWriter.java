@@ -12,7 +12,7 @@ import java.util.Arrays;
 /** Converts a batch to one RocksDB write, and tracks the size of the live data. */
 final class BatchWriter implements AutoCloseable {
     private final RocksDatabase database;
-    private final WriteBatchWithIndex writes = new WriteBatchWithIndex(true);
+    private final WriteBatchWithIndex indexedBatch = new WriteBatchWithIndex(true);
     private long liveBytes;
 
     BatchWriter(RocksDatabase database, CommitMetadata previousMetadata) {
@@ -25,20 +25,20 @@ final class BatchWriter implements AutoCloseable {
             for (io.quorate.spi.storage.WriteBatch.Op op : batch.ops()) {
                 switch (op) {
                     case io.quorate.spi.storage.WriteBatch.Put(var keyspace, var key, var value) ->
-                            put(RocksStateStore.key(keyspace, key), value);
+                            put(RocksStateStore.toStoredKey(keyspace, key), value);
                     case io.quorate.spi.storage.WriteBatch.Delete(var keyspace, var key) ->
-                            delete(RocksStateStore.key(keyspace, key));
+                            delete(RocksStateStore.toStoredKey(keyspace, key));
                     case io.quorate.spi.storage.WriteBatch.Clear(var keyspace) -> clear(keyspace);
                 }
             }
         } catch (RocksDBException e) {
-            throw RocksDatabase.translate("cannot buffer the batch", e);
+            throw RocksDatabase.toStorageException("cannot buffer the batch", e);
         }
     }
 
     private void put(byte[] storedKey, byte[] value) throws RocksDBException {
         subtractLiveBytes(storedKey, currentValue(storedKey));
-        writes.put(storedKey, value);
+        indexedBatch.put(storedKey, value);
         liveBytes += storedKey.length - 2 + value.length;
     }
 
@@ -46,11 +46,11 @@ final class BatchWriter implements AutoCloseable {
         byte[] oldValue = currentValue(storedKey);
         if (oldValue == null) return;
         subtractLiveBytes(storedKey, oldValue);
-        writes.delete(storedKey);
+        indexedBatch.delete(storedKey);
     }
 
     private byte[] currentValue(byte[] storedKey) throws RocksDBException {
-        return writes.getFromBatchAndDB(database.rocks(), database.readOptions(), storedKey);
+        return indexedBatch.getFromBatchAndDB(database.rocks(), database.readOptions(), storedKey);
     }
 
     private void subtractLiveBytes(byte[] storedKey, byte[] oldValue) {
@@ -58,9 +58,9 @@ final class BatchWriter implements AutoCloseable {
     }
 
     private void clear(Keyspace keyspace) throws RocksDBException {
-        byte[] firstKey = RocksStateStore.key(keyspace, new byte[0]);
+        byte[] firstKey = RocksStateStore.toStoredKey(keyspace, new byte[0]);
         try (RocksIterator baseIterator = database.rocks().newIterator(database.readOptions());
-                RocksIterator mergedIterator = writes.newIteratorWithBase(baseIterator)) {
+                RocksIterator mergedIterator = indexedBatch.newIteratorWithBase(baseIterator)) {
             java.util.List<byte[]> keys = new java.util.ArrayList<>();
             for (mergedIterator.seek(firstKey); mergedIterator.isValid(); mergedIterator.next()) {
                 byte[] storedKey = mergedIterator.key();
@@ -76,16 +76,16 @@ final class BatchWriter implements AutoCloseable {
         CommitMetadata newMetadata = new CommitMetadata(position, liveBytes);
         try (org.rocksdb.WriteOptions options =
                 new org.rocksdb.WriteOptions().setDisableWAL(true)) {
-            writes.put(CommitMetadata.KEY, newMetadata.encode());
-            database.rocks().write(options, writes);
+            indexedBatch.put(CommitMetadata.KEY, newMetadata.encode());
+            database.rocks().write(options, indexedBatch);
             return newMetadata;
         } catch (RocksDBException e) {
-            throw RocksDatabase.translate("cannot write " + database.path(), e);
+            throw RocksDatabase.toStorageException("cannot write " + database.path(), e);
         }
     }
 
     @Override
     public void close() {
-        writes.close();
+        indexedBatch.close();
     }
 }

@@ -31,7 +31,7 @@ final class RocksDatabase implements AutoCloseable {
 
     private final Path path;
     private final LRUCache cache;
-    private final BloomFilter filter = new BloomFilter(10);
+    private final BloomFilter bloomFilter = new BloomFilter(10);
     private final Options options;
     private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
     private final FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true);
@@ -54,12 +54,12 @@ final class RocksDatabase implements AutoCloseable {
                         .setTableFormatConfig(
                                 new BlockBasedTableConfig()
                                         .setBlockCache(cache)
-                                        .setFilterPolicy(filter)
+                                        .setFilterPolicy(bloomFilter)
                                         .setVerifyCompression(true));
         try {
             rocks = RocksDB.open(options, path.toString());
         } catch (RocksDBException e) {
-            throw translate("cannot open " + path, e);
+            throw toStorageException("cannot open " + path, e);
         }
     }
 
@@ -90,7 +90,7 @@ final class RocksDatabase implements AutoCloseable {
         flushOptions.close();
         writeOptions.close();
         options.close();
-        filter.close();
+        bloomFilter.close();
         cache.close();
         if (deleteOnClose) delete(path);
     }
@@ -104,7 +104,7 @@ final class RocksDatabase implements AutoCloseable {
         try {
             return rocks.get(readOptions, key);
         } catch (RocksDBException e) {
-            throw translate("cannot read " + path, e);
+            throw toStorageException("cannot read " + path, e);
         }
     }
 
@@ -112,7 +112,7 @@ final class RocksDatabase implements AutoCloseable {
         try {
             rocks.write(writeOptions, batch);
         } catch (RocksDBException e) {
-            throw translate("cannot write " + path, e);
+            throw toStorageException("cannot write " + path, e);
         }
     }
 
@@ -120,7 +120,7 @@ final class RocksDatabase implements AutoCloseable {
         try {
             rocks.flush(flushOptions);
         } catch (RocksDBException e) {
-            throw translate("cannot flush " + path, e);
+            throw toStorageException("cannot flush " + path, e);
         }
     }
 
@@ -129,7 +129,7 @@ final class RocksDatabase implements AutoCloseable {
         try {
             rocks.compactRange();
         } catch (RocksDBException e) {
-            throw translate("cannot compact " + path, e);
+            throw toStorageException("cannot compact " + path, e);
         }
     }
 
@@ -137,7 +137,7 @@ final class RocksDatabase implements AutoCloseable {
         try {
             rocks.verifyChecksum();
         } catch (RocksDBException e) {
-            throw translate("cannot verify " + path, e);
+            throw toStorageException("cannot verify " + path, e);
         }
     }
 
@@ -150,7 +150,7 @@ final class RocksDatabase implements AutoCloseable {
     }
 
     /** Converts a RocksDB error to the matching {@link StorageException}. */
-    static StorageException translate(String operation, RocksDBException e) {
+    static StorageException toStorageException(String operation, RocksDBException e) {
         String message = operation + ": " + e.getMessage();
         Status status = e.getStatus();
         if (status != null && status.getCode() == Status.Code.Corruption) {

@@ -46,9 +46,10 @@ final class RocksReadView implements ReadView {
         lock.readLock().lock();
         try {
             requireOpen();
-            return database.rocks().get(options, RocksStateStore.key(keyspace, key));
+            return database.rocks().get(options, RocksStateStore.toStoredKey(keyspace, key));
         } catch (RocksDBException e) {
-            throw store.reportIfFatal(RocksDatabase.translate("cannot read " + database.path(), e));
+            throw store.reportIfFatal(
+                    RocksDatabase.toStorageException("cannot read " + database.path(), e));
         } finally {
             lock.readLock().unlock();
         }
@@ -85,8 +86,8 @@ final class RocksReadView implements ReadView {
 
     private final class RocksCursor implements Cursor {
         private final RocksIterator iterator;
-        private final byte[] low;
-        private final byte[] high;
+        private final byte[] lowerBoundKey;
+        private final byte[] upperBoundKey;
         private final boolean descending;
         private boolean started;
         private boolean exhausted;
@@ -95,11 +96,12 @@ final class RocksReadView implements ReadView {
 
         RocksCursor(Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
             this.descending = descending;
-            low = RocksStateStore.key(keyspace, from == null ? new byte[0] : from);
-            high =
+            lowerBoundKey =
+                    RocksStateStore.toStoredKey(keyspace, from == null ? new byte[0] : from);
+            upperBoundKey =
                     toExclusive == null
                             ? upperBound(keyspace)
-                            : RocksStateStore.key(keyspace, toExclusive);
+                            : RocksStateStore.toStoredKey(keyspace, toExclusive);
             iterator = database.rocks().newIterator(options);
             database.retain();
         }
@@ -128,7 +130,7 @@ final class RocksReadView implements ReadView {
                 return !exhausted;
             } catch (RocksDBException e) {
                 throw store.reportIfFatal(
-                        RocksDatabase.translate("cannot read " + database.path(), e));
+                        RocksDatabase.toStorageException("cannot read " + database.path(), e));
             } finally {
                 lock.readLock().unlock();
             }
@@ -142,16 +144,16 @@ final class RocksReadView implements ReadView {
             }
             started = true;
             if (!descending) {
-                iterator.seek(low);
+                iterator.seek(lowerBoundKey);
                 return;
             }
-            iterator.seekForPrev(high);
-            if (iterator.isValid() && Arrays.equals(iterator.key(), high)) iterator.prev();
+            iterator.seekForPrev(upperBoundKey);
+            if (iterator.isValid() && Arrays.equals(iterator.key(), upperBoundKey)) iterator.prev();
         }
 
         private boolean inRange(byte[] storedKey) {
-            return Arrays.compareUnsigned(storedKey, low) >= 0
-                    && Arrays.compareUnsigned(storedKey, high) < 0;
+            return Arrays.compareUnsigned(storedKey, lowerBoundKey) >= 0
+                    && Arrays.compareUnsigned(storedKey, upperBoundKey) < 0;
         }
 
         @Override

@@ -15,7 +15,7 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
     private static final long BATCH_BYTES = 1 << 20;
 
     private final RocksStateStore store;
-    private final RocksDatabase target;
+    private final RocksDatabase targetDatabase;
     private final LogPosition position;
     private final WriteBatch batch = new WriteBatch();
     private long liveBytes;
@@ -24,9 +24,10 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
     private CommitMetadata preparedMetadata;
     private boolean closed;
 
-    RocksSnapshotInstaller(RocksStateStore store, RocksDatabase target, LogPosition position) {
+    RocksSnapshotInstaller(
+            RocksStateStore store, RocksDatabase targetDatabase, LogPosition position) {
         this.store = store;
-        this.target = target;
+        this.targetDatabase = targetDatabase;
         this.position = position;
     }
 
@@ -44,17 +45,17 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
         lastKeyspaceId = id;
         lastKey = key;
         try {
-            batch.put(RocksStateStore.key(keyspace, key), value);
+            batch.put(RocksStateStore.toStoredKey(keyspace, key), value);
         } catch (RocksDBException e) {
-            throw RocksDatabase.translate("cannot buffer the snapshot", e);
+            throw RocksDatabase.toStorageException("cannot buffer the snapshot", e);
         }
         liveBytes += key.length + value.length;
-        if (batch.getDataSize() > BATCH_BYTES) write();
+        if (batch.getDataSize() > BATCH_BYTES) writeBatch();
     }
 
-    private void write() {
+    private void writeBatch() {
         try {
-            target.write(batch);
+            targetDatabase.write(batch);
         } catch (StorageException e) {
             throw store.reportIfFatal(e);
         }
@@ -69,33 +70,33 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
     public void prepare() {
         requireOpen();
         if (preparedMetadata != null) return;
-        CommitMetadata meta = new CommitMetadata(position, liveBytes);
+        CommitMetadata metadata = new CommitMetadata(position, liveBytes);
         try {
-            batch.put(CommitMetadata.KEY, meta.encode());
+            batch.put(CommitMetadata.KEY, metadata.encode());
         } catch (RocksDBException e) {
-            throw RocksDatabase.translate("cannot buffer the snapshot", e);
+            throw RocksDatabase.toStorageException("cannot buffer the snapshot", e);
         }
-        write();
+        writeBatch();
         try {
-            target.flush();
+            targetDatabase.flush();
         } catch (StorageException e) {
             throw store.reportIfFatal(e);
         }
-        preparedMetadata = meta;
+        preparedMetadata = metadata;
     }
 
     @Override
     public void commit() {
         prepare();
-        store.replace(target, preparedMetadata);
+        store.replace(targetDatabase, preparedMetadata);
         markClosed();
     }
 
     @Override
     public void close() {
         if (closed) return;
-        target.markForDeletion();
-        target.release();
+        targetDatabase.markForDeletion();
+        targetDatabase.release();
         markClosed();
     }
 

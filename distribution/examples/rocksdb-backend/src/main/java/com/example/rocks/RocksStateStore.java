@@ -41,7 +41,7 @@ final class RocksStateStore implements StateStore {
 
     // Guarded by this.
     private RocksDatabase database;
-    private CommitMetadata meta;
+    private CommitMetadata metadata;
     private int lastDatabaseNumber;
     private boolean installing;
 
@@ -56,7 +56,7 @@ final class RocksStateStore implements StateStore {
         this.cacheBytes = cacheBytes;
         this.memtableBytes = memtableBytes;
         this.directoryLock = directoryLock;
-        if (FormatMarker.find(env.io(), env.directory()).isEmpty()) create();
+        if (FormatMarker.find(env.io(), env.directory()).isEmpty()) createPointerFile();
         new FormatMarker(RocksStorageProvider.NAME, StorageProvider.Part.STATE, 1)
                 .verifyOrCreate(env.io(), env.directory());
         DirectoryLock.recover(env.io(), env.directory());
@@ -64,8 +64,8 @@ final class RocksStateStore implements StateStore {
         lastDatabaseNumber = pointer.databaseNumber;
         deleteStaleDatabases();
         database = openDatabase(lastDatabaseNumber);
-        meta = CommitMetadata.decode(database.get(CommitMetadata.KEY));
-        durableApplied = meta.applied();
+        metadata = CommitMetadata.decode(database.get(CommitMetadata.KEY));
+        durableApplied = metadata.applied();
         if (durableApplied.index() < pointer.syncedIndex) {
             database.release();
             throw new StorageException.CorruptionException(
@@ -77,26 +77,27 @@ final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Writes the pointer file of a new directory. It precedes the format marker and the first
-     * database, so if either exists, a missing pointer file means corruption.
+     * Writes the pointer file of a new directory. The pointer file is written before the format
+     * marker and the first database, so if either of those exists, a missing pointer file means
+     * corruption.
      */
-    private void create() throws IOException {
+    private void createPointerFile() throws IOException {
         for (Path entry : env.io().list(env.directory())) {
             String name = entry.getFileName().toString();
             if (name.equals(POINTER_FILE) || name.startsWith("db-")) return;
         }
-        write(new Pointer(1, 0));
+        writePointer(new Pointer(1, 0));
     }
 
     static RocksStateStore open(StorageEnv env) {
         Settings settings = env.settings();
-        long cache = settings.getByteSize("cache-bytes", 64L << 20, 1L << 20, 1L << 40);
-        long memtable = settings.getByteSize("memtable-bytes", 64L << 20, 64L << 10, 4L << 30);
+        long cacheBytes = settings.getByteSize("cache-bytes", 64L << 20, 1L << 20, 1L << 40);
+        long memtableBytes = settings.getByteSize("memtable-bytes", 64L << 20, 64L << 10, 4L << 30);
         settings.rejectUnknown();
         AutoCloseable lock = DirectoryLock.acquire(env);
         boolean opened = false;
         try {
-            RocksStateStore store = new RocksStateStore(env, cache, memtable, lock);
+            RocksStateStore store = new RocksStateStore(env, cacheBytes, memtableBytes, lock);
             opened = true;
             return store;
         } catch (IOException e) {
@@ -149,10 +150,10 @@ final class RocksStateStore implements StateStore {
             throws IOException {
         String name = activeDatabase.path().getFileName().toString();
         int number = Integer.parseInt(name.substring("db-".length()));
-        write(new Pointer(number, syncedPosition.index()));
+        writePointer(new Pointer(number, syncedPosition.index()));
     }
 
-    private void write(Pointer pointer) throws IOException {
+    private void writePointer(Pointer pointer) throws IOException {
         String line = pointer.toString();
         FileIo io = env.io();
         Path tempFile = env.directory().resolve(POINTER_FILE + DirectoryLock.TEMP_SUFFIX);
@@ -198,7 +199,7 @@ final class RocksStateStore implements StateStore {
     @Override
     public synchronized LogPosition applied() {
         requireUsable();
-        return meta.applied();
+        return metadata.applied();
     }
 
     @Override
@@ -211,38 +212,39 @@ final class RocksStateStore implements StateStore {
     public synchronized CompletableFuture<Void> commit(
             WriteBatch batch, LogPosition position, Durability durability) {
         requireUsable();
-        if (position.index() < meta.applied().index()) {
+        if (position.index() < metadata.applied().index()) {
             throw new IllegalArgumentException(
                     "cannot commit at index "
                             + position.index()
                             + ": already at index "
-                            + meta.applied().index());
+                            + metadata.applied().index());
         }
-        try (BatchWriter writer = new BatchWriter(database, meta)) {
+        try (BatchWriter writer = new BatchWriter(database, metadata)) {
             writer.apply(batch);
-            meta = writer.write(position);
+            metadata = writer.write(position);
         } catch (StorageException e) {
             throw reportIfFatal(e);
         }
         if (durability == Durability.LAZY) return CompletableFuture.completedFuture(null);
         CompletableFuture<Void> future = new CompletableFuture<>();
-        RocksDatabase target = database;
-        target.retain();
-        flusher.execute(() -> flush(target, position, future));
+        RocksDatabase targetDatabase = database;
+        targetDatabase.retain();
+        flusher.execute(() -> flush(targetDatabase, position, future));
         return future;
     }
 
-    private void flush(RocksDatabase target, LogPosition position, CompletableFuture<Void> future) {
+    private void flush(
+            RocksDatabase targetDatabase, LogPosition position, CompletableFuture<Void> future) {
         long startNanos = System.nanoTime();
         try {
-            target.flush();
-            markSynced(target, position);
+            targetDatabase.flush();
+            markSynced(targetDatabase, position);
             env.observe(StorageEnv.Timing.STATE_COMMIT, System.nanoTime() - startNanos);
             future.complete(null);
         } catch (StorageException e) {
             future.completeExceptionally(reportIfFatal(e));
         } finally {
-            target.release();
+            targetDatabase.release();
         }
     }
 
@@ -250,8 +252,8 @@ final class RocksStateStore implements StateStore {
      * Records a completed flush. Runs on the flush thread, where an interrupt of the caller cannot
      * close the file.
      */
-    private synchronized void markSynced(RocksDatabase target, LogPosition position) {
-        if (target != database) return;
+    private synchronized void markSynced(RocksDatabase targetDatabase, LogPosition position) {
+        if (targetDatabase != database) return;
         try {
             updatePointer(database, position);
         } catch (IOException e) {
@@ -263,7 +265,7 @@ final class RocksStateStore implements StateStore {
     @Override
     public synchronized ReadView view() {
         requireUsable();
-        return new RocksReadView(this, database, meta.applied());
+        return new RocksReadView(this, database, metadata.applied());
     }
 
     @Override
@@ -273,9 +275,9 @@ final class RocksStateStore implements StateStore {
             throw new IllegalStateException("another snapshot installer is open; close it first");
         }
         lastDatabaseNumber++;
-        RocksDatabase target = openDatabase(lastDatabaseNumber);
+        RocksDatabase targetDatabase = openDatabase(lastDatabaseNumber);
         installing = true;
-        return new RocksSnapshotInstaller(this, target, position);
+        return new RocksSnapshotInstaller(this, targetDatabase, position);
     }
 
     synchronized void endInstall() {
@@ -283,13 +285,13 @@ final class RocksStateStore implements StateStore {
     }
 
     /** Replaces the active database with a loaded and flushed one. */
-    synchronized void replace(RocksDatabase installedDatabase, CommitMetadata installedMeta) {
+    synchronized void replace(RocksDatabase installedDatabase, CommitMetadata installedMetadata) {
         requireUsable();
         IoThread thread = new IoThread("rocks-install");
         try {
             thread.call(() -> {
                 try {
-                    updatePointer(installedDatabase, installedMeta.applied());
+                    updatePointer(installedDatabase, installedMetadata.applied());
                     return null;
                 } catch (IOException e) {
                     throw reportIfFatal(
@@ -301,13 +303,13 @@ final class RocksStateStore implements StateStore {
         }
         RocksDatabase oldDatabase = database;
         database = installedDatabase;
-        meta = installedMeta;
-        durableApplied = installedMeta.applied();
+        metadata = installedMetadata;
+        durableApplied = installedMetadata.applied();
         oldDatabase.markForDeletion();
         oldDatabase.release();
     }
 
-    static byte[] key(Keyspace keyspace, byte[] key) {
+    static byte[] toStoredKey(Keyspace keyspace, byte[] key) {
         byte[] storedKey = new byte[2 + key.length];
         storedKey[0] = 1;
         storedKey[1] = (byte) keyspace.id();
@@ -324,28 +326,28 @@ final class RocksStateStore implements StateStore {
     @Override
     public synchronized long sizeInUse() {
         requireUsable();
-        return meta.liveBytes();
+        return metadata.liveBytes();
     }
 
     @Override
     public void defragment() {
-        RocksDatabase target;
+        RocksDatabase targetDatabase;
         synchronized (this) {
             requireUsable();
-            target = database;
-            target.retain();
+            targetDatabase = database;
+            targetDatabase.retain();
         }
         try {
             flusher.call(() -> {
                 LogPosition position = applied();
-                target.compact();
-                markSynced(target, position);
+                targetDatabase.compact();
+                markSynced(targetDatabase, position);
                 return null;
             });
         } catch (StorageException e) {
             throw reportIfFatal(e);
         } finally {
-            target.release();
+            targetDatabase.release();
         }
     }
 

@@ -1,9 +1,9 @@
 package com.example.rocks;
 
 import io.quorate.spi.storage.StorageProvider;
-import io.quorate.spi.storage.tck.InstallContract;
+import io.quorate.spi.storage.tck.SnapshotInstallContract;
 
-class RocksSnapshotInstallerTest extends InstallContract {
+class RocksSnapshotInstallerTest extends SnapshotInstallContract {
     @Override
     protected StorageProvider provider() {
         return new RocksStorageProvider();

@@ -23,14 +23,14 @@ final class AotCaches {
      * The caches are used on other machines, so they must not contain CPU-specific code or depend
      * on the host's memory size.
      */
-    private static final String PORTABLE_OPTIONS =
+    private static final String PORTABLE_JAVA_OPTS =
             "QUORATE_JAVA_OPTS=-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:MaxRAM=8g";
 
     private AotCaches() {}
 
     /** Records the caches if possible, and leaves the root with normalized modes and timestamps. */
-    static void record(StagingArea staging, Consumer<String> log) throws IOException {
-        FileTrees.normalize(staging.root());
+    static void recordCaches(StagingArea staging, Consumer<String> log) throws IOException {
+        FileTrees.normalizeModesAndTimestamps(staging.root());
         if (!canChroot(staging, log)) return;
         log.accept("recording AOT caches");
         for (String command : List.of("etcd", "etcdctl")) {
@@ -39,8 +39,8 @@ final class AotCaches {
                 runInChroot(
                         staging,
                         "QUORATE_AOT=record",
-                        PORTABLE_OPTIONS,
-                        staging.recipe().home() + "/bin/" + command);
+                        PORTABLE_JAVA_OPTS,
+                        staging.recipe().installationPath() + "/bin/" + command);
             } catch (PackagingException e) {
                 Path logFile = staging.home().resolve("lib/" + command + ".aot.log");
                 if (!Files.exists(logFile)) throw e;
@@ -53,9 +53,9 @@ final class AotCaches {
             }
         }
         for (Path leftover : FileTrees.list(staging.root().resolve("tmp"))) {
-            FileTrees.delete(leftover);
+            FileTrees.deleteRecursively(leftover);
         }
-        FileTrees.normalize(staging.root());
+        FileTrees.normalizeModesAndTimestamps(staging.root());
     }
 
     private static boolean canChroot(StagingArea staging, Consumer<String> log) {

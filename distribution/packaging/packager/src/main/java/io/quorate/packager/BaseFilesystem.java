@@ -42,7 +42,7 @@ final class BaseFilesystem {
             List.of("/etc/os-release", "/usr/lib/locale/C.utf8", "/usr/share/common-licenses");
 
     /** The runtime's graphics and sound libraries, which the server never loads. */
-    private static final String DESKTOP_LIBRARIES =
+    private static final String DESKTOP_LIBRARY_REGEX =
             "lib(j?awt|font|freetype|javajpeg|jsound|lcms|mlib|splash).*";
 
     private static final Pattern LDD_LINE = Pattern.compile("(/.*) \\(0x");
@@ -55,36 +55,36 @@ final class BaseFilesystem {
     }
 
     /** Populates the root filesystem and returns the SBOM components of the copied files. */
-    static List<SbomComponent> copy(Path runtime, Path root) throws IOException {
+    static List<SbomComponent> populate(Path runtime, Path root) throws IOException {
         BaseFilesystem filesystem = new BaseFilesystem(root);
-        List<Path> binaries = filesystem.addCommands();
-        for (Path file : FileTrees.files(runtime)) {
+        List<Path> binaries = filesystem.copyCommands();
+        for (Path file : FileTrees.findFiles(runtime)) {
             String name = file.getFileName().toString();
-            if (name.endsWith(".so") && !name.matches(DESKTOP_LIBRARIES)) binaries.add(file);
+            if (name.endsWith(".so") && !name.matches(DESKTOP_LIBRARY_REGEX)) binaries.add(file);
         }
-        filesystem.addLibraries(binaries);
-        for (String dataPath : DATA_PATHS) filesystem.addIfExists(Path.of(dataPath));
+        filesystem.copyLibraries(binaries);
+        for (String dataPath : DATA_PATHS) filesystem.copyIntoRootIfExists(Path.of(dataPath));
         for (String emptyDirectory : List.of("dev", "proc", "sys", "tmp")) {
             Files.createDirectory(root.resolve(emptyDirectory));
         }
         FileTrees.write(root.resolve("etc/nsswitch.conf"), "hosts: files dns\n");
         FileTrees.write(root.resolve("etc/hosts"), "127.0.0.1 localhost\n::1 localhost\n");
-        return HostPackages.describe(filesystem.copiedFiles, root);
+        return HostPackages.describeAndCopyMetadata(filesystem.copiedFiles, root);
     }
 
-    private List<Path> addCommands() throws IOException {
+    private List<Path> copyCommands() throws IOException {
         List<Path> programs = new ArrayList<>();
         for (String command : COMMANDS) {
             Path program = Path.of("/bin", command);
             if (!Files.exists(program)) program = Path.of("/usr/bin", command);
-            add(program, "/usr/bin/" + command);
+            copyIntoRoot(program, "/usr/bin/" + command);
             programs.add(program);
         }
         Files.createSymbolicLink(root.resolve("bin"), Path.of("usr/bin"));
         return programs;
     }
 
-    private void addLibraries(List<Path> binaries) throws IOException {
+    private void copyLibraries(List<Path> binaries) throws IOException {
         ProcessBuilder ldd = new ProcessBuilder("ldd");
         ldd.environment().keySet().removeIf(name -> name.startsWith("LD_"));
         for (Path binary : binaries) ldd.command().add(binary.toString());
@@ -95,18 +95,18 @@ final class BaseFilesystem {
                         .distinct()
                         .toList();
         for (Path library : libraries) {
-            if (!library.startsWith(root)) add(library, library.toString());
+            if (!library.startsWith(root)) copyIntoRoot(library, library.toString());
             if (!library.endsWith("libc.so.6")) continue;
-            for (String name : EXTRA_LIBRARIES) addIfExists(library.resolveSibling(name));
+            for (String name : EXTRA_LIBRARIES) copyIntoRootIfExists(library.resolveSibling(name));
         }
     }
 
-    private void addIfExists(Path tree) throws IOException {
+    private void copyIntoRootIfExists(Path tree) throws IOException {
         if (!Files.exists(tree)) return;
-        for (Path file : FileTrees.files(tree)) add(file, file.toString());
+        for (Path file : FileTrees.findFiles(tree)) copyIntoRoot(file, file.toString());
     }
 
-    private void add(Path file, String targetPath) throws IOException {
+    private void copyIntoRoot(Path file, String targetPath) throws IOException {
         FileTrees.copy(file, FileTrees.resolveUnder(root, targetPath));
         copiedFiles.add(file.toRealPath());
     }

@@ -20,12 +20,12 @@ final class ContainerImage {
 
     private final StagingArea staging;
     private final Recipe recipe;
-    private final Path layout;
+    private final Path layoutDirectory;
 
     private ContainerImage(StagingArea staging) {
         this.staging = staging;
         this.recipe = staging.recipe();
-        this.layout = staging.work().resolve("image");
+        this.layoutDirectory = staging.workDirectory().resolve("image");
     }
 
     /** A content-addressed file in the OCI layout. */
@@ -49,13 +49,13 @@ final class ContainerImage {
     }
 
     private Path write() throws IOException {
-        Files.createDirectories(layout.resolve("blobs/sha256"));
+        Files.createDirectories(layoutDirectory.resolve("blobs/sha256"));
         List<Blob> layers = writeLayers();
         Blob config = writeJsonBlob("config.v1+json", config(layers));
         writeIndex(writeJsonBlob("manifest.v1+json", manifest(config, layers)));
         List<String> paths = layers.stream().map(Blob::path).toList();
         JsonFiles.write(
-                layout.resolve("manifest.json"),
+                layoutDirectory.resolve("manifest.json"),
                 List.of(
                         Map.of(
                                 "Config",
@@ -65,24 +65,25 @@ final class ContainerImage {
                                 "Layers",
                                 paths)));
         Path archive =
-                staging.artifacts()
+                staging.artifactsDirectory()
                         .resolve(
                                 staging.releaseName()
                                         + "-linux-"
                                         + JavaRuntime.architecture()
                                         + "-image.tar");
-        ExternalTools.tar(archive, layout, "oci-layout", "index.json", "manifest.json", "blobs");
+        ExternalTools.tar(
+                archive, layoutDirectory, "oci-layout", "index.json", "manifest.json", "blobs");
         return archive;
     }
 
     /** Builds the layers, least frequently changed first, so that releases can share them. */
     private List<Blob> writeLayers() throws IOException {
         addSystemFiles(staging.root());
-        String home = "." + recipe.home();
+        String home = "." + recipe.installationPath();
         return List.of(
                 writeLayer(staging.root(), "--exclude=" + home + "/*", "."),
                 writeLayer(
-                        createVolumes(),
+                        createVolumeMountPoints(),
                         "--owner=" + NONROOT_UID,
                         "--group=" + NONROOT_UID,
                         "./etcd-data",
@@ -99,15 +100,16 @@ final class ContainerImage {
                         .formatted(NONROOT_UID, NONROOT_UID));
         FileTrees.write(root.resolve("etc/group"), "root:x:0:\netcd:x:" + NONROOT_UID + ":\n");
         Files.createDirectories(root.resolve("var/lib"));
-        FileTrees.normalize(root);
+        FileTrees.normalizeModesAndTimestamps(root);
         FileTrees.setMode(root.resolve("tmp"), 01777);
     }
 
     /** Creates the volume mount points. A new volume inherits the owner of its mount point. */
-    private Path createVolumes() throws IOException {
-        Path root = staging.work().resolve("volumes");
+    private Path createVolumeMountPoints() throws IOException {
+        Path root = staging.workDirectory().resolve("volumes");
         Path workingDirectory = Files.createDirectories(root.resolve("var/lib/etcd"));
-        // Guides written when the image's working directory was / run "bin/sh".
+        // Older guides run the relative path "bin/sh", which assumes that the working directory is
+        // /. This link keeps them working.
         Files.createSymbolicLink(workingDirectory.resolve("bin"), Path.of("/bin"));
         FileTrees.setMode(workingDirectory, 0755);
         FileTrees.setMode(Files.createDirectory(root.resolve("etcd-data")), 0700);
@@ -116,7 +118,7 @@ final class ContainerImage {
 
     private Map<String, Object> config(List<Blob> layers) {
         Map<String, String> labels = new HashMap<>();
-        labels.put("org.opencontainers.image.title", recipe.title());
+        labels.put("org.opencontainers.image.title", recipe.displayName());
         labels.put("org.opencontainers.image.version", recipe.version());
         labels.put("org.opencontainers.image.licenses", recipe.license());
         recipe.support().ifPresent(text -> labels.put("org.opencontainers.image.authors", text));
@@ -152,9 +154,10 @@ final class ContainerImage {
         Map<String, Object> descriptor = new HashMap<>(manifest.descriptor());
         descriptor.put("annotations", annotations);
         JsonFiles.write(
-                layout.resolve("index.json"),
+                layoutDirectory.resolve("index.json"),
                 Map.of("schemaVersion", 2, "manifests", List.of(descriptor)));
-        JsonFiles.write(layout.resolve("oci-layout"), Map.of("imageLayoutVersion", "1.0.0"));
+        JsonFiles.write(
+                layoutDirectory.resolve("oci-layout"), Map.of("imageLayoutVersion", "1.0.0"));
     }
 
     private String tag() {
@@ -162,18 +165,18 @@ final class ContainerImage {
     }
 
     private Blob writeLayer(Path root, String... tarArguments) throws IOException {
-        Path file = staging.work().resolve("blob");
+        Path file = staging.workDirectory().resolve("blob");
         ExternalTools.tar(file, root, tarArguments);
         return storeBlob("layer.v1.tar", file);
     }
 
     private Blob writeJsonBlob(String type, Object value) throws IOException {
-        return storeBlob(type, JsonFiles.write(staging.work().resolve("blob"), value));
+        return storeBlob(type, JsonFiles.write(staging.workDirectory().resolve("blob"), value));
     }
 
     private Blob storeBlob(String type, Path file) throws IOException {
         Blob blob = new Blob(type, FileTrees.sha256(file), Files.size(file));
-        Files.move(file, layout.resolve(blob.path()));
+        Files.move(file, layoutDirectory.resolve(blob.path()));
         return blob;
     }
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
 final class ExternalTools {
     private ExternalTools() {}
 
-    static Optional<Path> find(String program) {
+    static Optional<Path> findOnPath(String program) {
         return Arrays.stream(System.getenv().getOrDefault("PATH", "").split(":"))
                 .map(directory -> Path.of(directory, program))
                 .filter(Files::isExecutable)

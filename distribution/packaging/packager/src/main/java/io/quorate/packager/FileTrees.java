@@ -39,12 +39,12 @@ final class FileTrees {
         }
     }
 
-    static List<Path> files(Path tree) throws IOException {
+    static List<Path> findFiles(Path tree) throws IOException {
         return walk(tree).stream().filter(Files::isRegularFile).toList();
     }
 
-    static List<Path> jars(Path tree) throws IOException {
-        return files(tree).stream().filter(file -> file.toString().endsWith(".jar")).toList();
+    static List<Path> findJars(Path tree) throws IOException {
+        return findFiles(tree).stream().filter(file -> file.toString().endsWith(".jar")).toList();
     }
 
     static void copy(Path file, Path target) throws IOException {
@@ -57,12 +57,12 @@ final class FileTrees {
         Files.writeString(file, text);
     }
 
-    static void delete(Path tree) throws IOException {
+    static void deleteRecursively(Path tree) throws IOException {
         for (Path entry : walk(tree).reversed()) Files.delete(entry);
     }
 
     /** Sets all entries to the fixed timestamp and to modes that do not depend on the umask. */
-    static void normalize(Path tree) throws IOException {
+    static void normalizeModesAndTimestamps(Path tree) throws IOException {
         for (Path entry : walk(tree)) {
             if (Files.isSymbolicLink(entry)) continue;
             setMode(entry, Files.isExecutable(entry) ? 0755 : 0644);

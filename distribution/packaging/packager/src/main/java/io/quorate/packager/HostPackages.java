@@ -24,7 +24,8 @@ final class HostPackages {
      * root at the paths that distroless images use. A file that dpkg does not know is listed with
      * its checksum.
      */
-    static List<SbomComponent> describe(Set<Path> files, Path root) throws IOException {
+    static List<SbomComponent> describeAndCopyMetadata(Set<Path> files, Path root)
+            throws IOException {
         List<SbomComponent> components = new ArrayList<>();
         Set<Path> unownedFiles = new TreeSet<>(files);
         for (Path fileList :
@@ -51,34 +52,34 @@ final class HostPackages {
                 || file.startsWith("/usr/") && ownedPaths.contains(file.substring("/usr".length()));
     }
 
-    private static SbomComponent describePackage(String id, Path root) throws IOException {
-        String status = ExternalTools.run("dpkg-query", "--status", id);
-        String name = field(status, "Package: ");
-        String version = field(status, "Version: ");
+    private static SbomComponent describePackage(String packageId, Path root) throws IOException {
+        String status = ExternalTools.run("dpkg-query", "--status", packageId);
+        String name = fieldValue(status, "Package: ");
+        String version = fieldValue(status, "Version: ");
         FileTrees.write(root.resolve("var/lib/dpkg/status.d").resolve(name), status);
         Path copyright = Path.of("/usr/share/doc", name, "copyright");
         if (Files.exists(copyright)) {
             FileTrees.copy(copyright, FileTrees.resolveUnder(root, copyright.toString()));
         }
-        String release = Files.readString(Path.of("/etc/os-release")).replace("\"", "");
-        String distro = field(release, "ID=");
+        String osRelease = Files.readString(Path.of("/etc/os-release")).replace("\"", "");
+        String distro = fieldValue(osRelease, "ID=");
         String purl =
                 "pkg:deb/%s/%s@%s?arch=%s&distro=%s-%s"
                         .formatted(
                                 distro,
-                                encode(name),
-                                encode(version),
-                                field(status, "Architecture: "),
+                                escapeForPurl(name),
+                                escapeForPurl(version),
+                                fieldValue(status, "Architecture: "),
                                 distro,
-                                field(release, "VERSION_ID="));
+                                fieldValue(osRelease, "VERSION_ID="));
         return SbomComponent.library(name, version, purl);
     }
 
-    private static String encode(String text) {
+    private static String escapeForPurl(String text) {
         return text.replace("+", "%2B");
     }
 
-    private static String field(String lines, String prefix) {
+    private static String fieldValue(String lines, String prefix) {
         return lines.lines()
                 .filter(line -> line.startsWith(prefix))
                 .map(line -> line.substring(prefix.length()))

@@ -38,26 +38,29 @@ final class InstallationAssembler {
     }
 
     /** Populates a new directory and returns its SBOM. */
-    static Sbom assemble(Path base, Recipe recipe, Path directory) throws IOException {
-        return new InstallationAssembler(recipe, directory).assemble(base);
+    static Sbom assemble(Path baseInstallation, Recipe recipe, Path directory) throws IOException {
+        return new InstallationAssembler(recipe, directory).assemble(baseInstallation);
     }
 
-    private Sbom assemble(Path base) throws IOException {
-        Sbom baseSbom = Sbom.read(base);
-        copy(base);
+    private Sbom assemble(Path baseInstallation) throws IOException {
+        Sbom baseSbom = Sbom.read(baseInstallation);
+        copyShippedFiles(baseInstallation);
         removeModules(baseSbom);
-        for (String plugin : recipe.plugins()) install(plugin);
-        recipe.distribution().writeTo(home);
-        checkDefaults();
+        for (String plugin : recipe.plugins()) installPlugin(plugin);
+        recipe.distributionConfig().writeTo(home);
+        checkDefaultPluginsInstalled();
         applyBranding();
-        Sbom sbom = baseSbom.forJars(recipe, FileTrees.jars(home));
-        sbom.write(home.resolve(Sbom.FILE));
-        Licenses.write(base, recipe, home);
+        Sbom sbom = baseSbom.forJars(recipe, FileTrees.findJars(home));
+        sbom.write(home.resolve(Sbom.FILE_NAME));
+        Licenses.write(baseInstallation, recipe, home);
         return sbom;
     }
 
-    /** The entry may end in {@code --sha256=HEX}, which plain HTTP requires. */
-    private void install(String plugin) throws IOException {
+    /**
+     * Installs a plugin listed in the recipe. The entry may end in {@code --sha256=HEX}, which is
+     * required for a download over plain HTTP.
+     */
+    private void installPlugin(String plugin) throws IOException {
         int checksumOffset = plugin.lastIndexOf(" --sha256=");
         if (checksumOffset < 0) {
             runEtcd("plugins", "install", plugin);
@@ -71,26 +74,30 @@ final class InstallationAssembler {
     }
 
     /**
-     * Copies only the shipped files, because the base installation may contain data, caches and
-     * plugins from use.
+     * Copies only the files that ship with Quorate, because a base installation that has been used
+     * may also contain data, caches and plugins.
      */
-    private void copy(Path base) throws IOException {
+    private void copyShippedFiles(Path baseInstallation) throws IOException {
         List<Path> files =
                 new ArrayList<>(
-                        List.of(base.resolve("LICENSE"), base.resolve("plugins/README.md")));
+                        List.of(
+                                baseInstallation.resolve("LICENSE"),
+                                baseInstallation.resolve("plugins/README.md")));
         for (String directory : List.of("bin", "conf")) {
-            files.addAll(FileTrees.files(base.resolve(directory)));
+            files.addAll(FileTrees.findFiles(baseInstallation.resolve(directory)));
         }
         for (String directory : List.of("lib", "maven")) {
-            files.addAll(FileTrees.jars(base.resolve(directory)));
+            files.addAll(FileTrees.findJars(baseInstallation.resolve(directory)));
         }
-        files.add(base.resolve("lib/jars.sha256"));
-        for (Path file : files) FileTrees.copy(file, home.resolve(base.relativize(file)));
+        files.add(baseInstallation.resolve("lib/jars.sha256"));
+        for (Path file : files) {
+            FileTrees.copy(file, home.resolve(baseInstallation.relativize(file)));
+        }
     }
 
     private void removeModules(Sbom baseSbom) throws IOException {
-        ModuleRemover.remove(recipe.without(), baseSbom, home.resolve("lib"));
-        for (String module : recipe.without()) {
+        ModuleRemover.remove(recipe.excludedModules(), baseSbom, home.resolve("lib"));
+        for (String module : recipe.excludedModules()) {
             if (SCRIPTS_BY_MODULE.containsKey(module)) {
                 Files.deleteIfExists(home.resolve(SCRIPTS_BY_MODULE.get(module)));
             }
@@ -101,7 +108,7 @@ final class InstallationAssembler {
      * Checks that the default plugins are installed. The server rejects malformed defaults itself,
      * even with {@code --help}.
      */
-    private void checkDefaults() throws IOException {
+    private void checkDefaultPluginsInstalled() throws IOException {
         Matcher pluginFlag = PLUGIN_FLAG.matcher(runEtcd("--help"));
         List<String> plugins = runEtcd("plugins").lines().map(line -> line.split(" ")[0]).toList();
         while (pluginFlag.find()) {
@@ -117,9 +124,9 @@ final class InstallationAssembler {
 
     private void applyBranding() throws IOException {
         Path unitFile = home.resolve("conf/etcd.service");
-        replaceLine(unitFile, "ExecStart=", recipe.home() + "/bin/etcd");
+        replaceLine(unitFile, "ExecStart=", recipe.installationPath() + "/bin/etcd");
         if (recipe.product().isPresent()) {
-            replaceLine(unitFile, "Description=", recipe.title().replace("%", "%%"));
+            replaceLine(unitFile, "Description=", recipe.displayName().replace("%", "%%"));
         }
         replaceLine(
                 home.resolve("conf/compose.yml"),

@@ -25,27 +25,29 @@ final class JarMetadata {
     /** Describes a jar with its checksum and the artifacts that are shaded into it. */
     static SbomComponent describe(Path jar, List<SbomComponent> knownComponents)
             throws IOException {
-        String file = jar.getFileName().toString();
-        List<SbomComponent> embeddedArtifacts = artifacts(jar);
+        String fileName = jar.getFileName().toString();
+        List<SbomComponent> embeddedArtifacts = readEmbeddedArtifacts(jar);
         SbomComponent jarComponent =
                 Stream.concat(knownComponents.stream(), embeddedArtifacts.stream())
-                        .filter(component -> component.jarName().equals(file))
+                        .filter(component -> component.jarName().equals(fileName))
                         .findFirst()
-                        .orElseGet(() -> fromFileName(file));
+                        .orElseGet(() -> fromFileName(fileName));
         List<Map<String, Object>> shadedComponents =
                 embeddedArtifacts.stream()
                         .filter(component -> !component.name().equals(jarComponent.name()))
                         .map(component ->
-                                component.with("bom-ref", file + "!" + component.ref()).fields())
+                                component
+                                        .withField("bom-ref", fileName + "!" + component.ref())
+                                        .fields())
                         .toList();
         return (shadedComponents.isEmpty()
                         ? jarComponent
-                        : jarComponent.with("components", shadedComponents))
+                        : jarComponent.withField("components", shadedComponents))
                 .withHashOf(jar);
     }
 
-    private static SbomComponent fromFileName(String file) {
-        Matcher matcher = JAR_NAME_PATTERN.matcher(file);
+    private static SbomComponent fromFileName(String fileName) {
+        Matcher matcher = JAR_NAME_PATTERN.matcher(fileName);
         return SbomComponent.named(
                 "library", matcher.replaceFirst("$1"), matcher.replaceFirst("$2"));
     }
@@ -54,7 +56,7 @@ final class JarMetadata {
      * Lists the artifacts in a jar, from its {@code pom.properties} files and the {@code
      * Merged-Artifacts} manifest attribute of Quorate's shaded jar.
      */
-    private static List<SbomComponent> artifacts(Path jar) throws IOException {
+    private static List<SbomComponent> readEmbeddedArtifacts(Path jar) throws IOException {
         List<SbomComponent> artifacts = new ArrayList<>();
         try (JarFile file = new JarFile(jar.toFile())) {
             for (JarEntry entry : file.stream().toList()) {
@@ -82,7 +84,7 @@ final class JarMetadata {
     }
 
     private static SbomComponent mavenComponent(String group, String artifact, String version) {
-        String url = "pkg:maven/%s/%s@%s?type=jar".formatted(group, artifact, version);
-        return SbomComponent.library(artifact, version, url).with("group", group);
+        String purl = "pkg:maven/%s/%s@%s?type=jar".formatted(group, artifact, version);
+        return SbomComponent.library(artifact, version, purl).withField("group", group);
     }
 }

@@ -17,7 +17,7 @@ final class JavaRuntime {
      * The JDK modules that the server and its libraries need. They are listed here because
      * automatic modules declare no dependencies.
      */
-    private static final String MODULES =
+    private static final String BASE_MODULES =
             "java.base,java.compiler,java.desktop,java.instrument,java.logging,java.management,"
                     + "java.naming,java.net.http,java.security.jgss,java.security.sasl,java.sql,"
                     + "java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jfr,jdk.management,"
@@ -34,20 +34,21 @@ final class JavaRuntime {
         ExternalTools.run(
                 jlink.toString(),
                 "-J-XX:TieredStopAtLevel=1",
-                "--add-modules=" + String.join(",", modules(requireNonNull(runtime.getParent()))),
+                "--add-modules="
+                        + String.join(",", requiredJdkModules(requireNonNull(runtime.getParent()))),
                 "--strip-debug",
                 "--no-man-pages",
                 "--no-header-files",
                 "--compress=zip-6",
                 "--output=" + runtime);
         return SbomComponent.named("platform", "openjdk", Runtime.version().toString())
-                .with("publisher", System.getProperty("java.vendor"))
+                .withField("publisher", System.getProperty("java.vendor"))
                 .withLicense("GPL-2.0-only WITH Classpath-exception-2.0");
     }
 
-    private static Set<String> modules(Path home) throws IOException {
-        Set<String> modules = new TreeSet<>(List.of(MODULES.split(",")));
-        for (Path jar : FileTrees.jars(home)) {
+    private static Set<String> requiredJdkModules(Path home) throws IOException {
+        Set<String> modules = new TreeSet<>(List.of(BASE_MODULES.split(",")));
+        for (Path jar : FileTrees.findJars(home)) {
             if (jar.startsWith(home.resolve("maven"))) continue;
             ModuleFinder.of(jar).findAll().stream()
                     .flatMap(module -> module.descriptor().requires().stream())

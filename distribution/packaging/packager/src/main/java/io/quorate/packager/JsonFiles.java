@@ -18,20 +18,21 @@ final class JsonFiles {
 
     static Path write(Path file, Object value) throws IOException {
         JsonWriter json = JsonWriter.plain();
-        add(json, value);
+        writeValue(json, value);
         return Files.writeString(file, json + "\n");
     }
 
-    private static void add(JsonWriter json, Object value) {
+    private static void writeValue(JsonWriter json, Object value) {
         switch (value) {
             case Map<?, ?> map -> {
                 json.beginObject();
-                new TreeMap<>(map).forEach((name, field) -> add(json.name((String) name), field));
+                new TreeMap<>(map)
+                        .forEach((name, field) -> writeValue(json.name((String) name), field));
                 json.endObject();
             }
             case List<?> list -> {
                 json.beginArray();
-                list.forEach(element -> add(json, element));
+                list.forEach(element -> writeValue(json, element));
                 json.endArray();
             }
             case String text -> json.value(text);

@@ -15,15 +15,16 @@ import java.util.jar.JarFile;
  * vendor's license files.
  */
 final class Licenses {
-    private static final String LICENSE_ENTRY = "(META-INF/)?(LICENSE|NOTICE|LICENCE)[^/]*";
+    private static final String LICENSE_ENTRY_REGEX = "(META-INF/)?(LICENSE|NOTICE|LICENCE)[^/]*";
 
     private Licenses() {}
 
-    static void write(Path base, Recipe recipe, Path home) throws IOException {
+    static void write(Path baseInstallation, Recipe recipe, Path home) throws IOException {
         Path directory = Files.createDirectories(home.resolve("licenses"));
-        List<String> baseLicenseLines = Files.readAllLines(base.resolve("licenses/README.md"));
+        List<String> baseLicenseLines =
+                Files.readAllLines(baseInstallation.resolve("licenses/README.md"));
         Set<String> lines = new TreeSet<>();
-        for (Path jar : FileTrees.jars(home)) {
+        for (Path jar : FileTrees.findJars(home)) {
             String prefix = "- " + jar.getFileName() + ": ";
             String pluginLine =
                     prefix
@@ -35,9 +36,9 @@ final class Licenses {
                             .filter(line -> line.startsWith(prefix))
                             .findFirst()
                             .orElse(pluginLine));
-            extract(jar, directory);
+            extractLicenseFiles(jar, directory);
         }
-        for (Path licenseFile : recipe.licenseTexts()) {
+        for (Path licenseFile : recipe.licenseFiles()) {
             Path target = directory.resolve(licenseFile.getFileName());
             if (Files.exists(target) || target.endsWith("README.md")) {
                 throw new PackagingException(
@@ -52,18 +53,18 @@ final class Licenses {
                 directory.resolve("README.md"),
                 "# Licenses\n\n%s %s: %s. Its libraries:\n\n%s\n"
                         .formatted(
-                                recipe.title(),
+                                recipe.displayName(),
                                 recipe.version(),
                                 recipe.license(),
                                 String.join("\n", lines)));
     }
 
-    private static void extract(Path jar, Path directory) throws IOException {
+    private static void extractLicenseFiles(Path jar, Path directory) throws IOException {
         String prefix = jar.getFileName().toString().replaceFirst("\\.jar$", "-");
         try (JarFile file = new JarFile(jar.toFile())) {
             for (JarEntry entry :
                     file.stream()
-                            .filter(candidate -> candidate.getName().matches(LICENSE_ENTRY))
+                            .filter(candidate -> candidate.getName().matches(LICENSE_ENTRY_REGEX))
                             .toList()) {
                 try (InputStream in = file.getInputStream(entry)) {
                     Files.write(

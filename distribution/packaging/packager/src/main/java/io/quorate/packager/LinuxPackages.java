@@ -30,16 +30,16 @@ final class LinuxPackages {
         variables.put(
                 "kibibytes",
                 ExternalTools.run("du", "-sk", "--apparent-size", root.toString()).split("\t")[0]);
-        Path control = root.resolve("DEBIAN");
-        FileTrees.write(control.resolve("control"), renderTemplate("control", variables));
-        FileTrees.write(control.resolve("conffiles"), CONFIG_FILE + "\n");
-        FileTrees.normalize(control);
+        Path controlDirectory = root.resolve("DEBIAN");
+        FileTrees.write(controlDirectory.resolve("control"), renderTemplate("control", variables));
+        FileTrees.write(controlDirectory.resolve("conffiles"), CONFIG_FILE + "\n");
+        FileTrees.normalizeModesAndTimestamps(controlDirectory);
         for (String script : List.of("preinst", "postinst", "prerm", "postrm")) {
-            FileTrees.write(control.resolve(script), renderTemplate(script, variables));
-            FileTrees.setMode(control.resolve(script), 0755);
+            FileTrees.write(controlDirectory.resolve(script), renderTemplate(script, variables));
+            FileTrees.setMode(controlDirectory.resolve(script), 0755);
         }
         Path file =
-                staging.artifacts()
+                staging.artifactsDirectory()
                         .resolve(
                                 String.join(
                                                 "_",
@@ -62,7 +62,7 @@ final class LinuxPackages {
         Path root = createPayload(staging, "rpm");
         Map<String, String> variables = templateVariables(staging.recipe());
         variables.replaceAll((_, text) -> text.replace("%", "%%"));
-        Path topDirectory = staging.work().resolve("rpmbuild");
+        Path topDirectory = staging.workDirectory().resolve("rpmbuild");
         Path spec = topDirectory.resolve("package.spec");
         FileTrees.write(spec, renderTemplate("package.spec", variables));
         runBuildTool(
@@ -71,12 +71,13 @@ final class LinuxPackages {
                 "--define=_topdir " + topDirectory,
                 "--define=payload " + root,
                 spec.toString());
-        Path rpm = FileTrees.files(topDirectory.resolve("RPMS")).getFirst();
-        return Files.move(rpm, staging.artifacts().resolve(rpm.getFileName()));
+        Path rpm = FileTrees.findFiles(topDirectory.resolve("RPMS")).getFirst();
+        return Files.move(rpm, staging.artifactsDirectory().resolve(rpm.getFileName()));
     }
 
-    private static Path createPayload(StagingArea staging, String name) throws IOException {
-        Path root = Files.createDirectory(staging.work().resolve(name));
+    private static Path createPayload(StagingArea staging, String directoryName)
+            throws IOException {
+        Path root = Files.createDirectory(staging.workDirectory().resolve(directoryName));
         ExternalTools.run(
                 "cp",
                 "--archive",
@@ -87,11 +88,11 @@ final class LinuxPackages {
         FileTrees.copy(
                 staging.home().resolve("conf/etcd.service"),
                 root.resolve("usr/lib/systemd/system/etcd.service"));
-        Path configuration = FileTrees.resolveUnder(root, CONFIG_FILE);
-        FileTrees.copy(staging.home().resolve("conf/etcd.conf"), configuration);
-        FileTrees.normalize(root);
+        Path configFile = FileTrees.resolveUnder(root, CONFIG_FILE);
+        FileTrees.copy(staging.home().resolve("conf/etcd.conf"), configFile);
+        FileTrees.normalizeModesAndTimestamps(root);
         // The file may later contain passwords, and systemd reads it as root.
-        FileTrees.setMode(configuration, 0600);
+        FileTrees.setMode(configFile, 0600);
         return root;
     }
 
@@ -100,8 +101,8 @@ final class LinuxPackages {
         variables.put("name", recipe.name());
         // dpkg and rpm sort 1.0~rc1 before 1.0, which is the intended order of 1.0-rc1.
         variables.put("version", recipe.version().replace('-', '~'));
-        variables.put("title", recipe.title());
-        variables.put("support", recipe.support().orElse(recipe.title() + " maintainers"));
+        variables.put("title", recipe.displayName());
+        variables.put("support", recipe.support().orElse(recipe.displayName() + " maintainers"));
         variables.put("license", recipe.license());
         return variables;
     }

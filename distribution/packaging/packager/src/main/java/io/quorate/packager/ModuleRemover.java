@@ -32,19 +32,19 @@ final class ModuleRemover {
     /**
      * Removes modules and their exclusive dependencies.
      *
-     * @param names module names, such as {@code backends/xodus}
+     * @param moduleNames module names, such as {@code backends/xodus}
      * @throws PackagingException if a module is unknown or a remaining module requires it
      */
-    static void remove(List<String> names, Sbom sbom, Path lib) throws IOException {
-        if (names.isEmpty()) return;
-        if (names.contains(SERVER_MODULE)) {
+    static void remove(List<String> moduleNames, Sbom sbom, Path libDirectory) throws IOException {
+        if (moduleNames.isEmpty()) return;
+        if (moduleNames.contains(SERVER_MODULE)) {
             throw new PackagingException(SERVER_MODULE + " is the server and cannot be removed");
         }
-        Map<String, Path> jars = new HashMap<>();
+        Map<String, Path> jarsByRef = new HashMap<>();
         Map<String, String> refsByModule = new TreeMap<>();
         for (SbomComponent component : sbom.components()) {
-            if (!Files.exists(lib.resolve(component.jarName()))) continue;
-            jars.put(component.ref(), lib.resolve(component.jarName()));
+            if (!Files.exists(libDirectory.resolve(component.jarName()))) continue;
+            jarsByRef.put(component.ref(), libDirectory.resolve(component.jarName()));
             if (component.name().startsWith(ARTIFACT_PREFIX)) {
                 refsByModule.put(
                         component.name().substring(ARTIFACT_PREFIX.length()).replaceFirst("-", "/"),
@@ -52,25 +52,26 @@ final class ModuleRemover {
             }
         }
         Set<String> excludedRefs = new HashSet<>();
-        for (String name : names) {
+        for (String name : moduleNames) {
             if (!refsByModule.containsKey(name)) {
-                throw PackagingException.unknown("module", name, refsByModule.keySet());
+                throw PackagingException.unknownName("module", name, refsByModule.keySet());
             }
             excludedRefs.add(refsByModule.get(name));
         }
-        Set<String> removableRefs = sbom.transitiveClosure(excludedRefs, jars::containsKey);
+        Set<String> removableRefs = sbom.transitiveClosure(excludedRefs, jarsByRef::containsKey);
         List<String> retainedRefs =
-                jars.keySet().stream().filter(ref -> !removableRefs.contains(ref)).toList();
-        Predicate<String> canKeep = ref -> jars.containsKey(ref) && !excludedRefs.contains(ref);
+                jarsByRef.keySet().stream().filter(ref -> !removableRefs.contains(ref)).toList();
+        Predicate<String> canKeep =
+                ref -> jarsByRef.containsKey(ref) && !excludedRefs.contains(ref);
         removableRefs.removeAll(sbom.transitiveClosure(retainedRefs, canKeep));
         removableRefs.removeAll(
                 sbom.transitiveClosure(sbom.dependenciesOf(sbom.product().ref()), canKeep));
-        for (String ref : removableRefs) Files.delete(jars.get(ref));
-        checkRequiredModules(lib);
+        for (String ref : removableRefs) Files.delete(jarsByRef.get(ref));
+        checkRequiredModules(libDirectory);
     }
 
-    private static void checkRequiredModules(Path lib) {
-        ModuleFinder remainingModules = ModuleFinder.of(lib);
+    private static void checkRequiredModules(Path libDirectory) {
+        ModuleFinder remainingModules = ModuleFinder.of(libDirectory);
         ModuleFinder allModules = ModuleFinder.compose(remainingModules, ModuleFinder.ofSystem());
         Set<String> unsatisfiedRequires = new TreeSet<>();
         for (ModuleReference module : remainingModules.findAll()) {

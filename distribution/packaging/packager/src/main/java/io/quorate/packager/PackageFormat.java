@@ -15,10 +15,10 @@ enum PackageFormat {
     DEB("dpkg-deb"),
     RPM("rpmbuild");
 
-    private final String tool;
+    private final String requiredTool;
 
-    PackageFormat(String tool) {
-        this.tool = tool;
+    PackageFormat(String requiredTool) {
+        this.requiredTool = requiredTool;
     }
 
     /**
@@ -31,12 +31,13 @@ enum PackageFormat {
         Set<PackageFormat> selectedFormats = EnumSet.noneOf(PackageFormat.class);
         for (String name : names.isEmpty() ? knownNames : names) {
             if (!knownNames.contains(name)) {
-                throw PackagingException.unknown("format", name, knownNames);
+                throw PackagingException.unknownName("format", name, knownNames);
             }
             PackageFormat format = values()[knownNames.indexOf(name)];
-            String message = "cannot build format " + name + "; install " + format.tool;
-            if (ExternalTools.find(format.tool).isPresent()) selectedFormats.add(format);
-            else if (names.isEmpty()) log.accept(message);
+            String message = "cannot build format " + name + "; install " + format.requiredTool;
+            if (ExternalTools.findOnPath(format.requiredTool).isPresent()) {
+                selectedFormats.add(format);
+            } else if (names.isEmpty()) log.accept(message);
             else throw new PackagingException(message);
         }
         return selectedFormats;

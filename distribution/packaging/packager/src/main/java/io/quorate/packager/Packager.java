@@ -24,34 +24,36 @@ import java.util.stream.Stream;
  * written last, so if it exists, the files that it lists are complete.
  */
 final class Packager {
-    private static final String WORK_PREFIX = ".pack";
-    private static final String WORK_LOCK = ".lock";
+    private static final String WORK_DIRECTORY_PREFIX = ".pack";
+    private static final String LOCK_FILE_NAME = ".lock";
 
-    private final Path base;
+    private final Path baseInstallation;
     private final Recipe recipe;
     private final Consumer<String> log;
 
     /**
      * Creates a packager.
      *
-     * @param base the Quorate installation to start from; not modified
+     * @param baseInstallation the Quorate installation to start from; not modified
      * @param log receives progress messages and warnings
      */
-    Packager(Path base, Recipe recipe, Consumer<String> log) {
-        this.base = base;
+    Packager(Path baseInstallation, Recipe recipe, Consumer<String> log) {
+        this.baseInstallation = baseInstallation;
         this.recipe = recipe;
         this.log = log;
     }
 
     void pack(Set<PackageFormat> formats, Path outputDirectory) throws IOException {
         DurableFiles.createDirectories(outputDirectory);
-        deleteAbandonedWork(outputDirectory);
-        Path workDirectory = Files.createTempDirectory(outputDirectory.toRealPath(), WORK_PREFIX);
-        try (FileChannel lock = FileChannel.open(workDirectory.resolve(WORK_LOCK), CREATE, WRITE)) {
+        deleteAbandonedWorkDirectories(outputDirectory);
+        Path workDirectory =
+                Files.createTempDirectory(outputDirectory.toRealPath(), WORK_DIRECTORY_PREFIX);
+        try (FileChannel lock =
+                FileChannel.open(workDirectory.resolve(LOCK_FILE_NAME), CREATE, WRITE)) {
             lock.lock();
             StagingArea staging = new StagingArea(recipe, workDirectory);
             build(formats, staging);
-            publish(staging.artifacts(), outputDirectory);
+            publish(staging.artifactsDirectory(), outputDirectory);
         } finally {
             DurableFiles.deleteTree(workDirectory);
         }
@@ -61,30 +63,30 @@ final class Packager {
      * Deletes the work directories of killed runs. A running packager holds the lock in its own
      * directory.
      */
-    private static void deleteAbandonedWork(Path outputDirectory) throws IOException {
+    private static void deleteAbandonedWorkDirectories(Path outputDirectory) throws IOException {
         for (Path workDirectory : FileTrees.list(outputDirectory)) {
             if (!workDirectory
                     .getFileName()
                     .toString()
-                    .matches(Pattern.quote(WORK_PREFIX) + "[0-9]+")) {
+                    .matches(Pattern.quote(WORK_DIRECTORY_PREFIX) + "[0-9]+")) {
                 continue;
             }
             try (FileChannel lock =
-                    FileChannel.open(workDirectory.resolve(WORK_LOCK), CREATE, WRITE)) {
+                    FileChannel.open(workDirectory.resolve(LOCK_FILE_NAME), CREATE, WRITE)) {
                 if (lock.tryLock() != null) DurableFiles.deleteTree(workDirectory);
             }
         }
     }
 
     private void build(Set<PackageFormat> formats, StagingArea staging) throws IOException {
-        Files.createDirectories(staging.artifacts());
-        Sbom jarsSbom = InstallationAssembler.assemble(base, recipe, staging.home());
+        Files.createDirectories(staging.artifactsDirectory());
+        Sbom jarsSbom = InstallationAssembler.assemble(baseInstallation, recipe, staging.home());
         if (formats.contains(PackageFormat.TARBALL)) writeSbom(writeTarball(staging, ""), jarsSbom);
         if (formats.equals(Set.of(PackageFormat.TARBALL))) return;
 
         log.accept("linking a Java runtime");
-        Sbom sbom = jarsSbom.with(List.of(JavaRuntime.link(staging.runtime())));
-        sbom.write(staging.home().resolve(Sbom.FILE));
+        Sbom sbom = jarsSbom.withComponents(List.of(JavaRuntime.link(staging.runtime())));
+        sbom.write(staging.home().resolve(Sbom.FILE_NAME));
         if (formats.contains(PackageFormat.WITH_RUNTIME)) {
             writeSbom(
                     writeTarball(staging, "-linux-" + JavaRuntime.architecture() + "-with-runtime"),
@@ -95,18 +97,19 @@ final class Packager {
 
         JavaRuntime.pin(staging.runtime());
         List<SbomComponent> systemComponents =
-                BaseFilesystem.copy(staging.runtime(), staging.root());
-        AotCaches.record(staging, log);
+                BaseFilesystem.populate(staging.runtime(), staging.root());
+        AotCaches.recordCaches(staging, log);
         if (formats.contains(PackageFormat.IMAGE)) {
-            writeSbom(ContainerImage.write(staging), sbom.with(systemComponents));
+            writeSbom(ContainerImage.write(staging), sbom.withComponents(systemComponents));
         }
         if (formats.contains(PackageFormat.DEB)) writeSbom(LinuxPackages.buildDeb(staging), sbom);
         if (formats.contains(PackageFormat.RPM)) writeSbom(LinuxPackages.buildRpm(staging), sbom);
     }
 
     private static Path writeTarball(StagingArea staging, String suffix) throws IOException {
-        Path file = staging.artifacts().resolve(staging.releaseName() + suffix + ".tar.gz");
-        FileTrees.normalize(staging.home());
+        Path file =
+                staging.artifactsDirectory().resolve(staging.releaseName() + suffix + ".tar.gz");
+        FileTrees.normalizeModesAndTimestamps(staging.home());
         // The S flag leaves the targets of symbolic links unchanged.
         String transform = "--transform=s,^\\.," + staging.releaseName() + ",S";
         ExternalTools.tar(file, staging.home(), "--use-compress-program=gzip -n", transform, ".");
@@ -118,15 +121,15 @@ final class Packager {
     }
 
     private void publish(Path artifacts, Path outputDirectory) throws IOException {
-        Path sumsFile = outputDirectory.resolve("SHA256SUMS");
-        if (Files.deleteIfExists(sumsFile)) DurableFiles.syncDirectory(outputDirectory);
-        StringBuilder sums = new StringBuilder();
+        Path checksumFile = outputDirectory.resolve("SHA256SUMS");
+        if (Files.deleteIfExists(checksumFile)) DurableFiles.syncDirectory(outputDirectory);
+        StringBuilder checksums = new StringBuilder();
         for (Path artifact : FileTrees.list(artifacts)) {
             Path target = outputDirectory.resolve(artifact.getFileName());
-            sums.append(FileTrees.sha256(artifact) + "  " + artifact.getFileName() + "\n");
+            checksums.append(FileTrees.sha256(artifact) + "  " + artifact.getFileName() + "\n");
             DurableFiles.publish(artifact, target);
             log.accept("wrote " + target);
         }
-        DurableFiles.write(sumsFile, sums.toString().getBytes(StandardCharsets.UTF_8));
+        DurableFiles.write(checksumFile, checksums.toString().getBytes(StandardCharsets.UTF_8));
     }
 }

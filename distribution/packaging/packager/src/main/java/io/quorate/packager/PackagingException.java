@@ -18,7 +18,7 @@ final class PackagingException extends RuntimeException {
      * Returns an exception for an unknown name that lists the valid names and suggests the nearest
      * one.
      */
-    static PackagingException unknown(String kind, String name, Collection<String> validNames) {
+    static PackagingException unknownName(String kind, String name, Collection<String> validNames) {
         String suggestion =
                 ClosestMatch.find(name, validNames)
                         .map(nearest -> "; did you mean \"" + nearest + "\"?")

@@ -33,7 +33,7 @@ import java.util.Optional;
  *
  * @param directory the directory of the file, against which relative paths are resolved
  * @param name the name of the artifacts, packages, image and directory under {@code /opt}
- * @param without the modules to remove, named as described in {@link ModuleRemover}
+ * @param excludedModules the modules to remove, named as described in {@link ModuleRemover}
  * @param plugins the plugins to add, each an argument of {@code etcd plugins install}
  */
 record Recipe(
@@ -43,8 +43,8 @@ record Recipe(
         Optional<String> product,
         Optional<String> support,
         String license,
-        List<Path> licenseTexts,
-        List<String> without,
+        List<Path> licenseFiles,
+        List<String> excludedModules,
         List<String> plugins,
         List<DistributionConfig.Default> defaults) {
     private static final List<String> KEYS =
@@ -71,7 +71,7 @@ record Recipe(
             throw new PackagingException(
                     "invalid version \"" + version + "\"; it must look like 1.2.0 or 1.2.0-rc.1");
         }
-        for (Path licenseFile : licenseTexts) {
+        for (Path licenseFile : licenseFiles) {
             if (!Files.isRegularFile(licenseFile)) {
                 throw new PackagingException("license-texts: " + licenseFile + " is not a file");
             }
@@ -84,10 +84,10 @@ record Recipe(
      * @param baseVersion Quorate's version, used if the recipe has none
      */
     static Recipe read(Path file, String baseVersion) throws IOException {
-        Map<?, ?> yaml = asMap(file.toString(), load(file));
+        Map<?, ?> yaml = asMap(file.toString(), loadYaml(file));
         for (Object key : yaml.keySet()) {
             String name = String.valueOf(key);
-            if (!KEYS.contains(name)) throw PackagingException.unknown("key", name, KEYS);
+            if (!KEYS.contains(name)) throw PackagingException.unknownName("key", name, KEYS);
         }
         Path directory = requireNonNull(file.toAbsolutePath().getParent());
         return new Recipe(
@@ -97,24 +97,24 @@ record Recipe(
                 optionalString(yaml, "product"),
                 optionalString(yaml, "support"),
                 optionalString(yaml, "license").orElse("Apache-2.0"),
-                licenseTexts(directory, stringList(yaml, "license-texts")),
+                licenseFiles(directory, stringList(yaml, "license-texts")),
                 stringList(yaml, "without"),
                 stringList(yaml, "plugins"),
                 defaults(asMap("defaults", yaml.get("defaults"))));
     }
 
     /** Returns the display name. */
-    String title() {
+    String displayName() {
         return product.orElse(name);
     }
 
     /** Returns the installation directory in the image and the packages. */
-    String home() {
+    String installationPath() {
         return "/opt/" + name;
     }
 
     /** Returns the configuration that the distribution's programs read at start-up. */
-    DistributionConfig distribution() {
+    DistributionConfig distributionConfig() {
         List<String> labels = new ArrayList<>();
         product.ifPresent(title -> labels.add("Product: " + title + " " + version));
         support.ifPresent(contact -> labels.add("Support: " + contact));
@@ -122,7 +122,7 @@ record Recipe(
     }
 
     /** Loads all scalars as strings, so that version 1.10 does not become 1.1. */
-    private static Object load(Path file) throws IOException {
+    private static Object loadYaml(Path file) throws IOException {
         if (!Files.isRegularFile(file)) throw new PackagingException(file + " is not a file");
         LoadSettings settings =
                 LoadSettings.builder()
@@ -165,7 +165,7 @@ record Recipe(
         }
     }
 
-    private static List<Path> licenseTexts(Path directory, List<String> names) {
+    private static List<Path> licenseFiles(Path directory, List<String> names) {
         try {
             return names.stream().map(directory::resolve).toList();
         } catch (InvalidPathException e) {
@@ -176,7 +176,7 @@ record Recipe(
     private static List<DistributionConfig.Default> defaults(Map<?, ?> flags) {
         List<DistributionConfig.Default> defaults = new ArrayList<>();
         for (Object key : flags.keySet()) {
-            String flag = singleLine("a key in defaults", key);
+            String flag = requireSingleLine("a key in defaults", key);
             List<String> values = stringList(flags, flag);
             // On the command line, settings flags are repeated and other lists are comma-separated.
             if (!flag.endsWith("-setting")) values = List.of(String.join(",", values));
@@ -192,17 +192,19 @@ record Recipe(
     }
 
     private static Optional<String> optionalString(Map<?, ?> yaml, String key) {
-        return Optional.ofNullable(yaml.get(key)).map(value -> singleLine(key, value));
+        return Optional.ofNullable(yaml.get(key)).map(value -> requireSingleLine(key, value));
     }
 
     private static List<String> stringList(Map<?, ?> yaml, String key) {
         if (!(yaml.get(key) instanceof List<?> list)) {
             return optionalString(yaml, key).stream().toList();
         }
-        return list.stream().map(value -> singleLine("each entry of " + key, value)).toList();
+        return list.stream()
+                .map(value -> requireSingleLine("each entry of " + key, value))
+                .toList();
     }
 
-    private static String singleLine(String description, Object value) {
+    private static String requireSingleLine(String description, Object value) {
         if (value instanceof String line && line.matches(".*")) return line;
         throw new PackagingException(description + " must be one line of text");
     }

@@ -30,20 +30,20 @@ record Sbom(
         List<SbomComponent> components,
         Map<String, List<String>> dependencies) {
     /** File name of the SBOM in an installation directory. */
-    static final String FILE = "sbom.cdx.json";
+    static final String FILE_NAME = "sbom.cdx.json";
 
     @SuppressWarnings("unchecked") // the CycloneDX schema guarantees these types
     static Sbom read(Path home) throws IOException {
-        if (!Files.exists(home.resolve(FILE))) {
+        if (!Files.exists(home.resolve(FILE_NAME))) {
             throw new PackagingException(
                     home
                             + " has no "
-                            + FILE
+                            + FILE_NAME
                             + "; run quorate-pack from a tarball built by `mvn package`");
         }
         var json =
                 (Map<String, Object>)
-                        requireNonNull(JsonReader.parse(Files.readString(home.resolve(FILE))));
+                        requireNonNull(JsonReader.parse(Files.readString(home.resolve(FILE_NAME))));
         var metadata = (Map<String, Map<String, Object>>) requireNonNull(json.get("metadata"));
         var components = (List<Map<String, Object>>) requireNonNull(json.get("components"));
         Map<String, List<String>> dependencies = new HashMap<>();
@@ -105,7 +105,7 @@ record Sbom(
     }
 
     /** Returns a copy with additional direct dependencies of the product. */
-    Sbom with(List<SbomComponent> additionalComponents) {
+    Sbom withComponents(List<SbomComponent> additionalComponents) {
         Map<String, List<String>> graph = new HashMap<>(dependencies);
         graph.put(
                 product.ref(),

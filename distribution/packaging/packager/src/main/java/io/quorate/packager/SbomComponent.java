@@ -26,21 +26,22 @@ record SbomComponent(Map<String, Object> fields) {
 
     /** Creates a library component with the package URL that vulnerability scanners use. */
     static SbomComponent library(String name, String version, String purl) {
-        return named("library", name, version).with("purl", purl).with("bom-ref", purl);
+        return named("library", name, version).withField("purl", purl).withField("bom-ref", purl);
     }
 
-    SbomComponent with(String field, Object value) {
+    SbomComponent withField(String field, Object value) {
         Map<String, Object> newFields = new HashMap<>(fields);
         newFields.put(field, value);
         return new SbomComponent(newFields);
     }
 
     SbomComponent withHashOf(Path file) throws IOException {
-        return with("hashes", List.of(Map.of("alg", "SHA-256", "content", FileTrees.sha256(file))));
+        return withField(
+                "hashes", List.of(Map.of("alg", "SHA-256", "content", FileTrees.sha256(file))));
     }
 
     SbomComponent withLicense(String expression) {
-        return with("licenses", List.of(Map.of("expression", expression)));
+        return withField("licenses", List.of(Map.of("expression", expression)));
     }
 
     String ref() {

@@ -6,25 +6,25 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** The layout of the temporary directory in which a distribution is built. */
-record StagingArea(Recipe recipe, Path work) {
+record StagingArea(Recipe recipe, Path workDirectory) {
     /** The commands that the image and the packages put on the {@code PATH}. */
     static final List<String> COMMANDS = List.of("etcd", "etcdctl", "etcdutl");
 
     /** Returns the root filesystem of the image. */
     Path root() {
-        return work.resolve("root");
+        return workDirectory.resolve("root");
     }
 
     Path home() {
-        return FileTrees.resolveUnder(root(), recipe.home());
+        return FileTrees.resolveUnder(root(), recipe.installationPath());
     }
 
     Path runtime() {
         return home().resolve("runtime");
     }
 
-    Path artifacts() {
-        return work.resolve("results");
+    Path artifactsDirectory() {
+        return workDirectory.resolve("results");
     }
 
     /** Returns {@code NAME-VERSION}, the prefix of most artifact names. */
@@ -32,13 +32,16 @@ record StagingArea(Recipe recipe, Path work) {
         return recipe.name() + "-" + recipe.version();
     }
 
-    /** Creates symbolic links to the commands in a directory. */
+    /**
+     * Creates a symbolic link in {@code directory} for each of the {@link #COMMANDS} that the
+     * distribution includes.
+     */
     void linkCommands(Path directory) throws IOException {
         Files.createDirectories(directory);
         for (String command : COMMANDS) {
             if (!Files.exists(home().resolve("bin").resolve(command))) continue;
             Files.createSymbolicLink(
-                    directory.resolve(command), Path.of(recipe.home(), "bin", command));
+                    directory.resolve(command), Path.of(recipe.installationPath(), "bin", command));
         }
     }
 }

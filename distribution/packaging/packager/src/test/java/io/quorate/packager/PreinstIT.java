@@ -13,10 +13,11 @@ import java.util.Map;
 
 /**
  * Runs the {@code preinst} script of the {@code .deb} with the real dpkg-query on a one-package
- * database. Purging Debian's etcd-server later would delete the data directory.
+ * database. Installation must fail while Debian's etcd-server is removed but not purged, because a
+ * later purge would delete the data directory.
  */
 class PreinstIT {
-    @TempDir Path database;
+    @TempDir Path dpkgDatabase;
 
     @ParameterizedTest
     @CsvSource({
@@ -26,14 +27,16 @@ class PreinstIT {
         "upgrade, etcd-server, deinstall ok config-files, 0"
     })
     void installFailsWhileEtcdServerAwaitsPurge(
-            String action, String name, String status, int expectedExitCode) throws Exception {
+            String action, String packageName, String status, int expectedExitCode)
+            throws Exception {
         assumeTrue(Files.exists(Path.of("/usr/bin/dpkg-query")), "dpkg is not installed");
         Files.writeString(
-                database.resolve("status"),
-                "Package: %s\nStatus: %s\nVersion: 1\nArchitecture: all\n".formatted(name, status));
+                dpkgDatabase.resolve("status"),
+                "Package: %s\nStatus: %s\nVersion: 1\nArchitecture: all\n"
+                        .formatted(packageName, status));
         String script = LinuxPackages.renderTemplate("preinst", Map.of("name", "own"));
         var builder = new ProcessBuilder("sh", "-c", script, "preinst", action);
-        builder.environment().put("DPKG_ADMINDIR", database.toString());
+        builder.environment().put("DPKG_ADMINDIR", dpkgDatabase.toString());
 
         Process preinst = builder.start();
         String stderr = preinst.errorReader().readAllAsString();

@@ -21,14 +21,15 @@ import java.util.Optional;
 
 /** Fuzz targets for the recipe and the {@code distribution.conf} generated from it. */
 class RecipeFuzzTest {
-    private final Path directory = FuzzInputs.scratchDirectory();
+    private final Path directory = FuzzInputs.createScratchDirectory();
 
     @FuzzTarget(
-            rejects = {PackagingException.class, IOException.class},
+            allowedExceptions = {PackagingException.class, IOException.class},
             maxLength = 1024,
-            saveGenerated = false)
+            saveGeneratedInputs = false)
     void recipe(byte[] input) throws IOException {
-        Recipe.read(Files.write(directory.resolve("recipe.yaml"), input), "0.7.0").distribution();
+        Recipe.read(Files.write(directory.resolve("recipe.yaml"), input), "0.7.0")
+                .distributionConfig();
     }
 
     static List<String> recipeSeeds() {
@@ -70,7 +71,7 @@ class RecipeFuzzTest {
         assertTrue(message.contains(reason), message);
     }
 
-    @FuzzTarget(rejects = IOException.class, maxLength = 512)
+    @FuzzTarget(allowedExceptions = IOException.class, maxLength = 512)
     void distributionConf(byte[] input) throws IOException {
         Path file = directory.resolve(DistributionConfig.FILE);
         Files.createDirectories(file.getParent());

@@ -23,15 +23,15 @@ class RecipeTest {
 
     @Test
     void nameOnlyRecipeUsesBaseVersionAndNoDefaults() throws IOException {
-        Recipe recipe = read("name: acme");
+        Recipe recipe = readRecipe("name: acme");
         assertEquals("0.7.0", recipe.version());
-        assertEquals(DistributionConfig.EMPTY, recipe.distribution());
+        assertEquals(DistributionConfig.EMPTY, recipe.distributionConfig());
     }
 
     @Test
     void labelsAndDefaultsRoundTripThroughDistributionConf() throws IOException {
         Recipe recipe =
-                read(
+                readRecipe(
                         """
                         name: acme
                         product: Acme Store
@@ -42,12 +42,14 @@ class RecipeTest {
                           storage-setting: [rocks.a=1, rocks.b=2]
                         """);
         Files.createDirectory(directory.resolve("lib"));
-        recipe.distribution().writeTo(directory);
-        DistributionConfig loaded = DistributionConfig.load(Optional.of(directory));
+        recipe.distributionConfig().writeTo(directory);
+        DistributionConfig loadedConfig = DistributionConfig.load(Optional.of(directory));
         assertEquals(
-                List.of("Product: Acme Store 1.10", "Support: help@acme.example"), loaded.labels());
-        assertEquals(List.of("stderr,acme.log"), loaded.values("log-outputs"));
-        assertEquals(List.of("rocks.a=1", "rocks.b=2"), loaded.values("storage-setting"));
+                List.of("Product: Acme Store 1.10", "Support: help@acme.example"),
+                loadedConfig.labels());
+        assertEquals(List.of("stderr,acme.log"), loadedConfig.defaultValues("log-outputs"));
+        assertEquals(
+                List.of("rocks.a=1", "rocks.b=2"), loadedConfig.defaultValues("storage-setting"));
     }
 
     @ParameterizedTest
@@ -63,12 +65,13 @@ class RecipeTest {
                 "{name: acme, license-texts: [EULA]} | EULA is not a file",
                 "{name: acme, name: other} | duplicate key"
             })
-    void invalidRecipeIsRejected(String yaml, String expected) {
-        String message = assertThrows(PackagingException.class, () -> read(yaml)).getMessage();
-        assertTrue(message.contains(expected), message);
+    void invalidRecipeIsRejected(String yaml, String expectedMessage) {
+        String message =
+                assertThrows(PackagingException.class, () -> readRecipe(yaml)).getMessage();
+        assertTrue(message.contains(expectedMessage), message);
     }
 
-    private Recipe read(String yaml) throws IOException {
+    private Recipe readRecipe(String yaml) throws IOException {
         return Recipe.read(Files.writeString(directory.resolve("acme.yml"), yaml), "0.7.0");
     }
 }

@@ -210,7 +210,7 @@ public record Command(
     static final String HELP = "help";
 
     /** Returns the subcommand with this name, or the only one whose name starts with it. */
-    Optional<Command> child(String name) {
+    Optional<Command> findChild(String name) {
         List<Command> prefixMatches = new ArrayList<>();
         for (Command child : children) {
             if (child.name().equals(name)) return Optional.of(child);

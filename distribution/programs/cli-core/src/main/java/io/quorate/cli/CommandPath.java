@@ -62,7 +62,7 @@ record CommandPath(List<Command> commands) {
      * Returns the flags that are recognized while subcommands are resolved. As in cobra, {@code
      * --help} is added only after a command is selected, unless the command declares it.
      */
-    private FlagSet lookupFlags() {
+    private FlagSet flagsForResolution() {
         List<Flag> knownFlags = new ArrayList<>(last().flags());
         knownFlags.addAll(last().persistentFlags());
         knownFlags.addAll(inheritedFlags());
@@ -74,17 +74,17 @@ record CommandPath(List<Command> commands) {
 
     /** Descends the command tree for as long as the arguments name subcommands. */
     Match resolve(List<String> args) {
-        FlagSet knownFlags = lookupFlags();
+        FlagSet knownFlags = flagsForResolution();
         Optional<String> commandName = knownFlags.positionalArgs(args).stream().findFirst();
-        Optional<Command> child = commandName.flatMap(last()::child);
+        Optional<Command> child = commandName.flatMap(last()::findChild);
         if (child.isEmpty()) return new Match(this, args);
         return append(child.get())
                 .resolve(knownFlags.removeFirstPositional(args, commandName.get()));
     }
 
     /** Returns the first positional argument if it should have named a subcommand of the root. */
-    Optional<String> unknownCommand(List<String> args) {
+    Optional<String> findUnknownCommand(List<String> args) {
         if (!isRoot() || root().children().isEmpty()) return Optional.empty();
-        return lookupFlags().positionalArgs(args).stream().findFirst();
+        return flagsForResolution().positionalArgs(args).stream().findFirst();
     }
 }

@@ -14,12 +14,13 @@ final class CommandSuggestions {
      * Returns the names that start with the input or are within edit distance 2 of it, in
      * declaration order.
      */
-    static List<String> of(String input, List<Command> commands) {
-        String normalized = input.toLowerCase(Locale.ROOT);
+    static List<String> suggest(String input, List<Command> commands) {
+        String lowerCaseInput = input.toLowerCase(Locale.ROOT);
         List<String> suggestions = new ArrayList<>();
         for (Command command : commands) {
             String name = command.name().toLowerCase(Locale.ROOT);
-            if (distance(normalized, name) <= MAX_DISTANCE || name.startsWith(normalized)) {
+            if (editDistance(lowerCaseInput, name) <= MAX_DISTANCE
+                    || name.startsWith(lowerCaseInput)) {
                 suggestions.add(command.name());
             }
         }
@@ -27,23 +28,23 @@ final class CommandSuggestions {
     }
 
     /** Returns the Levenshtein distance. */
-    static int distance(String from, String to) {
-        int[] previous = new int[to.length() + 1];
-        for (int j = 0; j <= to.length(); j++) previous[j] = j;
+    static int editDistance(String from, String to) {
+        int[] previousRow = new int[to.length() + 1];
+        for (int j = 0; j <= to.length(); j++) previousRow[j] = j;
         for (int i = 1; i <= from.length(); i++) {
-            int[] current = new int[to.length() + 1];
-            current[0] = i;
+            int[] currentRow = new int[to.length() + 1];
+            currentRow[0] = i;
             for (int j = 1; j <= to.length(); j++) {
-                current[j] =
+                currentRow[j] =
                         from.charAt(i - 1) == to.charAt(j - 1)
-                                ? previous[j - 1]
+                                ? previousRow[j - 1]
                                 : 1
                                         + Math.min(
-                                                previous[j - 1],
-                                                Math.min(previous[j], current[j - 1]));
+                                                previousRow[j - 1],
+                                                Math.min(previousRow[j], currentRow[j - 1]));
             }
-            previous = current;
+            previousRow = currentRow;
         }
-        return previous[to.length()];
+        return previousRow[to.length()];
     }
 }

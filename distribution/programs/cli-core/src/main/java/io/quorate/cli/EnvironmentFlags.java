@@ -33,7 +33,7 @@ public final class EnvironmentFlags {
                         flag -> invocation.flags().isSet(flag.name()),
                         otherVariables);
         variables
-                .unknown()
+                .unknownVariables()
                 .forEach((name, value) ->
                         log(
                                 invocation,
@@ -41,7 +41,7 @@ public final class EnvironmentFlags {
                                 "unrecognized environment variable",
                                 name + "=" + value));
         variables
-                .conflict()
+                .conflictingVariable()
                 .ifPresent(name -> {
                     log(invocation, "fatal", FlagVariables.CONFLICT_MESSAGE, name);
                     throw ExitException.silently(ExitException.ERROR);

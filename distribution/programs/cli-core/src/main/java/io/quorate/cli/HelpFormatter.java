@@ -52,15 +52,15 @@ final class HelpFormatter {
     }
 
     private static String useLine(CommandPath path) {
-        String parents =
+        String parentNames =
                 path.isRoot()
                         ? ""
                         : new CommandPath(path.commands().subList(0, path.commands().size() - 1))
                                         .fullName()
                                 + " ";
         // A command with fixed choices shows only those in its synopsis.
-        String flags = path.last().choices().isEmpty() ? " [flags]" : "";
-        return parents + path.last().use() + flags;
+        String flagsSuffix = path.last().choices().isEmpty() ? " [flags]" : "";
+        return parentNames + path.last().use() + flagsSuffix;
     }
 
     private void appendSubcommands(StringBuilder out, CommandPath path) {
@@ -134,7 +134,7 @@ final class HelpFormatter {
     }
 
     private static String defaultSuffix(Flag flag) {
-        if (flag.type().isZero(flag.defaultValue())) return "";
+        if (flag.type().isZeroValue(flag.defaultValue())) return "";
         return switch (flag.type()) {
             case STRING -> " (default " + GoFormat.quote(flag.defaultValue()) + ")";
             case STRINGS -> " (default [" + flag.defaultValue() + "])";

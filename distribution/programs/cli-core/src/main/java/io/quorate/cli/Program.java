@@ -85,9 +85,9 @@ public final class Program {
      */
     public int run(List<String> args) {
         try {
-            int code = dispatch(args);
+            int exitCode = dispatch(args);
             terminal.flush();
-            return code;
+            return exitCode;
         } catch (ExitException exit) {
             try {
                 if (!exit.getMessage().isEmpty()) {
@@ -139,15 +139,15 @@ public final class Program {
 
     private int dispatch(List<String> args) {
         CommandPath rootPath = new CommandPath(List.of(root));
-        if (!args.isEmpty() && ShellCompletion.isRequest(args.getFirst())) {
+        if (!args.isEmpty() && ShellCompletion.isCompletionRequest(args.getFirst())) {
             return new ShellCompletion(rootPath, terminal).run(args);
         }
         CommandPath.Match match = rootPath.resolve(args);
-        Optional<String> unknownName = match.path().unknownCommand(match.args());
+        Optional<String> unknownName = match.path().findUnknownCommand(match.args());
         if (unknownName.isPresent()) {
             terminal.printlnErr("Error: " + unknownCommandMessage(unknownName.get()));
             terminal.printlnErr("Run '" + root.name() + " --help' for usage.");
-            repeatError(unknownCommandMessage(unknownName.get()));
+            repeatErrorIfRequired(unknownCommandMessage(unknownName.get()));
             return ExitException.ERROR;
         }
         return execute(match, args);
@@ -156,7 +156,7 @@ public final class Program {
     private String unknownCommandMessage(String arg) {
         StringBuilder message = new StringBuilder("unknown command ");
         message.append(GoFormat.quote(arg)).append(" for ").append(GoFormat.quote(root.name()));
-        List<String> suggestions = CommandSuggestions.of(arg, root.children());
+        List<String> suggestions = CommandSuggestions.suggest(arg, root.children());
         if (!suggestions.isEmpty()) message.append("\n\nDid you mean this?\n");
         for (String name : suggestions) message.append('\t').append(name).append('\n');
         return message.toString();
@@ -180,12 +180,12 @@ public final class Program {
         } catch (UsageException e) {
             terminal.printlnErr("Error: " + e.getMessage());
             terminal.printlnErr(helpFormatter.usage(path));
-            repeatError(e.getMessage());
+            repeatErrorIfRequired(e.getMessage());
             return ExitException.ERROR;
         }
     }
 
-    private void repeatError(String message) {
+    private void repeatErrorIfRequired(String message) {
         if (dialect.repeatsErrorAfterUsage()) terminal.printlnErr("Error: " + message);
     }
 
@@ -217,7 +217,7 @@ public final class Program {
     private void runHelpCommand(Invocation invocation) {
         CommandPath rootPath = new CommandPath(List.of(root));
         CommandPath.Match match = rootPath.resolve(invocation.arguments());
-        if (match.path().unknownCommand(match.args()).isPresent()) {
+        if (match.path().findUnknownCommand(match.args()).isPresent()) {
             List<String> quotedArgs = new ArrayList<>();
             for (String arg : invocation.arguments()) quotedArgs.add("`" + arg + "`");
             terminal.printlnErr("Unknown help topic [" + String.join(" ", quotedArgs) + "]");

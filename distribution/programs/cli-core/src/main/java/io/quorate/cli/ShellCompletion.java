@@ -35,7 +35,7 @@ final class ShellCompletion {
         this.terminal = terminal;
     }
 
-    static boolean isRequest(String arg) {
+    static boolean isCompletionRequest(String arg) {
         return arg.equals(COMPLETE_COMMAND) || arg.equals(COMPLETE_NO_DESC_COMMAND);
     }
 
@@ -79,7 +79,7 @@ final class ShellCompletion {
     private Result complete(List<String> precedingArgs, String partialArg)
             throws CompletionException {
         CommandPath.Match match = root.resolve(precedingArgs);
-        if (match.path().unknownCommand(match.args()).isPresent()) {
+        if (match.path().findUnknownCommand(match.args()).isPresent()) {
             throw new CompletionException(
                     "unable to find a command for arguments: ["
                             + String.join(" ", precedingArgs)
@@ -87,22 +87,24 @@ final class ShellCompletion {
         }
         CommandPath path = match.path();
         FlagSet flagSet = new FlagSet(path.flags());
-        boolean afterDashes = match.args().contains("--");
-        if (!afterDashes) {
-            Optional<Result> value = completeFlagValue(path, flagSet, match.args(), partialArg);
-            if (value.isPresent()) return value.get();
+        boolean afterDoubleDash = match.args().contains("--");
+        if (!afterDoubleDash) {
+            Optional<Result> flagValueResult =
+                    completeFlagValue(path, flagSet, match.args(), partialArg);
+            if (flagValueResult.isPresent()) return flagValueResult.get();
         }
-        FlagValues values = parse(flagSet, match.args());
+        FlagValues values = parseFlags(flagSet, match.args());
         if (values.getBoolean(Command.HELP)) {
             return new Result(List.of(), DIRECTIVE_NO_FILE_COMPLETION);
         }
-        if (!afterDashes && partialArg.startsWith("-")) {
+        if (!afterDoubleDash && partialArg.startsWith("-")) {
             return completeFlagName(path, values, partialArg);
         }
         return completeArgument(path, values, partialArg);
     }
 
-    private static FlagValues parse(FlagSet flagSet, List<String> args) throws CompletionException {
+    private static FlagValues parseFlags(FlagSet flagSet, List<String> args)
+            throws CompletionException {
         try {
             return flagSet.parse(args);
         } catch (UsageException e) {
@@ -119,14 +121,14 @@ final class ShellCompletion {
             CommandPath path, FlagSet flagSet, List<String> args, String partialArg)
             throws CompletionException {
         int equalsIndex = partialArg.indexOf('=');
-        boolean inlineValue = partialArg.startsWith("-") && equalsIndex > 0;
-        if (partialArg.startsWith("-") && !inlineValue) return Optional.empty();
+        boolean hasInlineValue = partialArg.startsWith("-") && equalsIndex > 0;
+        if (partialArg.startsWith("-") && !hasInlineValue) return Optional.empty();
         String flagArg =
-                inlineValue
+                hasInlineValue
                         ? partialArg.substring(0, equalsIndex)
                         : args.isEmpty() ? "" : args.getLast();
         if (flagArg.length() < 2 || flagArg.charAt(0) != '-') return Optional.empty();
-        if (!inlineValue && flagArg.contains("=")) return Optional.empty();
+        if (!hasInlineValue && flagArg.contains("=")) return Optional.empty();
         boolean longForm = flagArg.startsWith("--");
         String name = longForm ? flagArg.substring(2) : flagArg.substring(flagArg.length() - 1);
         if (name.isEmpty()) return Optional.empty();
@@ -139,8 +141,8 @@ final class ShellCompletion {
                                                 + "' does not support flag '"
                                                 + name
                                                 + "'"));
-        if (!inlineValue && flag.type() == FlagType.BOOL) return Optional.empty();
-        parse(flagSet, inlineValue ? args : args.subList(0, args.size() - 1));
+        if (!hasInlineValue && flag.type() == FlagType.BOOL) return Optional.empty();
+        parseFlags(flagSet, hasInlineValue ? args : args.subList(0, args.size() - 1));
         // Offer every choice; the shell script filters by prefix.
         return Optional.of(new Result(flag.choices(), DIRECTIVE_DEFAULT));
     }

@@ -33,7 +33,7 @@ final class ProgramTest {
         out.reset();
         err.reset();
         Terminal terminal = new Terminal(new ByteArrayInputStream(new byte[0]), out, err);
-        Command put =
+        Command putCommand =
                 Command.leaf(
                                 "put [options] <key>",
                                 "Puts a key",
@@ -43,7 +43,7 @@ final class ProgramTest {
                                 Flag.string("order", "ASCEND or DESCEND")
                                         .withChoices("ASCEND", "DESCEND"))
                         .withGroup("Keys");
-        Command member =
+        Command memberCommand =
                 Command.parent(
                                 "member <subcommand>",
                                 "Member commands",
@@ -56,19 +56,20 @@ final class ProgramTest {
                                                     ExitException.BAD_FEATURE, "no list");
                                         }))
                         .withGroup("Cluster");
-        Command shell =
+        Command shellCommand =
                 Command.leaf("shell [a|b]", "Says a or b", invocations::add)
                         .withChoices("a", "b")
                         .withGroup("Cluster");
-        Command root =
-                Command.parent("tool", "A tool.", "", put, member, shell)
+        Command rootCommand =
+                Command.parent("tool", "A tool.", "", putCommand, memberCommand, shellCommand)
                         .withPersistentFlags(
                                 Flag.of("endpoints", FlagType.STRINGS, "here", "Where")
                                         .withHidden(true),
                                 Flag.bool("hex", "In hex").withHidden(true),
                                 Flag.of("timeout", FlagType.DURATION, "5s", "How long")
                                         .withHidden(true));
-        return new Program(root, List.of("Keys", "Cluster"), HELP_FOOTER, terminal, environment)
+        return new Program(
+                        rootCommand, List.of("Keys", "Cluster"), HELP_FOOTER, terminal, environment)
                 .run(List.of(args));
     }
 
@@ -270,11 +271,11 @@ final class ProgramTest {
     @Tag("CT-03")
     void flagConflictsWithItsEnvironmentVariable() {
         assertEquals(0, run(Map.of("TOOL_HEX", "true"), "put", "k", "--hex"));
-        ExitException exit =
+        ExitException exception =
                 assertThrows(
                         ExitException.class,
                         () -> EnvironmentFlags.apply(invocations.getLast(), "TOOL", Set.of()));
-        assertEquals(1, exit.code());
+        assertEquals(1, exception.code());
         assertTrue(
                 err().contains("conflicting environment variable is shadowed by corresponding")
                         && err().contains("\"environment-variable\":\"TOOL_HEX\""),

@@ -47,9 +47,9 @@ public final class Launcher {
      * {@code etcd discovery start} runs a member that serves the discovery registry at {@code /},
      * on ports that do not clash with other members on the host.
      */
-    private static final List<String> REGISTRY_COMMAND = List.of("discovery", "start");
+    private static final List<String> DISCOVERY_START_COMMAND = List.of("discovery", "start");
 
-    private static final Map<String, String> REGISTRY_DEFAULTS =
+    private static final Map<String, String> DISCOVERY_FLAG_DEFAULTS =
             Map.of(
                     "name", "discovery",
                     "enable-console", "false",
@@ -83,8 +83,8 @@ public final class Launcher {
      * @return the exit code
      */
     public int run(List<String> arguments) {
-        if (arguments.size() > 1 && arguments.subList(0, 2).equals(REGISTRY_COMMAND)) {
-            return runMember(arguments.subList(2, arguments.size()), REGISTRY_DEFAULTS);
+        if (arguments.size() > 1 && arguments.subList(0, 2).equals(DISCOVERY_START_COMMAND)) {
+            return runMember(arguments.subList(2, arguments.size()), DISCOVERY_FLAG_DEFAULTS);
         }
         if (!arguments.isEmpty()) {
             switch (arguments.getFirst()) {
@@ -126,7 +126,7 @@ public final class Launcher {
         if (parsedArguments.helpRequested()) {
             return printToStdout(distribution -> {
                 err.println(HelpText.USAGE);
-                return HelpText.flags(distribution);
+                return HelpText.formatFlags(distribution);
             });
         }
         if (parsedArguments.positional().isEmpty() && parsedArguments.values().bool("version")) {
@@ -156,7 +156,7 @@ public final class Launcher {
             logArguments(arguments);
             return Optional.of(config);
         } catch (ShadowedVariableException e) {
-            log.fatal(String.valueOf(e.getMessage()), "environment-variable", e.variable);
+            log.fatal(String.valueOf(e.getMessage()), "environment-variable", e.variableName);
         } catch (ConfigException e) {
             logArguments(arguments);
             log.warn("failed to verify flags", "error", e);
@@ -167,31 +167,31 @@ public final class Launcher {
         return Optional.empty();
     }
 
-    private ServerConfig buildConfig(Arguments parsedArguments, List<String> commandLine) {
+    private ServerConfig buildConfig(Arguments parsedArguments, List<String> redactedCommandLine) {
         if (parsedArguments.positional().isPresent()) {
             throw new ConfigException(
                     "\"" + parsedArguments.positional().get() + "\" is not a valid flag");
         }
-        String file = parsedArguments.values().string("config-file");
-        if (file.isEmpty()) file = environment.getOrDefault("ETCD_CONFIG_FILE", "");
-        if (file.isEmpty()) {
+        String configFile = parsedArguments.values().string("config-file");
+        if (configFile.isEmpty()) configFile = environment.getOrDefault("ETCD_CONFIG_FILE", "");
+        if (configFile.isEmpty()) {
             EnvironmentVariables.apply(environment, parsedArguments.values(), log);
             DistributionDefaults.apply(
                     DistributionDefaults.read(home), parsedArguments.values(), log);
             return ServerConfigFactory.build(
-                    parsedArguments.values(), false, home, log, commandLine);
+                    parsedArguments.values(), false, home, log, redactedCommandLine);
         }
-        ParsedFlags values = ConfigFile.read(Path.of(file), log);
+        ParsedFlags values = ConfigFile.read(Path.of(configFile), log);
         values.overrideDefaults(parsedArguments.values().defaultOverrides());
         DistributionDefaults.apply(DistributionDefaults.read(home), values, log);
         try {
-            return ServerConfigFactory.build(values, true, home, log, commandLine);
+            return ServerConfigFactory.build(values, true, home, log, redactedCommandLine);
         } finally {
             log.info(
                     "loaded server configuration, other configuration command line flags and"
                             + " environment variables will be ignored if provided",
                     "path",
-                    file);
+                    configFile);
         }
     }
 
@@ -213,7 +213,7 @@ public final class Launcher {
             log.fatal("discovery failed", "error", e);
             return EXIT_FAILURE;
         }
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "shutdown"));
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stopOnSignal(server), "shutdown"));
         try {
             server.ready().thenRun(this::notifySystemd);
             server.terminated().join();
@@ -234,7 +234,7 @@ public final class Launcher {
      * Shutdown hook: stops the server gracefully, then terminates the process with the signal that
      * it received.
      */
-    private void stop(EtcdServer server) {
+    private void stopOnSignal(EtcdServer server) {
         if (server.terminated().isDone()) return;
         log.info("received signal; shutting down");
         server.close();

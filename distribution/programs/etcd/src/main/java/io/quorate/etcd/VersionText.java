@@ -15,12 +15,12 @@ final class VersionText {
 
     /** Returns etcd's four lines, followed by the product labels of a custom distribution. */
     static String of(DistributionConfig distribution) {
-        StringBuilder text = new StringBuilder(etcdLines());
+        StringBuilder text = new StringBuilder(standardVersionLines());
         for (String label : distribution.labels()) text.append(label).append('\n');
         return text.toString();
     }
 
-    static String etcdLines() {
+    static String standardVersionLines() {
         return """
         etcd Version: %s
         Git SHA: %s
@@ -31,8 +31,8 @@ final class VersionText {
                         ServerVersion.ETCD,
                         gitSha(),
                         System.getProperty("java.version"),
-                        os(),
-                        architecture());
+                        goOsName(),
+                        goArchName());
     }
 
     /** Returns the Git commit of this build, or {@code unknown} if it was not recorded. */
@@ -46,13 +46,13 @@ final class VersionText {
         return buildProperties.getProperty("git.sha", "unknown");
     }
 
-    private static String os() {
+    private static String goOsName() {
         String name = System.getProperty("os.name").toLowerCase(Locale.ROOT);
         if (name.startsWith("mac")) return "darwin";
         return name.startsWith("windows") ? "windows" : name;
     }
 
-    private static String architecture() {
+    private static String goArchName() {
         return switch (System.getProperty("os.arch")) {
             case "x86_64", "amd64" -> "amd64";
             case "aarch64" -> "arm64";

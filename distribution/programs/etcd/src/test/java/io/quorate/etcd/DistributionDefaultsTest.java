@@ -31,8 +31,8 @@ class DistributionDefaultsTest {
     @TempDir Path home;
 
     @Test
-    void flagVariableAndFileOverrideDefault() throws Exception {
-        writeDistribution("--name=vendor");
+    void flagEnvironmentVariableAndConfigFileOverrideDefault() throws Exception {
+        writeDistributionConfig("--name=vendor");
         assertEquals("vendor", buildConfig().name());
         assertEquals("flag", buildConfig("--name=flag").name());
         environment.put("ETCD_NAME", "variable");
@@ -45,7 +45,7 @@ class DistributionDefaultsTest {
 
     @Test
     void settingsAreOverriddenIndividuallyAndDroppedWithTheirPlugin() throws Exception {
-        writeDistribution(
+        writeDistributionConfig(
                 "--storage-setting=rocks.a=1",
                 "--storage-setting=rocks.b=2",
                 "--storage-state=rocks");
@@ -57,7 +57,7 @@ class DistributionDefaultsTest {
 
     @Test
     void userDiscoveryMethodOverridesDefault() throws Exception {
-        writeDistribution("--discovery-endpoints=http://a:1", "--discovery-token=t");
+        writeDistributionConfig("--discovery-endpoints=http://a:1", "--discovery-token=t");
         assertEquals("token", buildConfig().bootstrap().discovery());
         assertEquals(
                 "token", buildConfig("--discovery-endpoints=http://b:1").bootstrap().discovery());
@@ -69,9 +69,9 @@ class DistributionDefaultsTest {
 
     @Test
     void versionShowsProductAndHelpShowsDefaults() throws IOException {
-        writeDistribution("Product: Acme 2.0", "--storage-state=rocks");
+        writeDistributionConfig("Product: Acme 2.0", "--storage-state=rocks");
         assertEquals(0, launcher().run(List.of("--version")));
-        assertEquals(VersionText.etcdLines() + "Product: Acme 2.0\n", output.toString());
+        assertEquals(VersionText.standardVersionLines() + "Product: Acme 2.0\n", output.toString());
         assertEquals(0, launcher().run(List.of("--help")));
         assertTrue(output.toString().contains("  --storage-state 'rocks'\n"));
     }
@@ -84,12 +84,12 @@ class DistributionDefaultsTest {
         "storage-state: rocks, expected --flag=value"
     })
     void invalidDefaultFailsTheCommand(String line, String expectedMessage) throws IOException {
-        writeDistribution(line);
+        writeDistributionConfig(line);
         assertEquals(1, launcher().run(List.of("--version")));
         assertTrue(output.toString().contains(expectedMessage), output::toString);
     }
 
-    private void writeDistribution(String... lines) throws IOException {
+    private void writeDistributionConfig(String... lines) throws IOException {
         Files.createDirectory(home.resolve("lib"));
         Files.write(home.resolve(DistributionConfig.FILE), List.of(lines));
     }

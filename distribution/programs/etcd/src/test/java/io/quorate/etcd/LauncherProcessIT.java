@@ -23,15 +23,16 @@ class LauncherProcessIT {
     @Test
     @Tag("EX-01")
     void usageErrorsExitWithEtcdStatusCodes() throws Exception {
-        Process unknownFlag = start("--foo");
-        assertEquals("flag provided but not defined: -foo", unknownFlag.errorReader().readLine());
-        assertEquals(2, exitCode(unknownFlag));
-        Process strayArgument = start("foo");
-        assertTrue(awaitLogLine(strayArgument, "failed to verify flags"));
-        assertEquals(1, exitCode(strayArgument));
+        Process unknownFlagProcess = startEtcd("--foo");
+        assertEquals(
+                "flag provided but not defined: -foo", unknownFlagProcess.errorReader().readLine());
+        assertEquals(2, awaitExitCode(unknownFlagProcess));
+        Process strayArgumentProcess = startEtcd("foo");
+        assertTrue(awaitLogLine(strayArgumentProcess, "failed to verify flags"));
+        assertEquals(1, awaitExitCode(strayArgumentProcess));
     }
 
-    private Process start(String... arguments) throws IOException {
+    private Process startEtcd(String... arguments) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"));
@@ -49,14 +50,14 @@ class LauncherProcessIT {
      * process exits first.
      */
     private static boolean awaitLogLine(Process process, String text) throws IOException {
-        BufferedReader lines = process.errorReader();
-        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        BufferedReader stderr = process.errorReader();
+        for (String line = stderr.readLine(); line != null; line = stderr.readLine()) {
             if (line.contains(text)) return true;
         }
         return false;
     }
 
-    private static int exitCode(Process process) throws InterruptedException {
+    private static int awaitExitCode(Process process) throws InterruptedException {
         if (!process.waitFor(60, TimeUnit.SECONDS)) process.destroyForcibly();
         return process.waitFor();
     }

@@ -155,7 +155,7 @@ class LauncherTest {
 
     @Test
     @Tag("EN-02")
-    void shadowedVariableIsFatal() {
+    void settingBothFlagAndEnvironmentVariableIsFatal() {
         assertEquals(1, run(Map.of("ETCD_NAME", "a"), "--name a"));
         assertTrue(
                 log.containsLine("\"level\":\"fatal\"", "\"environment-variable\":\"ETCD_NAME\""));
@@ -164,7 +164,7 @@ class LauncherTest {
     @Test
     @Tag("EN-04")
     @Tag("EN-05")
-    void configFileFlagOverridesVariable() {
+    void configFileFlagOverridesEnvironmentVariable() {
         Map<String, String> environment = Map.of("ETCD_CONFIG_FILE", "/nonexistent1");
         assertEquals(1, run(environment, "--name=a"));
         assertTrue(log.containsLine("open /nonexistent1: no such file"));
@@ -240,11 +240,11 @@ class LauncherTest {
         ServerConfig config =
                 buildConfig(
                                 "--discovery-srv example.com --discovery-srv-name=blue"
-                                        + " --discovery-setting dns.patience=5s")
+                                        + " --discovery-setting dns.retry-timeout=5s")
                         .orElseThrow();
         assertEquals("dns", config.bootstrap().discovery());
         assertEquals(
-                Map.of("srv", "example.com", "srv-name", "blue", "patience", "5s"),
+                Map.of("srv", "example.com", "srv-name", "blue", "retry-timeout", "5s"),
                 config.bootstrap().settings());
         assertEquals("example.com", config.security().peer().serverName().orElseThrow());
     }
@@ -310,6 +310,15 @@ class LauncherTest {
     }
 
     @Test
+    void lastValueOfRepeatedFeatureGateWins() {
+        assertEquals(
+                MaintenanceConfig.DEFAULT,
+                buildConfig("--feature-gates=InitialCorruptCheck=true,InitialCorruptCheck=false")
+                        .orElseThrow()
+                        .maintenance());
+    }
+
+    @Test
     @Tag("FL-14")
     @Tag("FL-92")
     @Tag("FL-93")
@@ -371,7 +380,7 @@ class LauncherTest {
     }
 
     @Test
-    void ignoredFlagsLogTheReason() {
+    void ignoredFlagsLogWarningWithReason() {
         assertTrue(buildConfig("--v2-deprecation gone --force").isPresent());
         assertTrue(
                 log.containsLine(
@@ -401,7 +410,7 @@ class LauncherTest {
     void pluginsCommandListsAllKindsWithVersionAndLocation() {
         assertEquals(0, run("plugins"));
         List<String> lines = text(out).lines().toList();
-        List<String> prefixes =
+        List<String> expectedPrefixes =
                 List.of(
                         "file        storage (log, state)    ",
                         "memory      storage (log, state)    ",
@@ -413,9 +422,9 @@ class LauncherTest {
                         "static      discovery               ",
                         "token       discovery               ",
                         "url         discovery               ");
-        assertEquals(prefixes.size(), lines.size(), text(out));
+        assertEquals(expectedPrefixes.size(), lines.size(), text(out));
         for (int i = 0; i < lines.size(); i++) {
-            assertTrue(lines.get(i).startsWith(prefixes.get(i)), lines.get(i));
+            assertTrue(lines.get(i).startsWith(expectedPrefixes.get(i)), lines.get(i));
             assertTrue(
                     lines.get(i).matches(".*    0\\.\\d+\\.\\d+\\S*    .*    /\\S+"), lines.get(i));
         }
@@ -431,22 +440,22 @@ class LauncherTest {
     @Test
     @Tag("PK-25")
     void kubeadmFlagsAreAccepted() {
-        String url = "https://10.0.0.1:";
+        String urlPrefix = "https://10.0.0.1:";
         Optional<ServerConfig> config =
                 buildConfig(
                         String.join(
                                 " ",
-                                "--advertise-client-urls=" + url + "2379",
+                                "--advertise-client-urls=" + urlPrefix + "2379",
                                 "--cert-file=/etc/kubernetes/pki/etcd/server.crt",
                                 "--client-cert-auth=true",
                                 "--data-dir=/var/lib/etcd",
                                 "--feature-gates=InitialCorruptCheck=true",
-                                "--initial-advertise-peer-urls=" + url + "2380",
-                                "--initial-cluster=cp=" + url + "2380",
+                                "--initial-advertise-peer-urls=" + urlPrefix + "2380",
+                                "--initial-cluster=cp=" + urlPrefix + "2380",
                                 "--key-file=/etc/kubernetes/pki/etcd/server.key",
-                                "--listen-client-urls=https://127.0.0.1:2379," + url + "2379",
+                                "--listen-client-urls=https://127.0.0.1:2379," + urlPrefix + "2379",
                                 "--listen-metrics-urls=http://127.0.0.1:2381",
-                                "--listen-peer-urls=" + url + "2380",
+                                "--listen-peer-urls=" + urlPrefix + "2380",
                                 "--name=cp",
                                 "--peer-cert-file=/etc/kubernetes/pki/etcd/peer.crt",
                                 "--peer-client-cert-auth=true",

@@ -41,7 +41,7 @@ final class Etcdctl {
 
     static Program program(Terminal terminal, Map<String, String> environment) {
         return new Program(
-                root(),
+                rootCommand(),
                 List.of(KV_GROUP, CLUSTER_GROUP, CONCURRENCY_GROUP, AUTH_GROUP, UTILITY_GROUP),
                 "Use \"etcdctl options\" for a list of global command-line options (applies to all"
                         + " commands).",
@@ -49,7 +49,7 @@ final class Etcdctl {
                 environment);
     }
 
-    private static Command root() {
+    private static Command rootCommand() {
         return exitOnRpcFailure(
                 Command.parent(
                                 "etcdctl",

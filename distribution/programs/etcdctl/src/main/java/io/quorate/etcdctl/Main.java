@@ -13,7 +13,7 @@ import java.util.Map;
 
 /** Entry point of {@code bin/etcdctl}. */
 public final class Main {
-    /** The value 2 selects the v2 API. */
+    /** The environment variable that selects the API version. The value 2 selects the v2 API. */
     private static final String API_VERSION_VARIABLE = "ETCDCTL_API";
 
     private Main() {}

@@ -77,21 +77,21 @@ public final class Warmup {
             Thread.ofVirtual().start(() -> serve(listener, socket -> socket));
             Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", address(listener));
             for (int round = 0; round < ROUNDS; round++) {
-                run(environment, "put", "key", "value");
-                run(environment, "get", "key");
-                run(environment, "get", "key", "--prefix", "-w", "json");
-                run(environment, "get", "key", "-w", "fields");
-                run(environment, "del", "key");
-                run(environment, "txn");
-                run(environment, "lease", "grant", "60");
-                run(environment, "member", "list", "-w", "table");
-                run(environment, "endpoint", "status");
-                run(environment, "endpoint", "health");
+                runCommand(environment, "put", "key", "value");
+                runCommand(environment, "get", "key");
+                runCommand(environment, "get", "key", "--prefix", "-w", "json");
+                runCommand(environment, "get", "key", "-w", "fields");
+                runCommand(environment, "del", "key");
+                runCommand(environment, "txn");
+                runCommand(environment, "lease", "grant", "60");
+                runCommand(environment, "member", "list", "-w", "table");
+                runCommand(environment, "endpoint", "status");
+                runCommand(environment, "endpoint", "health");
             }
             runOverTls();
-            run(environment, "help");
-            run(environment, "put", "--help");
-            run(environment, "version");
+            runCommand(environment, "help");
+            runCommand(environment, "put", "--help");
+            runCommand(environment, "version");
             ClientThreads.awaitTermination();
         }
     }
@@ -101,7 +101,8 @@ public final class Warmup {
         Path directory = Files.createTempDirectory("etcdctl-warmup");
         SelfSignedCertificates.CertificateFiles certificateFiles =
                 WarmupCertificate.create(directory);
-        TlsContexts contexts = new TlsContexts(TlsConfig.of(certificateFiles), TlsPolicy.DEFAULT);
+        TlsContexts contexts =
+                new TlsContexts(TlsConfig.forSelfSigned(certificateFiles), TlsPolicy.DEFAULT);
         try (ServerSocket listener = openListener()) {
             Thread.ofVirtual().start(() -> serve(listener, socket -> withTls(socket, contexts)));
             Map<String, String> environment =
@@ -111,8 +112,8 @@ public final class Warmup {
                             "ETCDCTL_CACERT",
                             certificateFiles.certificate().toString());
             for (int round = 0; round < TLS_ROUNDS; round++) {
-                run(environment, "put", "key", "value");
-                run(environment, "get", "key");
+                runCommand(environment, "put", "key", "value");
+                runCommand(environment, "get", "key");
             }
         } finally {
             Files.delete(certificateFiles.certificate());
@@ -138,13 +139,14 @@ public final class Warmup {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
-    private static void run(Map<String, String> environment, String... args) {
+    private static void runCommand(Map<String, String> environment, String... args) {
         InputStream txnInput = new ByteArrayInputStream("\nput key value\n\n\n".getBytes());
         Terminal terminal = new Terminal(txnInput, OutputStream.nullOutputStream(), System.err);
         Program program = Etcdctl.program(terminal, environment);
-        int code = program.run(List.of(args));
-        if (code != 0) {
-            throw new IllegalStateException(String.join(" ", args) + " exited with code " + code);
+        int exitCode = program.run(List.of(args));
+        if (exitCode != 0) {
+            throw new IllegalStateException(
+                    String.join(" ", args) + " exited with code " + exitCode);
         }
     }
 
@@ -173,7 +175,7 @@ public final class Warmup {
                 Socket socket = listener.accept();
                 Thread.ofVirtual().start(() -> serve(server, socket, wrapper));
             }
-        } catch (IOException closed) {
+        } catch (IOException listenerClosed) {
             timer.shutdown();
         }
     }
@@ -197,8 +199,8 @@ public final class Warmup {
             GrpcServerConnection connection = server.open(sink, Attributes.EMPTY);
             byte[] bytes = new byte[1 << 14];
             InputStream in = socket.getInputStream();
-            for (int read = in.read(bytes); read >= 0; read = in.read(bytes)) {
-                if (!connection.receive(bytes, 0, read)) return;
+            for (int bytesRead = in.read(bytes); bytesRead >= 0; bytesRead = in.read(bytes)) {
+                if (!connection.receive(bytes, 0, bytesRead)) return;
                 connection.readComplete();
             }
             connection.disconnected();

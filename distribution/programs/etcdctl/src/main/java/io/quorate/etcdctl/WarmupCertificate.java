@@ -9,8 +9,9 @@ import java.security.GeneralSecurityException;
 import java.util.List;
 
 /**
- * Creates the certificate of the AOT training run in a child JVM. The training run must have the
- * module path of etcdctl, which omits Bouncy Castle to start faster.
+ * Creates the certificate for the AOT training run in a child JVM. Certificate generation needs
+ * Bouncy Castle, but the training run must use etcdctl's module path, which omits Bouncy Castle to
+ * start faster.
  */
 public final class WarmupCertificate {
     private WarmupCertificate() {}
@@ -21,19 +22,19 @@ public final class WarmupCertificate {
     }
 
     static SelfSignedCertificates.CertificateFiles create(Path directory) throws IOException {
-        Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+        Path javaExecutable = Path.of(System.getProperty("java.home"), "bin", "java");
         Path firstJar = Path.of(System.getProperty("jdk.module.path").split(File.pathSeparator)[0]);
         Process child =
                 new ProcessBuilder(
-                                java.toString(),
+                                javaExecutable.toString(),
                                 "--module-path=" + firstJar.getParent(),
                                 "--add-modules=org.bouncycastle.pkix",
                                 "--module=io.quorate.etcdctl/" + WarmupCertificate.class.getName(),
                                 directory.toString())
                         .inheritIO()
                         .start();
-        int status = child.onExit().join().exitValue();
-        if (status != 0) throw new IOException("certificate generation exited with " + status);
+        int exitCode = child.onExit().join().exitValue();
+        if (exitCode != 0) throw new IOException("certificate generation exited with " + exitCode);
         return new SelfSignedCertificates.CertificateFiles(
                 directory.resolve("cert.pem"), directory.resolve("key.pem"));
     }

@@ -48,14 +48,15 @@ final class BackupCommand {
                         SnapshotCommands.optionalPath(flags, BACKUP_WAL_DIR),
                         flags.getBoolean(WITH_V3),
                         StorageFlags.forExistingData(flags, installation));
-        OfflineErrors.translate(() -> {
+        OfflineErrors.runAndTranslate(() -> {
             MemberBackup.Result result = MemberBackup.run(request);
-            ConsoleLog log =
+            ConsoleLog consoleLog =
                     new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/backup");
             if (result.v3Omitted()) {
-                log.accept("v3 keys were not copied; use --with-v3 to include them", Map.of());
+                consoleLog.accept(
+                        "v3 keys were not copied; use --with-v3 to include them", Map.of());
             }
-            log.accept(
+            consoleLog.accept(
                     "backup completed", Map.of("keys", result.keys(), "v2-index", result.index()));
         });
     }

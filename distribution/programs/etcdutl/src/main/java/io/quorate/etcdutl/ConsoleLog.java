@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  */
 record ConsoleLog(Terminal terminal, Clock clock, String caller)
         implements BiConsumer<String, Map<String, Object>> {
-    private static final DateTimeFormatter TIME =
+    private static final DateTimeFormatter TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ssXXX");
 
     @Override
@@ -33,7 +33,7 @@ record ConsoleLog(Terminal terminal, Clock clock, String caller)
                                 "\"" + field.getKey() + "\": " + formatValue(field.getValue()))
                         .collect(Collectors.joining(", ", "{", "}"));
         terminal.printlnErr(
-                TIME.format(now.atZone(ZoneId.systemDefault()))
+                TIME_FORMAT.format(now.atZone(ZoneId.systemDefault()))
                         + "\tinfo\t"
                         + caller
                         + "\t"

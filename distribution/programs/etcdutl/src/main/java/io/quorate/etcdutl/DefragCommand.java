@@ -22,7 +22,7 @@ final class DefragCommand {
 
     private static void defrag(Invocation invocation, Installation installation) {
         String dataDir = invocation.flags().getString(DATA_DIR);
-        OfflineErrors.translate(
+        OfflineErrors.runAndTranslate(
                 "Failed to defragment etcd data[" + dataDir + "] (",
                 ")",
                 () -> {
@@ -31,7 +31,7 @@ final class DefragCommand {
                                     SnapshotCommands.toPath(dataDir),
                                     installation.pluginsDirectory(),
                                     StorageFlags.defaultSettings(installation),
-                                    invocation.flags().getDuration(Etcdutl.TIMEOUT))) {
+                                    invocation.flags().getDuration(Etcdutl.TIMEOUT_FLAG))) {
                         state.store().defragment();
                     }
                 });

@@ -12,13 +12,13 @@ import io.quorate.engine.node.config.ServerVersion;
 import java.util.List;
 import java.util.Map;
 
-/** Builds and runs the command tree. */
+/** Builds and runs the command tree of {@code etcdutl}. */
 final class Etcdutl {
     /** Name of the output format flag. */
-    static final String WRITE_OUT = "write-out";
+    static final String WRITE_OUT_FLAG = "write-out";
 
     /** Name of the file lock timeout flag. */
-    static final String TIMEOUT = "timeout";
+    static final String TIMEOUT_FLAG = "timeout";
 
     private final Program program;
 
@@ -40,13 +40,13 @@ final class Etcdutl {
                                         invocation -> printVersion(invocation.terminal())))
                         .withPersistentFlags(
                                 Flag.of(
-                                        TIMEOUT,
+                                        TIMEOUT_FLAG,
                                         FlagType.DURATION,
                                         "10s",
                                         "time to wait to obtain a file lock on db file, 0 to block"
                                                 + " indefinitely"),
                                 Flag.of(
-                                                WRITE_OUT,
+                                                WRITE_OUT_FLAG,
                                                 FlagType.STRING,
                                                 "simple",
                                                 "set the output format (fields, json, protobuf,"

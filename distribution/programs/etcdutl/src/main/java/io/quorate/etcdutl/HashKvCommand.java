@@ -23,27 +23,27 @@ final class HashKvCommand {
         return Command.leaf(
                 "hashkv <filename>",
                 "Prints the KV history hash of a given file",
-                RequiredArguments.arguments(1, invocation -> hash(invocation, installation)),
+                RequiredArguments.exactCount(1, invocation -> printHash(invocation, installation)),
                 Flag.integer(REVISION, "maximum revision to hash (default: latest revision)"));
     }
 
-    private static void hash(Invocation invocation, Installation installation) {
+    private static void printHash(Invocation invocation, Installation installation) {
         OutputFormat format = OutputFormat.of(invocation);
         Path path = SnapshotCommands.toPath(invocation.arguments().getFirst());
-        OfflineErrors.translate(() -> {
-            if (Files.isDirectory(path)) hashDirectory(path, installation, invocation, format);
-            else hashFile(path, invocation, format);
+        OfflineErrors.runAndTranslate(() -> {
+            if (Files.isDirectory(path)) printDirectoryHash(path, installation, invocation, format);
+            else printFileHash(path, invocation, format);
         });
     }
 
-    private static void hashFile(Path path, Invocation invocation, OutputFormat format)
+    private static void printFileHash(Path path, Invocation invocation, OutputFormat format)
             throws IOException {
         try (BoltFile file = BoltFile.open(path)) {
-            hash(new BoltStateStore(file), invocation, format);
+            printHash(new BoltStateStore(file), invocation, format);
         }
     }
 
-    private static void hashDirectory(
+    private static void printDirectoryHash(
             Path dataDir, Installation installation, Invocation invocation, OutputFormat format)
             throws IOException {
         try (OfflineState state =
@@ -51,12 +51,12 @@ final class HashKvCommand {
                         dataDir,
                         installation.pluginsDirectory(),
                         StorageFlags.defaultSettings(installation),
-                        invocation.flags().getDuration(Etcdutl.TIMEOUT))) {
-            hash(state.store(), invocation, format);
+                        invocation.flags().getDuration(Etcdutl.TIMEOUT_FLAG))) {
+            printHash(state.store(), invocation, format);
         }
     }
 
-    private static void hash(StateStore store, Invocation invocation, OutputFormat format) {
+    private static void printHash(StateStore store, Invocation invocation, OutputFormat format) {
         try (StateMachine state = StateMachine.open(store)) {
             format.print(state.hashKv(invocation.flags().getLong(REVISION)), invocation.terminal());
         }

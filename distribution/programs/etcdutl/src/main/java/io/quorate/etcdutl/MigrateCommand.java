@@ -46,9 +46,11 @@ final class MigrateCommand {
                         + " version",
                 new ModeSelector(
                         RequiredArguments.flags(
-                                invocation -> copy(invocation, installation), DATA_DIR, INTO),
+                                invocation -> copyToNewStorage(invocation, installation),
+                                DATA_DIR,
+                                INTO),
                         RequiredArguments.flags(
-                                invocation -> convertKeys(invocation, installation),
+                                invocation -> migrateV2Keys(invocation, installation),
                                 DATA_DIR,
                                 V2_KEYS),
                         RequiredArguments.flags(
@@ -86,23 +88,23 @@ final class MigrateCommand {
     private record ModeSelector(
             RequiredArguments copyMode, RequiredArguments v2KeysMode, RequiredArguments versionMode)
             implements ValidatingAction {
-        private RequiredArguments select(FlagValues flags) {
+        private RequiredArguments selectMode(FlagValues flags) {
             if (flags.isSet(INTO)) return copyMode;
             return flags.isSet(V2_KEYS) ? v2KeysMode : versionMode;
         }
 
         @Override
         public void validate(FlagValues flags) throws UsageException {
-            select(flags).validate(flags);
+            selectMode(flags).validate(flags);
         }
 
         @Override
         public void run(Invocation invocation) {
-            select(invocation.flags()).run(invocation);
+            selectMode(invocation.flags()).run(invocation);
         }
     }
 
-    private static void convertKeys(Invocation invocation, Installation installation) {
+    private static void migrateV2Keys(Invocation invocation, Installation installation) {
         FlagValues flags = invocation.flags();
         Optional<Path> transformer = SnapshotCommands.optionalPath(flags, TRANSFORMER);
         KeyMigration.Request request =
@@ -112,7 +114,7 @@ final class MigrateCommand {
                         !flags.getBoolean(NO_TTL),
                         transformer,
                         StorageFlags.forExistingData(flags, installation));
-        OfflineErrors.translate(() -> {
+        OfflineErrors.runAndTranslate(() -> {
             if (transformer.isEmpty()) invocation.terminal().println("using default transformer");
             int changedKeyCount = KeyMigration.run(request);
             invocation.terminal().println("finished transforming keys");
@@ -123,14 +125,14 @@ final class MigrateCommand {
         });
     }
 
-    private static void copy(Invocation invocation, Installation installation) {
+    private static void copyToNewStorage(Invocation invocation, Installation installation) {
         StorageMigration.Request request =
                 new StorageMigration.Request(
                         SnapshotCommands.toPath(invocation.flags().getString(DATA_DIR)),
                         SnapshotCommands.optionalPath(invocation.flags(), WAL_DIR),
                         SnapshotCommands.toPath(invocation.flags().getString(INTO)),
-                        StorageFlags.storage(invocation.flags(), installation));
-        OfflineErrors.translate(() -> {
+                        StorageFlags.storageConfig(invocation.flags(), installation));
+        OfflineErrors.runAndTranslate(() -> {
             StorageMigration.Result result = StorageMigration.run(request);
             new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/migrate")
                     .accept(
@@ -151,13 +153,13 @@ final class MigrateCommand {
         String targetVersion = ByteStrings.decodeUtf8(invocation.flags().getString(TARGET_VERSION));
         validateTargetVersion(targetVersion);
         String dataDir = invocation.flags().getString(DATA_DIR);
-        OfflineErrors.translate(() -> {
+        OfflineErrors.runAndTranslate(() -> {
             try (OfflineState state =
                             OfflineState.open(
                                     SnapshotCommands.toPath(dataDir),
                                     installation.pluginsDirectory(),
                                     StorageFlags.defaultSettings(installation),
-                                    invocation.flags().getDuration(Etcdutl.TIMEOUT));
+                                    invocation.flags().getDuration(Etcdutl.TIMEOUT_FLAG));
                     ReadView view = state.store().view()) {
                 String currentVersion = new SnapshotExporter(view).storageVersion().orElse("");
                 requireSameVersion(invocation, currentVersion, targetVersion);

@@ -22,20 +22,20 @@ final class OfflineErrors {
     }
 
     /** Runs a task. I/O, storage, configuration and request errors exit with code 1. */
-    static void translate(Task task) {
-        translate("stat", task);
+    static void runAndTranslate(Task task) {
+        runAndTranslate("stat", task);
     }
 
     /**
-     * Like {@link #translate(Task)}.
+     * Like {@link #runAndTranslate(Task)}.
      *
      * @param syscall the system call that etcd names in its message for a missing file
      */
-    static void translate(String syscall, Task task) {
+    static void runAndTranslate(String syscall, Task task) {
         try {
             task.run();
         } catch (IOException | UncheckedIOException e) {
-            throw Etcdutl.errorExit(reason(e, syscall));
+            throw Etcdutl.errorExit(describeFailure(e, syscall));
         } catch (EtcdException e) {
             throw Etcdutl.errorExit(e.error().message().replaceFirst("^etcdserver: ", ""));
         } catch (StorageException | ConfigException e) {
@@ -46,16 +46,16 @@ final class OfflineErrors {
         }
     }
 
-    /** Like {@link #translate(Task)}, but adds a prefix and a suffix to the error message. */
-    static void translate(String prefix, String suffix, Task task) {
+    /** Like {@link #runAndTranslate(Task)}, but adds a prefix and a suffix to the error message. */
+    static void runAndTranslate(String prefix, String suffix, Task task) {
         try {
-            translate(task);
+            runAndTranslate(task);
         } catch (ExitException e) {
             throw new ExitException(e.code(), prefix + e.getMessage() + suffix);
         }
     }
 
-    private static String reason(Exception failure, String syscall) {
+    private static String describeFailure(Exception failure, String syscall) {
         return switch (failure) {
             case NoSuchFileException e ->
                     syscall + " " + e.getFile() + ": no such file or directory";

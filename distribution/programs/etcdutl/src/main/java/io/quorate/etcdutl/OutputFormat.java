@@ -25,7 +25,7 @@ enum OutputFormat {
      * @throws ExitException if the format is unknown
      */
     static OutputFormat of(Invocation invocation) {
-        String name = invocation.flags().getString(Etcdutl.WRITE_OUT);
+        String name = invocation.flags().getString(Etcdutl.WRITE_OUT_FLAG);
         for (OutputFormat format : values()) {
             if (format.name().toLowerCase(Locale.ROOT).equals(name)) return format;
         }
@@ -36,7 +36,7 @@ enum OutputFormat {
         String hash = Integer.toHexString(status.hash());
         String size = ByteSizes.format(status.totalBytes());
         long revision = status.revision();
-        long keys = status.totalKeys();
+        long keyCount = status.totalKeys();
         switch (this) {
             case SIMPLE ->
                     terminal.println(
@@ -44,7 +44,7 @@ enum OutputFormat {
                                     + ", "
                                     + revision
                                     + ", "
-                                    + keys
+                                    + keyCount
                                     + ", "
                                     + size
                                     + ", "
@@ -52,7 +52,7 @@ enum OutputFormat {
             case FIELDS -> {
                 terminal.println("\"Hash\" : " + Integer.toUnsignedString(status.hash()));
                 terminal.println("\"Revision\" : " + revision);
-                terminal.println("\"Keys\" : " + keys);
+                terminal.println("\"Keys\" : " + keyCount);
                 terminal.println("\"Size\" : " + status.totalBytes());
                 terminal.println("\"Version\" : " + status.version());
             }
@@ -63,7 +63,7 @@ enum OutputFormat {
                                     + ",\"revision\":"
                                     + revision
                                     + ",\"totalKey\":"
-                                    + keys
+                                    + keyCount
                                     + ",\"totalSize\":"
                                     + status.totalBytes()
                                     + ",\"version\":\""
@@ -82,29 +82,29 @@ enum OutputFormat {
                                                     List.of(
                                                             hash,
                                                             String.valueOf(revision),
-                                                            String.valueOf(keys),
+                                                            String.valueOf(keyCount),
                                                             size,
                                                             status.version())))
                                     .render());
-            case PROTOBUF -> throw protobufUnsupported();
+            case PROTOBUF -> throw protobufUnsupportedError();
         }
     }
 
     void print(KvHash hash, Terminal terminal) {
-        String value = Integer.toUnsignedString(hash.hash());
+        String hashValue = Integer.toUnsignedString(hash.hash());
         String revision = String.valueOf(hash.hashRevision());
         String compactRevision = String.valueOf(hash.compactRevision());
         switch (this) {
-            case SIMPLE -> terminal.println(value + ", " + revision + ", " + compactRevision);
+            case SIMPLE -> terminal.println(hashValue + ", " + revision + ", " + compactRevision);
             case FIELDS -> {
-                terminal.println("\"Hash\" : " + value);
+                terminal.println("\"Hash\" : " + hashValue);
                 terminal.println("\"Hash revision\" : " + revision);
                 terminal.println("\"Compact revision\" : " + compactRevision);
             }
             case JSON ->
                     terminal.println(
                             "{\"hash\":"
-                                    + value
+                                    + hashValue
                                     + ",\"hashRevision\":"
                                     + revision
                                     + ",\"compactRevision\":"
@@ -114,13 +114,13 @@ enum OutputFormat {
                     terminal.print(
                             new Table(
                                             List.of("hash", "hash revision", "compact revision"),
-                                            List.of(List.of(value, revision, compactRevision)))
+                                            List.of(List.of(hashValue, revision, compactRevision)))
                                     .render());
-            case PROTOBUF -> throw protobufUnsupported();
+            case PROTOBUF -> throw protobufUnsupportedError();
         }
     }
 
-    private static ExitException protobufUnsupported() {
+    private static ExitException protobufUnsupportedError() {
         return new ExitException(
                 ExitException.BAD_FEATURE, "protobuf not supported as output format");
     }

@@ -21,7 +21,7 @@ record RequiredArguments(List<String> flags, int argumentCount, Action action)
         return new RequiredArguments(List.of(flags), -1, action);
     }
 
-    static RequiredArguments arguments(int count, Action action) {
+    static RequiredArguments exactCount(int count, Action action) {
         return new RequiredArguments(List.of(), count, action);
     }
 

@@ -95,7 +95,7 @@ final class SnapshotCommands {
         if (invocation.arguments().size() != 1) {
             throw ExitException.badArguments("snapshot status requires exactly one argument");
         }
-        OfflineErrors.translate(() -> {
+        OfflineErrors.runAndTranslate(() -> {
             try (BoltFile file = BoltFile.open(toPath(invocation.arguments().getFirst()))) {
                 OutputFormat format = OutputFormat.of(invocation);
                 format.print(SnapshotStatus.of(file), invocation.terminal());
@@ -132,7 +132,7 @@ final class SnapshotCommands {
                         StorageFlags.forNewData(flags, installation));
         ConsoleLog log =
                 new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "snapshot/restore");
-        OfflineErrors.translate("open", () -> SnapshotRestore.run(request, log));
+        OfflineErrors.runAndTranslate("open", () -> SnapshotRestore.run(request, log));
     }
 
     private static String stringFlag(FlagValues flags, String name) {

@@ -21,8 +21,8 @@ import java.util.Set;
  * flags.
  */
 final class StorageFlags {
-    private static final String LOG = "storage-log";
-    private static final String STATE = "storage-state";
+    private static final String LOG_PLUGIN_FLAG = "storage-log";
+    private static final String STATE_PLUGIN_FLAG = "storage-state";
     private static final String DEFAULT_PLUGIN = "file";
 
     static final Flag SETTING =
@@ -41,11 +41,11 @@ final class StorageFlags {
     private StorageFlags() {}
 
     static Flag logPluginFlag(Installation installation) {
-        return pluginFlag(LOG, installation, "Storage plugin for the Raft log");
+        return pluginFlag(LOG_PLUGIN_FLAG, installation, "Storage plugin for the Raft log");
     }
 
     static Flag statePluginFlag(Installation installation) {
-        return pluginFlag(STATE, installation, "Storage plugin for the state store");
+        return pluginFlag(STATE_PLUGIN_FLAG, installation, "Storage plugin for the state store");
     }
 
     private static Flag pluginFlag(String name, Installation installation, String usage) {
@@ -56,10 +56,10 @@ final class StorageFlags {
                 usage);
     }
 
-    static ServerConfig.Storage storage(FlagValues flags, Installation installation) {
-        return storage(
-                ByteStrings.decodeUtf8(flags.getString(LOG)),
-                ByteStrings.decodeUtf8(flags.getString(STATE)),
+    static ServerConfig.Storage storageConfig(FlagValues flags, Installation installation) {
+        return storageConfig(
+                ByteStrings.decodeUtf8(flags.getString(LOG_PLUGIN_FLAG)),
+                ByteStrings.decodeUtf8(flags.getString(STATE_PLUGIN_FLAG)),
                 flags,
                 installation);
     }
@@ -69,7 +69,7 @@ final class StorageFlags {
      * are dropped, because they would be rejected.
      */
     static ServerConfig.Storage forNewData(FlagValues flags, Installation installation) {
-        ServerConfig.Storage storage = storage(flags, installation);
+        ServerConfig.Storage storage = storageConfig(flags, installation);
         Set<String> usedPlugins = new HashSet<>(List.of(storage.log(), storage.state()));
         usedPlugins.addAll(groupByPlugin(settingsFromFlags(flags)).keySet());
         Map<String, Map<String, String>> settings = new HashMap<>(storage.settings());
@@ -79,16 +79,17 @@ final class StorageFlags {
     }
 
     /**
-     * Returns the configuration for an existing data directory, which records the plugins that
-     * wrote it.
+     * Returns the configuration for an existing data directory. The plugin names are only defaults,
+     * because the directory records the plugins that wrote it.
      */
     static ServerConfig.Storage forExistingData(FlagValues flags, Installation installation) {
-        return storage(DEFAULT_PLUGIN, DEFAULT_PLUGIN, flags, installation);
+        return storageConfig(DEFAULT_PLUGIN, DEFAULT_PLUGIN, flags, installation);
     }
 
-    private static ServerConfig.Storage storage(
+    private static ServerConfig.Storage storageConfig(
             String logPlugin, String statePlugin, FlagValues flags, Installation installation) {
-        List<String> settings = new ArrayList<>(installation.distribution().values(SETTING.name()));
+        List<String> settings =
+                new ArrayList<>(installation.distribution().defaultValues(SETTING.name()));
         settings.addAll(settingsFromFlags(flags));
         return new ServerConfig.Storage(
                 logPlugin,
@@ -111,23 +112,25 @@ final class StorageFlags {
      * Returns the distribution's default settings, for commands without {@code --storage-setting}.
      */
     static Map<String, Map<String, String>> defaultSettings(Installation installation) {
-        return groupByPlugin(installation.distribution().values(SETTING.name()));
+        return groupByPlugin(installation.distribution().defaultValues(SETTING.name()));
     }
 
     /** Groups {@code PLUGIN.NAME=VALUE} entries by plugin. The last value of a setting wins. */
     private static Map<String, Map<String, String>> groupByPlugin(List<String> entries) {
         Map<String, Map<String, String>> settings = new HashMap<>();
         for (String entry : entries) {
-            int equals = entry.indexOf('=');
-            int dot = entry.indexOf('.');
-            if (equals < 0 || dot < 1 || dot > equals) {
+            int equalsIndex = entry.indexOf('=');
+            int dotIndex = entry.indexOf('.');
+            if (equalsIndex < 0 || dotIndex < 1 || dotIndex > equalsIndex) {
                 throw ExitException.badArguments(
                         "--storage-setting must look like PLUGIN.NAME=VALUE, got \""
                                 + entry
                                 + "\"");
             }
-            settings.computeIfAbsent(entry.substring(0, dot), plugin -> new HashMap<>())
-                    .put(entry.substring(dot + 1, equals), entry.substring(equals + 1));
+            settings.computeIfAbsent(entry.substring(0, dotIndex), plugin -> new HashMap<>())
+                    .put(
+                            entry.substring(dotIndex + 1, equalsIndex),
+                            entry.substring(equalsIndex + 1));
         }
         return settings;
     }

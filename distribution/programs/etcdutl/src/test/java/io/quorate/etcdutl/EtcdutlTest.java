@@ -45,12 +45,12 @@ class EtcdutlTest {
                     sink.beginBucket(utf8("cluster"));
                     sink.put(utf8("clusterVersion"), utf8("3.7.0"));
                     sink.beginBucket(utf8("key"));
-                    sink.put(revision(2), keyValue("a", 2, 2, 1));
-                    sink.put(revision(3), keyValue("b", 3, 3, 1));
-                    sink.put(revision(4), keyValue("c", 4, 4, 1));
-                    sink.put(revision(5), keyValue("a", 2, 5, 2));
+                    sink.put(revisionKey(2), keyValue("a", 2, 2, 1));
+                    sink.put(revisionKey(3), keyValue("b", 3, 3, 1));
+                    sink.put(revisionKey(4), keyValue("c", 4, 4, 1));
+                    sink.put(revisionKey(5), keyValue("a", 2, 5, 2));
                     byte[] tombstone =
-                            ByteBuffer.allocate(18).put(revision(6)).put((byte) 't').array();
+                            ByteBuffer.allocate(18).put(revisionKey(6)).put((byte) 't').array();
                     sink.put(tombstone, new byte[] {0x0a, 1, 'c'});
                     sink.beginBucket(utf8("meta"));
                     sink.put(utf8("consistent_index"), new byte[] {0, 0, 0, 0, 0, 0, 0, 9});
@@ -195,8 +195,8 @@ class EtcdutlTest {
         return err.toString(StandardCharsets.UTF_8);
     }
 
-    private static byte[] revision(long main) {
-        return ByteBuffer.allocate(17).putLong(main).put((byte) '_').putLong(0).array();
+    private static byte[] revisionKey(long mainRevision) {
+        return ByteBuffer.allocate(17).putLong(mainRevision).put((byte) '_').putLong(0).array();
     }
 
     /** Returns a serialized {@code mvccpb.KeyValue} with the value {@code v}. */

@@ -101,22 +101,23 @@ public final class GrpcProxy implements AutoCloseable {
     }
 
     /**
-     * Registers the KV handlers. Requests pass through the cache and then, if enabled, the ordering
-     * check.
+     * Registers the KV handlers. Requests pass through the cache and then, if enabled, the
+     * monotonic-read check.
      */
     private void registerKvHandlers(ProxyConfig.UpstreamConfig upstreamConfig) {
         RangeCache cache = new RangeCache(metrics, System::nanoTime);
         MonotonicReads monotonicReads = new MonotonicReads();
-        int memberCount = upstreamConfig.client().endpoints().size();
-        UnaryCall range = services.upstreamCall(KVGrpc.getRangeMethod());
+        int endpointCount = upstreamConfig.client().endpoints().size();
+        UnaryCall rangeCall = services.upstreamCall(KVGrpc.getRangeMethod());
         UnaryOperator<UnaryCall> trackRevision =
                 upstreamConfig.monotonicReads() ? monotonicReads::trackRevision : call -> call;
         services.override(
                         KVGrpc.getRangeMethod(),
                         cache.cacheReads(
                                 upstreamConfig.monotonicReads()
-                                        ? monotonicReads.enforce(range, memberCount)
-                                        : range))
+                                        ? monotonicReads.enforceMonotonicity(
+                                                rangeCall, endpointCount)
+                                        : rangeCall))
                 .override(
                         KVGrpc.getPutMethod(),
                         cache.invalidateOnPut(
@@ -204,7 +205,10 @@ public final class GrpcProxy implements AutoCloseable {
         LOG.log(INFO, "started gRPC proxy", LogFields.of("address", address().hostPort()));
     }
 
-    /** Returns the client address, including an ephemeral port. */
+    /**
+     * Returns the address on which the proxy accepts clients, with the actual port if port 0 was
+     * configured.
+     */
     public MemberUrl address() {
         return listeners.getFirst().boundUrl();
     }
@@ -230,7 +234,7 @@ public final class GrpcProxy implements AutoCloseable {
         watchCoalescer.close();
         leaseProxy.close();
         if (grpcEndpoint != null) {
-            drain(grpcEndpoint);
+            awaitInFlightRpcs(grpcEndpoint);
         }
         listeners.forEach(HttpListener::close);
         if (grpcEndpoint != null) {
@@ -240,7 +244,7 @@ public final class GrpcProxy implements AutoCloseable {
         terminated.complete(null);
     }
 
-    private static void drain(GrpcEndpoint endpoint) {
+    private static void awaitInFlightRpcs(GrpcEndpoint endpoint) {
         try {
             endpoint.stop(SHUTDOWN_GRACE_PERIOD)
                     .get(SHUTDOWN_GRACE_PERIOD.toMillis() + 500, TimeUnit.MILLISECONDS);

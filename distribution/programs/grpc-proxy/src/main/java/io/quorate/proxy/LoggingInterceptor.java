@@ -18,13 +18,13 @@ final class LoggingInterceptor implements ServerInterceptor {
     @Override
     public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
             ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
-        long start = System.nanoTime();
+        long startNanos = System.nanoTime();
         return next.startCall(
                 new SimpleForwardingServerCall<>(call) {
                     @Override
                     public void close(Status status, Metadata trailers) {
                         long elapsedMicros =
-                                TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - start);
+                                TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - startNanos);
                         LOG.log(
                                 Level.INFO,
                                 "finished call",

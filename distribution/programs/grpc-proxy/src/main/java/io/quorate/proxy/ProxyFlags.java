@@ -187,7 +187,7 @@ final class ProxyFlags {
     static ProxyConfig toConfig(FlagValues values) {
         ProxyFlags flags = new ProxyFlags(values);
         try {
-            Optional<ProxyConfig.Registry> registry = flags.registry();
+            Optional<ProxyConfig.Registry> registry = flags.registryConfig();
             flags.checkUnsupportedFlags();
             return new ProxyConfig(
                     flags.listenerConfig(flags.tlsPolicy()),
@@ -209,7 +209,7 @@ final class ProxyFlags {
     }
 
     /** Returns the registration settings, or empty if {@code --resolver-prefix} is not set. */
-    private Optional<ProxyConfig.Registry> registry() {
+    private Optional<ProxyConfig.Registry> registryConfig() {
         String prefix = text("resolver-prefix");
         long ttl = values.getLong("resolver-ttl");
         if (!prefix.isEmpty() && ttl < 1) {
@@ -305,15 +305,15 @@ final class ProxyFlags {
         Optional<Path> certificate = optionalPath("cert-file");
         Optional<Path> key = optionalPath("key-file");
         Optional<Path> trustedCa = optionalPath("trusted-ca-file");
-        boolean hasFiles = certificate.isPresent() || key.isPresent() || trustedCa.isPresent();
-        if (!hasFiles && values.getBoolean("auto-tls")) {
+        boolean hasTlsFiles = certificate.isPresent() || key.isPresent() || trustedCa.isPresent();
+        if (!hasTlsFiles && values.getBoolean("auto-tls")) {
             Path directory = Path.of(text("data-dir"), "fixtures", "proxy");
             String host = MemberUrl.parse("https://" + address).host();
-            return TlsConfig.of(
+            return TlsConfig.forSelfSigned(
                     SelfSignedCertificates.loadOrGenerate(
                             directory, List.of(host), values.getLong("self-signed-cert-validity")));
         }
-        if (hasFiles && (certificate.isEmpty() || key.isEmpty())) {
+        if (hasTlsFiles && (certificate.isEmpty() || key.isEmpty())) {
             throw incompleteKeyPairError(text("key-file"), text("cert-file"));
         }
         return new TlsConfig(
@@ -343,7 +343,7 @@ final class ProxyFlags {
                         .withMaxMessageBytes(
                                 limitOrDefault("max-send-bytes", 2 << 20),
                                 limitOrDefault("max-recv-bytes", Integer.MAX_VALUE));
-        Optional<ClientTlsConfig> tls = memberTls();
+        Optional<ClientTlsConfig> tls = upstreamTlsConfig();
         if (tls.isPresent()) {
             // Load the files now, so that an error fails the start rather than the first RPC.
             tls.get().context();
@@ -355,7 +355,7 @@ final class ProxyFlags {
     private List<String> endpoints() throws DnsException {
         String domain = text("discovery-srv");
         if (!domain.isEmpty()) {
-            List<String> endpoints = discover(domain);
+            List<String> endpoints = discoverEndpoints(domain);
             if (!endpoints.isEmpty()) {
                 return endpoints;
             }
@@ -376,7 +376,7 @@ final class ProxyFlags {
      * Returns the endpoints in the domain's SRV records. Those without TLS require {@code
      * --insecure-discovery}.
      */
-    private List<String> discover(String domain) throws DnsException {
+    private List<String> discoverEndpoints(String domain) throws DnsException {
         List<String> endpoints =
                 DnsResolver.SYSTEM
                         .lookupServices("etcd-client", text("discovery-srv-name"), domain)
@@ -400,7 +400,8 @@ final class ProxyFlags {
         return value <= 0 ? defaultLimit : (int) Math.min(value, Integer.MAX_VALUE);
     }
 
-    private Optional<ClientTlsConfig> memberTls() throws IOException, GeneralSecurityException {
+    private Optional<ClientTlsConfig> upstreamTlsConfig()
+            throws IOException, GeneralSecurityException {
         Optional<Path> certificate = optionalPath("cert");
         Optional<Path> key = optionalPath("key");
         Optional<Path> trustedCa = optionalPath("cacert");

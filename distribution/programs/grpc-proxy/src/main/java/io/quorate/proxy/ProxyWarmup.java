@@ -13,8 +13,8 @@ import java.util.List;
  * proxy reaches full speed in seconds instead of half a minute.
  */
 public final class ProxyWarmup {
-    private static final int WATCHES = 50;
-    private static final int EVENTS = 400;
+    private static final int WATCH_COUNT = 50;
+    private static final int EVENT_COUNT = 400;
 
     private ProxyWarmup() {}
 
@@ -33,8 +33,8 @@ public final class ProxyWarmup {
         try (GrpcProxy proxy = GrpcProxy.start(ProxyFlags.toConfig(values));
                 Client client = Client.connect(ClientConfig.of(proxy.address().text()))) {
             List<Watch> watches = new ArrayList<>();
-            for (int i = 0; i < WATCHES; i++) watches.add(client.watch("watched"));
-            for (int event = 0; event < EVENTS; event++) {
+            for (int i = 0; i < WATCH_COUNT; i++) watches.add(client.watch("watched"));
+            for (int event = 0; event < EVENT_COUNT; event++) {
                 client.kv().put("watched", "value" + event);
                 watches.forEach(Watch::next);
             }

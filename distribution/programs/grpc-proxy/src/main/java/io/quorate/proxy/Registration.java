@@ -34,12 +34,12 @@ import java.util.concurrent.ExecutionException;
  */
 final class Registration implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
-    private static final long RETRY_MILLIS = 1000;
+    private static final long RETRY_DELAY_MILLIS = 1000;
 
     private final Client client;
     private final UnaryCall rangeCall;
     private final UnaryCall putCall;
-    private final Member self;
+    private final Member localProxy;
     private final Optional<Registry> registry;
     private final Optional<Thread> registrationThread;
 
@@ -62,11 +62,13 @@ final class Registration implements AutoCloseable {
         this.client = client;
         this.rangeCall = rangeCall;
         this.putCall = putCall;
-        this.self = Member.newBuilder().setName(host).addClientURLs(address).build();
+        this.localProxy = Member.newBuilder().setName(host).addClientURLs(address).build();
         this.registry = registry;
         this.registrationThread =
                 registry.map(settings ->
-                        Thread.ofVirtual().name("register").start(() -> register(settings)));
+                        Thread.ofVirtual()
+                                .name("register")
+                                .start(() -> registerUntilClosed(settings)));
     }
 
     /** Handles MemberList: returns the registered proxies, or only this one if there are none. */
@@ -74,7 +76,7 @@ final class Registration implements AutoCloseable {
         List<Member> proxies =
                 registry.map(settings -> registeredProxies(settings, caller)).orElse(List.of());
         return MemberListResponse.newBuilder()
-                .addAllMembers(proxies.isEmpty() ? List.of(self) : proxies)
+                .addAllMembers(proxies.isEmpty() ? List.of(localProxy) : proxies)
                 .build()
                 .toByteArray();
     }
@@ -94,7 +96,7 @@ final class Registration implements AutoCloseable {
         return members;
     }
 
-    /** Parses a registration, or returns empty if the value is not one. */
+    /** Parses the JSON value of a registration, or returns empty if it is malformed. */
     static Optional<Member> parseEndpoint(String json) {
         try {
             if (JsonReader.parse(json) instanceof Map<?, ?> endpoint
@@ -115,11 +117,11 @@ final class Registration implements AutoCloseable {
 
     // ---- registering this proxy
 
-    private void register(Registry settings) {
+    private void registerUntilClosed(Registry settings) {
         try {
             while (true) {
-                registerOnce(settings);
-                Thread.sleep(RETRY_MILLIS);
+                registerAndAwaitLeaseEnd(settings);
+                Thread.sleep(RETRY_DELAY_MILLIS);
             }
         } catch (InterruptedException closed) {
             // The proxy is shutting down.
@@ -127,8 +129,8 @@ final class Registration implements AutoCloseable {
     }
 
     /** Registers this proxy and blocks until the lease is lost or registration fails. */
-    private void registerOnce(Registry settings) throws InterruptedException {
-        String address = self.getClientURLs(0);
+    private void registerAndAwaitLeaseEnd(Registry settings) throws InterruptedException {
+        String address = localProxy.getClientURLs(0);
         try {
             long leaseId = client.leases().grant(settings.ttlSeconds()).getID();
             try (LeaseKeepAlive keepAlive = client.leases().keepAlive(leaseId)) {
@@ -177,7 +179,7 @@ final class Registration implements AutoCloseable {
                         JsonWriter.goCompatible()
                                 .beginObject()
                                 .name("name")
-                                .value(self.getName())
+                                .value(localProxy.getName())
                                 .endObject()
                                 .toString())
                 .endObject()
@@ -190,7 +192,7 @@ final class Registration implements AutoCloseable {
         registrationThread.ifPresent(thread -> {
             thread.interrupt();
             try {
-                thread.join(RETRY_MILLIS);
+                thread.join(RETRY_DELAY_MILLIS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

@@ -50,7 +50,7 @@ final class ForwardingTest {
         member = new TestMember();
         memberListener = member.openListener();
         proxy = TestProxies.start(ClientConfig.of(memberListener.endpoint()));
-        client = TestMember.client(proxy.address().text());
+        client = TestMember.connectClient(proxy.address().text());
     }
 
     @AfterAll

@@ -136,9 +136,9 @@ final class ProxyAuthTest {
         try (Client alice = connect("alice", "pw");
                 Client ann = connect("ann", "pw");
                 Client bob = connect("bob", "pw");
-                TestWatchStream aliceWatch = watch(alice, baseRevision);
-                TestWatchStream annWatch = watch(ann, baseRevision);
-                TestWatchStream bobWatch = watch(bob, baseRevision)) {
+                TestWatchStream aliceWatch = watchSecretPrefix(alice, baseRevision);
+                TestWatchStream annWatch = watchSecretPrefix(ann, baseRevision);
+                TestWatchStream bobWatch = watchSecretPrefix(bob, baseRevision)) {
             aliceWatch.expect("0 created @0");
             annWatch.expect("0 created @0");
             bobWatch.expect(
@@ -158,7 +158,8 @@ final class ProxyAuthTest {
         }
     }
 
-    private static TestWatchStream watch(Client client, long baseRevision) {
-        return new TestWatchStream(client, baseRevision).create(TestWatchStream.prefix("secret/"));
+    private static TestWatchStream watchSecretPrefix(Client client, long baseRevision) {
+        return new TestWatchStream(client, baseRevision)
+                .create(TestWatchStream.prefixRequest("secret/"));
     }
 }

@@ -149,18 +149,19 @@ final class ProxyCommandTest {
         try (TestMember member = new TestMember();
                 ClientListener listener = member.openListener();
                 GrpcProxy tlsProxy =
-                        start(
+                        startProxy(
                                 "--listen-addr=127.0.0.1:0",
                                 "--endpoints=" + listener.endpoint(),
                                 "--auto-tls",
                                 "--data-dir=" + directory)) {
             Path certificate = directory.resolve("fixtures/proxy/cert.pem");
             try (GrpcProxy plaintextProxy =
-                            start(
+                            startProxy(
                                     "--listen-addr=127.0.0.1:0",
                                     "--endpoints=" + tlsProxy.address().text(),
                                     "--cacert=" + certificate);
-                    Client plaintextClient = TestMember.client(plaintextProxy.address().text());
+                    Client plaintextClient =
+                            TestMember.connectClient(plaintextProxy.address().text());
                     Client tlsClient =
                             Client.connect(
                                     ClientConfig.of(tlsProxy.address().text())
@@ -186,7 +187,7 @@ final class ProxyCommandTest {
         }
     }
 
-    private static GrpcProxy start(String... flags) throws Exception {
+    private static GrpcProxy startProxy(String... flags) throws Exception {
         return GrpcProxy.start(parseConfig(flags));
     }
 

@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Fuzz target for the endpoints that proxies register under the resolver prefix. */
 class RegistrationFuzzTest {
-    @FuzzTarget(maxLength = 256, saveGenerated = false)
+    @FuzzTarget(maxLength = 256, saveGeneratedInputs = false)
     void endpoint(byte[] input) {
         Registration.parseEndpoint(new String(input, UTF_8))
                 .ifPresent(member -> member.toByteArray());

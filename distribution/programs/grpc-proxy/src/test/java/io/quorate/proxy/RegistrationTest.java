@@ -31,10 +31,10 @@ final class RegistrationTest {
     void memberListReturnsRegisteredProxiesOnly() throws Exception {
         try (TestMember member = new TestMember();
                 ClientListener listener = member.openListener();
-                Client directClient = TestMember.client(listener.endpoint());
+                Client directClient = TestMember.connectClient(listener.endpoint());
                 GrpcProxy firstProxy =
                         TestProxies.startRegistered("one:1", ClientConfig.of(listener.endpoint()));
-                Client client = TestMember.client(firstProxy.address().text())) {
+                Client client = TestMember.connectClient(firstProxy.address().text())) {
             try (GrpcProxy secondProxy =
                     TestProxies.startRegistered("two:2", ClientConfig.of(listener.endpoint()))) {
                 TestMember.await(

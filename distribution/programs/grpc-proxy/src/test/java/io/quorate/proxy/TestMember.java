@@ -46,7 +46,7 @@ public final class TestMember implements AutoCloseable {
     public TestMember() {
         node =
                 Node.start(
-                        NodeConfig.single(
+                        NodeConfig.singleMember(
                                 "m",
                                 List.of("http://127.0.0.1:2379"),
                                 List.of("http://127.0.0.1:2380"),
@@ -108,7 +108,7 @@ public final class TestMember implements AutoCloseable {
         return listener;
     }
 
-    public static Client client(String... endpoints) {
+    public static Client connectClient(String... endpoints) {
         return Client.connect(
                 ClientConfig.of(endpoints)
                         .withTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(TIMEOUT_SECONDS)));

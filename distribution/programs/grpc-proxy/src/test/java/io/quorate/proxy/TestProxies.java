@@ -18,7 +18,7 @@ public final class TestProxies {
 
     static ProxyConfig config(ClientConfig upstreamConfig) {
         return new ProxyConfig(
-                LISTENER,
+                LISTENER_CONFIG,
                 new ProxyConfig.UpstreamConfig(upstreamConfig, Duration.ZERO, "", false),
                 "127.0.0.1:23790",
                 Optional.empty());
@@ -28,7 +28,7 @@ public final class TestProxies {
     public static GrpcProxy startWithNamespace(String prefix, ClientConfig upstreamConfig) {
         return GrpcProxy.start(
                 new ProxyConfig(
-                        LISTENER,
+                        LISTENER_CONFIG,
                         new ProxyConfig.UpstreamConfig(
                                 upstreamConfig, Duration.ZERO, prefix, false),
                         "127.0.0.1:23790",
@@ -39,13 +39,13 @@ public final class TestProxies {
     static GrpcProxy startRegistered(String address, ClientConfig upstreamConfig) {
         return GrpcProxy.start(
                 new ProxyConfig(
-                        LISTENER,
+                        LISTENER_CONFIG,
                         new ProxyConfig.UpstreamConfig(upstreamConfig, Duration.ZERO, "", false),
                         address,
                         Optional.of(new ProxyConfig.Registry("proxies", 60))));
     }
 
-    static final ProxyConfig.ListenerConfig LISTENER =
+    static final ProxyConfig.ListenerConfig LISTENER_CONFIG =
             new ProxyConfig.ListenerConfig(
                     MemberUrl.parse("http://127.0.0.1:0"),
                     List.of(),

@@ -40,12 +40,12 @@ public final class TestWatchStream implements AutoCloseable {
         return baseRevision + revision;
     }
 
-    public static WatchCreateRequest.Builder key(String key) {
+    public static WatchCreateRequest.Builder keyRequest(String key) {
         return WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
     }
 
     /** Returns a request for all keys with this prefix. */
-    public static WatchCreateRequest.Builder prefix(String prefix) {
+    public static WatchCreateRequest.Builder prefixRequest(String prefix) {
         ByteString key = ByteString.copyFromUtf8(prefix);
         return WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(Keys.prefixEnd(key));
     }

@@ -82,12 +82,12 @@ public final class MavenArtifacts {
                     .map(artifact -> artifact.getFile().toPath())
                     .toList();
         } catch (RepositoryException | IllegalArgumentException e) {
-            throw new IOException(describe(e, callerVerifiesChecksums), e);
+            throw new IOException(failureMessage(e, callerVerifiesChecksums), e);
         }
     }
 
     /** Appends the root cause, because the resolver's own message only names the artifact. */
-    private static String describe(Exception failure, boolean callerVerifiesChecksums) {
+    private static String failureMessage(Exception failure, boolean callerVerifiesChecksums) {
         Throwable rootCause = failure;
         while (rootCause.getCause() != null) rootCause = rootCause.getCause();
         String message = String.valueOf(failure.getMessage());

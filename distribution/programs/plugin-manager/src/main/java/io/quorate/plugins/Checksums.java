@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * sha256sum --check}.
  */
 final class Checksums {
-    private static final String FILE = "SHA256SUMS";
+    private static final String CHECKSUM_FILE_NAME = "SHA256SUMS";
 
     private Checksums() {}
 
@@ -58,7 +58,7 @@ final class Checksums {
         computeChecksums(directory)
                 .forEach((name, checksum) ->
                         lines.append(checksum).append("  ").append(name).append('\n'));
-        Files.writeString(directory.resolve(FILE), lines);
+        Files.writeString(directory.resolve(CHECKSUM_FILE_NAME), lines);
     }
 
     /**
@@ -67,26 +67,31 @@ final class Checksums {
      * @throws IOException if a file is missing, modified or unexpected
      */
     static void verify(Path directory) throws IOException {
-        Path file = directory.resolve(FILE);
+        Path file = directory.resolve(CHECKSUM_FILE_NAME);
         if (!Files.exists(file)) {
             throw new IOException(
                     directory
                             + " has no checksums because it was not installed by etcd plugins"
                             + " install");
         }
-        Map<String, String> expected = new TreeMap<>();
+        Map<String, String> expectedChecksums = new TreeMap<>();
         for (String line : Files.readAllLines(file)) {
-            int space = line.indexOf("  ");
-            if (space > 0) expected.put(line.substring(space + 2), line.substring(0, space));
+            int separatorIndex = line.indexOf("  ");
+            if (separatorIndex > 0) {
+                expectedChecksums.put(
+                        line.substring(separatorIndex + 2), line.substring(0, separatorIndex));
+            }
         }
-        Map<String, String> actual = computeChecksums(directory);
+        Map<String, String> actualChecksums = computeChecksums(directory);
         List<String> problems = new ArrayList<>();
-        expected.forEach((name, checksum) -> {
-            if (!actual.containsKey(name)) problems.add(name + " is missing");
-            else if (!actual.get(name).equals(checksum)) problems.add(name + " has changed");
+        expectedChecksums.forEach((name, checksum) -> {
+            if (!actualChecksums.containsKey(name)) problems.add(name + " is missing");
+            else if (!actualChecksums.get(name).equals(checksum)) {
+                problems.add(name + " has changed");
+            }
         });
-        for (String name : actual.keySet()) {
-            if (!expected.containsKey(name)) problems.add(name + " is unexpected");
+        for (String name : actualChecksums.keySet()) {
+            if (!expectedChecksums.containsKey(name)) problems.add(name + " is unexpected");
         }
         if (problems.isEmpty()) return;
         throw new IOException(
@@ -101,7 +106,7 @@ final class Checksums {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 String name = file.getFileName().toString();
-                if (!name.equals(FILE)) checksums.put(name, sha256(file));
+                if (!name.equals(CHECKSUM_FILE_NAME)) checksums.put(name, sha256(file));
             }
         }
         return checksums;

@@ -17,7 +17,7 @@ import java.util.zip.ZipException;
 
 /** Verifies jar signatures as created by {@code jarsigner}. */
 final class JarSignatures {
-    private static final String SIGNATURE_FILES =
+    private static final String SIGNATURE_FILE_PATTERN =
             "META-INF/(MANIFEST\\.MF|SIG-[^/]*|[^/]*\\.(SF|RSA|DSA|EC))";
 
     private JarSignatures() {}
@@ -43,7 +43,9 @@ final class JarSignatures {
         String unsignedEntry = "";
         try (JarFile jar = new JarFile(path.toFile())) {
             for (JarEntry entry : jar.stream().toList()) {
-                if (entry.isDirectory() || entry.getName().matches(SIGNATURE_FILES)) continue;
+                if (entry.isDirectory() || entry.getName().matches(SIGNATURE_FILE_PATTERN)) {
+                    continue;
+                }
                 try (InputStream in = jar.getInputStream(entry)) {
                     in.transferTo(OutputStream.nullOutputStream());
                 }

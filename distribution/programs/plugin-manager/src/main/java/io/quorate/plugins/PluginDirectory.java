@@ -21,11 +21,11 @@ import java.util.stream.Stream;
  *
  * <p>Each install or removal takes effect with one atomic rename, so a plugin is never partially
  * visible, even after a crash. Staging directories have names that start with a dot, which the
- * server ignores. The next operation deletes whatever an interrupted one left behind.
+ * server ignores. Files left behind by an interrupted operation are deleted by the next operation.
  */
 final class PluginDirectory {
-    private static final String INSTALL_STAGING = ".coming";
-    private static final String REMOVAL_STAGING = ".going";
+    private static final String INSTALL_STAGING_DIRECTORY = ".coming";
+    private static final String REMOVAL_STAGING_DIRECTORY = ".going";
 
     private final Path directory;
 
@@ -41,7 +41,7 @@ final class PluginDirectory {
     record InstallResult(Path path, List<PluginInfo> plugins, Set<String> signers) {}
 
     /** Returns the names of the plugin subdirectories, sorted. */
-    List<String> names() throws IOException {
+    List<String> pluginNames() throws IOException {
         if (!Files.isDirectory(directory)) return List.of();
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.filter(Files::isDirectory)
@@ -69,7 +69,7 @@ final class PluginDirectory {
             source.fetch(stagingDirectory);
             Set<String> signers = JarSignatures.verify(stagingDirectory);
             List<PluginInfo> plugins =
-                    stagedPlugins(transaction.installStaging(), stagingDirectory);
+                    loadStagedPlugins(transaction.installStaging(), stagingDirectory);
             String name = nameOrEmpty.isEmpty() ? plugins.getFirst().name() : nameOrEmpty;
             Path target = resolve(name);
             if (Files.exists(target)) {
@@ -87,7 +87,7 @@ final class PluginDirectory {
      * Loads the staged jars and returns the plugins that they provide. The registry rejects
      * incompatible ones.
      */
-    private static List<PluginInfo> stagedPlugins(Path root, Path stagingDirectory) {
+    private static List<PluginInfo> loadStagedPlugins(Path root, Path stagingDirectory) {
         return PluginRegistry.load(Optional.of(root)).list().stream()
                 .filter(plugin -> Path.of(plugin.location()).startsWith(stagingDirectory))
                 .toList();
@@ -147,7 +147,7 @@ final class PluginDirectory {
                 "no plugin found in "
                         + path
                         + "; installed plugins: "
-                        + String.join(", ", names()));
+                        + String.join(", ", pluginNames()));
     }
 
     private Path resolve(String name) throws IOException {
@@ -177,11 +177,11 @@ final class PluginDirectory {
         }
 
         Path installStaging() {
-            return directory.resolve(INSTALL_STAGING);
+            return directory.resolve(INSTALL_STAGING_DIRECTORY);
         }
 
         Path removalStaging() {
-            return directory.resolve(REMOVAL_STAGING);
+            return directory.resolve(REMOVAL_STAGING_DIRECTORY);
         }
 
         private void deleteStagingDirectories() throws IOException {

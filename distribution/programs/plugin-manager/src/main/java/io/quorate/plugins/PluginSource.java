@@ -66,7 +66,7 @@ record PluginSource(
             for (Path jar : resolveArtifact(directory.resolveSibling(".repository"))) {
                 Files.copy(jar, directory.resolve(jar.getFileName()));
             }
-            removeServerModules(directory);
+            removeModulesProvidedByServer(directory);
             if (!checksum.isEmpty()) verifyJarChecksums(directory);
         } else {
             throw new IOException(
@@ -90,10 +90,10 @@ record PluginSource(
      * are optional.
      */
     private void verifyFileChecksum(Path file) throws IOException {
-        Path checksumLocation = file.resolveSibling(file.getFileName() + CHECKSUM_SUFFIX);
+        Path checksumFile = file.resolveSibling(file.getFileName() + CHECKSUM_SUFFIX);
         if (!checksum.isEmpty()) Checksums.requireMatch(file, checksum, location);
-        else if (Files.exists(checksumLocation)) {
-            Checksums.requireMatch(file, Files.readString(checksumLocation), location);
+        else if (Files.exists(checksumFile)) {
+            Checksums.requireMatch(file, Files.readString(checksumFile), location);
         }
     }
 
@@ -124,8 +124,10 @@ record PluginSource(
         }
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(file))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                String jar = entry.getName().replaceAll(".*[/\\\\]", "");
-                if (jar.endsWith(".jar")) Files.copy(zip, directory.resolve(jar));
+                String entryFileName = entry.getName().replaceAll(".*[/\\\\]", "");
+                if (entryFileName.endsWith(".jar")) {
+                    Files.copy(zip, directory.resolve(entryFileName));
+                }
             }
         }
     }
@@ -139,17 +141,17 @@ record PluginSource(
         }
         String name = url.getPath().replaceAll(".*/", "");
         // NORMAL does not follow redirects from HTTPS to HTTP.
-        var redirects =
+        var redirectPolicy =
                 checksum.isEmpty() ? HttpClient.Redirect.NORMAL : HttpClient.Redirect.ALWAYS;
         try (HttpClient client =
                 HttpClient.newBuilder()
-                        .followRedirects(redirects)
+                        .followRedirects(redirectPolicy)
                         .connectTimeout(Duration.ofSeconds(30))
                         .build()) {
             String expected = checksum.isEmpty() ? downloadChecksum(client, url) : checksum;
             // Download next to the target directory, so that a zip does not end up among the jars.
             Path file = directory.resolveSibling(".download");
-            try (InputStream in = get(client, url)) {
+            try (InputStream in = httpGet(client, url)) {
                 Files.copy(in, file);
             }
             Checksums.requireMatch(file, expected, location);
@@ -158,9 +160,8 @@ record PluginSource(
     }
 
     private String downloadChecksum(HttpClient client, URI url) throws IOException {
-        URI checksumLocation =
-                URI.create(url.toString().replaceFirst("(?=[?#]|$)", CHECKSUM_SUFFIX));
-        try (InputStream in = get(client, checksumLocation)) {
+        URI checksumUrl = URI.create(url.toString().replaceFirst("(?=[?#]|$)", CHECKSUM_SUFFIX));
+        try (InputStream in = httpGet(client, checksumUrl)) {
             return new String(in.readNBytes(1000), java.nio.charset.StandardCharsets.US_ASCII);
         } catch (IOException e) {
             throw new IOException(
@@ -173,7 +174,7 @@ record PluginSource(
         }
     }
 
-    private static InputStream get(HttpClient client, URI url) throws IOException {
+    private static InputStream httpGet(HttpClient client, URI url) throws IOException {
         try {
             HttpResponse<InputStream> response =
                     client.send(HttpRequest.newBuilder(url).build(), BodyHandlers.ofInputStream());
@@ -194,7 +195,7 @@ record PluginSource(
      * has, such as a logging API. An automatic module reads every other module, so duplicate module
      * names would fail resolution.
      */
-    private static void removeServerModules(Path directory) throws IOException {
+    private static void removeModulesProvidedByServer(Path directory) throws IOException {
         Set<ModuleReference> modules;
         try {
             modules = ModuleFinder.of(directory).findAll();

@@ -31,22 +31,22 @@ import javax.net.ssl.SSLContext;
  * verify}.
  */
 public final class PluginsCommand {
-    private static final Flag DIRECTORY =
+    private static final Flag DIRECTORY_FLAG =
             Flag.string(
                     "plugins-dir",
                     "plugin directory (default: plugins in the installation directory)");
-    private static final Flag FORMAT =
+    private static final Flag FORMAT_FLAG =
             Flag.of("write-out", FlagType.STRING, "simple", "set the output format (simple, json)")
                     .withShorthand("w")
                     .withChoices("simple", "json");
-    private static final Flag NAME =
+    private static final Flag NAME_FLAG =
             Flag.string("name", "name of the plugin's subdirectory (default: the plugin name)");
-    private static final Flag CHECKSUM =
+    private static final Flag CHECKSUM_FLAG =
             Flag.string(
                     "sha256",
                     "expected SHA-256 of the file in hexadecimal; for a Maven artifact, one per"
                             + " jar, comma-separated");
-    private static final Flag REPOSITORIES =
+    private static final Flag REPOSITORIES_FLAG =
             Flag.of("repository", FlagType.STRINGS, "", "Maven repositories to search first");
 
     private final Optional<Path> home;
@@ -70,21 +70,21 @@ public final class PluginsCommand {
      * @return the exit code
      */
     public int run(List<String> arguments) {
-        Command install =
+        Command installCommand =
                 Command.leaf(
                                 "install <file | URL | group:artifact:version>",
                                 "Installs a plugin and its dependencies atomically",
                                 withErrorReporting(this::install),
-                                NAME,
-                                CHECKSUM,
-                                REPOSITORIES)
+                                NAME_FLAG,
+                                CHECKSUM_FLAG,
+                                REPOSITORIES_FLAG)
                         .withDescription(
                                 "Installs a plugin and its dependencies atomically.\n\n"
                                         + "A file can be a jar, a zip of jars or a directory of jars. A"
                                         + " URL requires a checksum:\n"
                                         + "pass --sha256 or, over HTTPS only, publish it at the same"
                                         + " URL plus .sha256.");
-        Command plugins =
+        Command pluginsCommand =
                 new Command(
                         "plugins [command]",
                         "Lists, installs and removes plugins",
@@ -92,10 +92,10 @@ public final class PluginsCommand {
                                 + " them.",
                         "",
                         "",
-                        List.of(FORMAT),
-                        List.of(DIRECTORY),
+                        List.of(FORMAT_FLAG),
+                        List.of(DIRECTORY_FLAG),
                         List.of(
-                                install,
+                                installCommand,
                                 Command.leaf(
                                         "remove <name>",
                                         "Removes an installed plugin",
@@ -108,7 +108,7 @@ public final class PluginsCommand {
                         Optional.of(withErrorReporting(this::list)));
         Program program =
                 new Program(
-                        Command.parent("etcd", "The etcd server", "", plugins),
+                        Command.parent("etcd", "The etcd server", "", pluginsCommand),
                         List.of(),
                         "",
                         new CliDialect(true, false, true),
@@ -118,11 +118,11 @@ public final class PluginsCommand {
     }
 
     /** An action whose failure message is shown to the user. */
-    private interface Task {
+    private interface IoAction {
         void run(Invocation invocation) throws IOException;
     }
 
-    private static Action withErrorReporting(Task task) {
+    private static Action withErrorReporting(IoAction task) {
         return invocation -> {
             try {
                 task.run(invocation);
@@ -227,7 +227,7 @@ public final class PluginsCommand {
         PluginDirectory pluginDirectory = new PluginDirectory(directory(invocation));
         List<String> names =
                 invocation.arguments().isEmpty()
-                        ? pluginDirectory.names()
+                        ? pluginDirectory.pluginNames()
                         : List.of(singleArgument(invocation));
         for (String name : names) {
             pluginDirectory.verify(name);

@@ -26,10 +26,10 @@ class PluginFilesFuzzTest {
     private static final String SHA256_OF_EMPTY =
             "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
-    private final Path directory = FuzzInputs.scratchDirectory();
+    private final Path directory = FuzzInputs.createScratchDirectory();
 
     /** Uses the input both as a {@code .sha256} file and as a {@code SHA256SUMS} file. */
-    @FuzzTarget(rejects = IOException.class, maxLength = 512)
+    @FuzzTarget(allowedExceptions = IOException.class, maxLength = 512)
     void checksums(byte[] input) throws IOException {
         Path jar = Files.write(directory.resolve("a.jar"), new byte[0]);
         Files.write(directory.resolve("SHA256SUMS"), input);
@@ -48,7 +48,7 @@ class PluginFilesFuzzTest {
     /**
      * Treats each input line as the name of a zip entry. No entry may escape the plugin directory.
      */
-    @FuzzTarget(rejects = IOException.class, maxLength = 512, saveGenerated = false)
+    @FuzzTarget(allowedExceptions = IOException.class, maxLength = 512, saveGeneratedInputs = false)
     void archive(byte[] input) throws IOException {
         Path zip = directory.resolve("plugin.zip");
         try (var out = new ZipOutputStream(Files.newOutputStream(zip))) {

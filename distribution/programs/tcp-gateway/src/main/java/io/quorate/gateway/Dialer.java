@@ -45,7 +45,7 @@ final class Dialer {
      * Disables Nagle's algorithm and enables TCP keep-alive, which detects a dead peer within a
      * minute.
      */
-    static void configure(SocketChannel channel) throws IOException {
+    static void setSocketOptions(SocketChannel channel) throws IOException {
         channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
         channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
         channel.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEPALIVE_SECONDS);

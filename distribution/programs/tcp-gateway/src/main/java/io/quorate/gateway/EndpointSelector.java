@@ -7,13 +7,13 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Selects the endpoints for a new connection: the active ones with the lowest priority, by weight,
- * or round-robin if they have no weights. Thread-safe.
+ * Selects the endpoints for a new connection. Active endpoints with the lowest priority value come
+ * first, and are chosen by weight, or round-robin if they have no weights. Thread-safe.
  */
 final class EndpointSelector {
     /**
-     * If weighted and unweighted endpoints are mixed, one connection in this many goes to an
-     * unweighted one.
+     * If weighted and unweighted endpoints are mixed, an unweighted endpoint is chosen with a
+     * probability of one in this number.
      */
     private static final int UNWEIGHTED_ONE_IN = 100;
 
@@ -36,7 +36,7 @@ final class EndpointSelector {
         remainingEndpoints.removeAll(inactiveEndpoints);
         List<MemberEndpoint> orderedEndpoints = new ArrayList<>(endpoints.size());
         while (!remainingEndpoints.isEmpty()) {
-            MemberEndpoint next = pick(withLowestPriority(remainingEndpoints));
+            MemberEndpoint next = selectByWeight(withLowestPriority(remainingEndpoints));
             remainingEndpoints.remove(next);
             orderedEndpoints.add(next);
         }
@@ -52,7 +52,7 @@ final class EndpointSelector {
         return endpoints.stream().filter(endpoint -> endpoint.priority() == priority).toList();
     }
 
-    private MemberEndpoint pick(List<MemberEndpoint> candidates) {
+    private MemberEndpoint selectByWeight(List<MemberEndpoint> candidates) {
         List<MemberEndpoint> weightedEndpoints =
                 candidates.stream().filter(endpoint -> endpoint.weight() > 0).toList();
         List<MemberEndpoint> unweightedEndpoints =
@@ -61,7 +61,8 @@ final class EndpointSelector {
                 weightedEndpoints.isEmpty()
                         || !unweightedEndpoints.isEmpty() && random.nextInt(UNWEIGHTED_ONE_IN) == 0;
         if (roundRobin) {
-            return unweightedEndpoints.get(roundRobinCounter % unweightedEndpoints.size());
+            return unweightedEndpoints.get(
+                    Math.floorMod(roundRobinCounter, unweightedEndpoints.size()));
         }
         int remainingWeight =
                 random.nextInt(weightedEndpoints.stream().mapToInt(MemberEndpoint::weight).sum());

@@ -77,7 +77,7 @@ final class Gateway implements AutoCloseable {
         }
     }
 
-    /** Returns the bound address, including an ephemeral port. */
+    /** Returns the bound address, with the actual port if port 0 was requested. */
     InetSocketAddress address() throws IOException {
         return (InetSocketAddress) listener.getLocalAddress();
     }
@@ -88,10 +88,10 @@ final class Gateway implements AutoCloseable {
     }
 
     private void acceptLoop() {
-        for (int count = 0; true; count++) {
+        for (int acceptCount = 0; true; acceptCount++) {
             try {
                 SocketChannel client = listener.accept();
-                RelayThread relay = relays[count % relays.length];
+                RelayThread relay = relays[Math.floorMod(acceptCount, relays.length)];
                 Thread.startVirtualThread(() -> forward(client, relay));
             } catch (ClosedChannelException e) {
                 return;
@@ -101,7 +101,7 @@ final class Gateway implements AutoCloseable {
                 log.log(
                         "warn",
                         "failed to accept connection",
-                        line -> line.with("error", message(e)));
+                        line -> line.with("error", errorMessage(e)));
                 sleep(Duration.ofMillis(100));
             }
         }
@@ -109,11 +109,11 @@ final class Gateway implements AutoCloseable {
 
     private void forward(SocketChannel client, RelayThread relay) {
         try {
-            Dialer.configure(client);
+            Dialer.setSocketOptions(client);
             for (MemberEndpoint endpoint : selector.candidates()) {
                 try {
                     SocketChannel server = Dialer.dial(endpoint);
-                    Dialer.configure(server);
+                    Dialer.setSocketOptions(server);
                     reactivate(endpoint);
                     relay.add(client, server);
                     return;
@@ -135,7 +135,7 @@ final class Gateway implements AutoCloseable {
                 line ->
                         line.with("address", endpoint.toString())
                                 .with("interval", GoFormat.formatDuration(retryDelay))
-                                .with("error", message(failure)));
+                                .with("error", errorMessage(failure)));
     }
 
     private void reactivate(MemberEndpoint endpoint) {
@@ -156,7 +156,7 @@ final class Gateway implements AutoCloseable {
                             line ->
                                     line.with("address", endpoint.toString())
                                             .with("interval", GoFormat.formatDuration(retryDelay))
-                                            .with("error", message(e)));
+                                            .with("error", errorMessage(e)));
                 }
             }
         }
@@ -172,7 +172,7 @@ final class Gateway implements AutoCloseable {
         }
     }
 
-    private static String message(IOException e) {
+    private static String errorMessage(IOException e) {
         return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
     }
 

@@ -15,20 +15,20 @@ public final class Main {
     /** Runs the gateway until the process is terminated, or exits with an error code. */
     public static void main(String[] arguments) {
         NetworkDefaults.apply();
-        int code =
+        int exitCode =
                 program(Terminal.ofProcess(), System.getenv()).run(Program.rawArguments(arguments));
-        Runtime.getRuntime().halt(code);
+        Runtime.getRuntime().halt(exitCode);
     }
 
     static Program program(Terminal terminal, Map<String, String> environment) {
-        Command gateway =
+        Command gatewayCommand =
                 Command.parent(
                         "gateway <subcommand>",
                         "gateway related command",
                         "",
                         StartCommand.command());
         return new Program(
-                Command.parent("etcd", "etcd server", "", gateway),
+                Command.parent("etcd", "etcd server", "", gatewayCommand),
                 List.of(),
                 "",
                 terminal,

@@ -50,7 +50,9 @@ final class RelayThread implements AutoCloseable {
                     registerPair(pair);
                 }
             }
-            for (SelectionKey key : selector.keys()) ((Side) key.attachment()).closeBoth();
+            for (SelectionKey key : selector.keys()) {
+                ((RelayConnection) key.attachment()).closeBoth();
+            }
             selector.close();
         } catch (IOException e) {
             throw new IllegalStateException("the selector failed", e);
@@ -58,8 +60,8 @@ final class RelayThread implements AutoCloseable {
     }
 
     private void registerPair(List<SocketChannel> pair) {
-        Side client = new Side(pair.getFirst());
-        Side server = new Side(pair.getLast());
+        RelayConnection client = new RelayConnection(pair.getFirst());
+        RelayConnection server = new RelayConnection(pair.getLast());
         client.peer = server;
         server.peer = client;
         try {
@@ -82,7 +84,7 @@ final class RelayThread implements AutoCloseable {
      * Retains unwritten data. Once the pool is exhausted, the data is copied to the heap so that
      * the direct buffer can be reused.
      */
-    private ByteBuffer retain(ByteBuffer buffer) {
+    private ByteBuffer retainUnwrittenData(ByteBuffer buffer) {
         if (allocatedBuffers < MAX_BUFFERS || !bufferPool.isEmpty()) return buffer;
         ByteBuffer copy = ByteBuffer.allocate(buffer.remaining()).put(buffer).flip();
         bufferPool.push(buffer);
@@ -90,29 +92,29 @@ final class RelayThread implements AutoCloseable {
     }
 
     private static void onReady(SelectionKey key) {
-        Side side = (Side) key.attachment();
+        RelayConnection connection = (RelayConnection) key.attachment();
         try {
-            if (key.isValid() && key.isWritable()) side.flush();
-            if (key.isValid() && key.isReadable()) side.forward();
+            if (key.isValid() && key.isWritable()) connection.flush();
+            if (key.isValid() && key.isReadable()) connection.forward();
         } catch (IOException e) {
-            side.closeBoth();
+            connection.closeBoth();
         }
     }
 
     /** One connection of a relayed pair. */
-    private final class Side {
+    private final class RelayConnection {
         private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
         private final SocketChannel channel;
 
         @SuppressWarnings("NullAway.Init") // Set when the pair is created.
-        private Side peer;
+        private RelayConnection peer;
 
         @SuppressWarnings("NullAway.Init") // Set by register().
         private SelectionKey key;
 
         /** Data not yet written to this connection. */
-        private ByteBuffer unwritten = EMPTY;
+        private ByteBuffer unwrittenData = EMPTY;
 
         /** Whether end of stream has been read from this connection. */
         private boolean inputClosed;
@@ -120,7 +122,7 @@ final class RelayThread implements AutoCloseable {
         /** Whether all data has been written to this connection and its output is shut down. */
         private boolean outputClosed;
 
-        Side(SocketChannel channel) {
+        RelayConnection(SocketChannel channel) {
             this.channel = channel;
         }
 
@@ -142,7 +144,7 @@ final class RelayThread implements AutoCloseable {
             buffer.flip();
             peer.channel.write(buffer);
             if (buffer.hasRemaining()) {
-                peer.unwritten = retain(buffer);
+                peer.unwrittenData = retainUnwrittenData(buffer);
                 peer.setInterest(SelectionKey.OP_WRITE, true);
                 setInterest(SelectionKey.OP_READ, false);
             } else {
@@ -152,10 +154,10 @@ final class RelayThread implements AutoCloseable {
 
         /** Writes pending data, and resumes reading from the peer once all of it is written. */
         void flush() throws IOException {
-            channel.write(unwritten);
-            if (unwritten.hasRemaining()) return;
-            if (unwritten.isDirect()) bufferPool.push(unwritten);
-            unwritten = EMPTY;
+            channel.write(unwrittenData);
+            if (unwrittenData.hasRemaining()) return;
+            if (unwrittenData.isDirect()) bufferPool.push(unwrittenData);
+            unwrittenData = EMPTY;
             setInterest(SelectionKey.OP_WRITE, false);
             if (peer.inputClosed) {
                 shutdownOutputIfFlushed();
@@ -168,7 +170,7 @@ final class RelayThread implements AutoCloseable {
          * Half-closes this connection once pending data is written. The other direction stays open.
          */
         private void shutdownOutputIfFlushed() throws IOException {
-            if (unwritten.hasRemaining()) return;
+            if (unwrittenData.hasRemaining()) return;
             channel.shutdownOutput();
             outputClosed = true;
             if (peer.outputClosed) closeBoth();

@@ -69,9 +69,9 @@ final class StartCommand {
         args.addAll(invocation.commandLine());
         log.log("info", "Running: ", line -> line.with("args", args));
         List<MemberEndpoint> endpoints = endpoints();
-        InetSocketAddress socketAddress = listenAddress(endpoints);
+        InetSocketAddress socketAddress = resolveListenAddress(endpoints);
         Duration retryDelay = flags.getDuration("retry-delay");
-        if (retryDelay.isNegative()) throw failure("--retry-delay must not be negative");
+        if (retryDelay.isNegative()) throw exitError("--retry-delay must not be negative");
         try (Gateway gateway =
                 Gateway.start(
                         socketAddress,
@@ -81,7 +81,7 @@ final class StartCommand {
             notifySystemd();
             gateway.join();
         } catch (IOException e) {
-            throw failure(
+            throw exitError(
                     "listen tcp %s: %s".formatted(flags.getString("listen-addr"), e.getMessage()));
         } catch (InterruptedException e) {
             throw ExitException.silently(ExitException.INTERRUPTED);
@@ -91,10 +91,10 @@ final class StartCommand {
     private List<MemberEndpoint> endpoints() {
         String domain = flags.getString("discovery-srv");
         if (!domain.isEmpty()) {
-            List<MemberEndpoint> discoveredEndpoints = discover(domain);
+            List<MemberEndpoint> discoveredEndpoints = discoverEndpoints(domain);
             if (!discoveredEndpoints.isEmpty()) return discoveredEndpoints;
             if (!flags.isSet("endpoints")) {
-                throw failure(
+                throw exitError(
                         "no endpoints found: %s has no secure SRV records; use --insecure-discovery to accept insecure ones, or set --endpoints"
                                 .formatted(domain));
             }
@@ -104,10 +104,10 @@ final class StartCommand {
             try {
                 endpoints.add(MemberEndpoint.parse(endpoint));
             } catch (IllegalArgumentException e) {
-                throw failure(e.getMessage() + "; it must be host:port");
+                throw exitError(e.getMessage() + "; it must be host:port");
             }
         }
-        if (endpoints.isEmpty()) throw failure("no endpoints found");
+        if (endpoints.isEmpty()) throw exitError("no endpoints found");
         return endpoints;
     }
 
@@ -115,64 +115,65 @@ final class StartCommand {
      * Discovers endpoints from the domain's SRV records, and validates them unless {@code
      * --insecure-discovery} is set.
      */
-    private List<MemberEndpoint> discover(String domain) {
-        List<SrvRecord> services;
+    private List<MemberEndpoint> discoverEndpoints(String domain) {
+        List<SrvRecord> srvRecords;
         try {
-            services =
+            srvRecords =
                     DnsResolver.SYSTEM.lookupServices(
                             "etcd-client", flags.getString("discovery-srv-name"), domain);
         } catch (DnsException e) {
-            throw failure(String.valueOf(e.getMessage()));
+            throw exitError(String.valueOf(e.getMessage()));
         }
         log.log(
                 "info",
                 "discovered cluster from SRV",
-                line -> line.with("srv-server", domain).with("endpoints", urls(services)));
+                line -> line.with("srv-server", domain).with("endpoints", urls(srvRecords)));
         if (flags.getBoolean("insecure-discovery")) {
-            return services.stream().map(this::toEndpoint).toList();
+            return srvRecords.stream().map(this::toEndpoint).toList();
         }
         EndpointValidator validator =
                 EndpointValidator.of(flags.getString("trusted-ca-file"), domain);
         List<MemberEndpoint> validEndpoints = new ArrayList<>();
-        for (SrvRecord service : services) {
+        for (SrvRecord srvRecord : srvRecords) {
             try {
-                if (!service.secure()) throw new IOException("is insecure");
-                validator.validate(toEndpoint(service));
-                validEndpoints.add(toEndpoint(service));
+                if (!srvRecord.secure()) throw new IOException("is insecure");
+                validator.validate(toEndpoint(srvRecord));
+                validEndpoints.add(toEndpoint(srvRecord));
             } catch (IOException e) {
                 log.log(
                         "warn",
                         "failed to validate discovered endpoints",
                         line ->
                                 line.with("srv-server", domain)
-                                        .with("endpoints", urls(List.of(service)))
+                                        .with("endpoints", urls(List.of(srvRecord)))
                                         .with("error", String.valueOf(e.getMessage())));
             }
         }
         return validEndpoints;
     }
 
-    private MemberEndpoint toEndpoint(SrvRecord service) {
+    private MemberEndpoint toEndpoint(SrvRecord srvRecord) {
         return new MemberEndpoint(
-                service.priority(), service.weight(), service.hostName(), service.port());
+                srvRecord.priority(), srvRecord.weight(), srvRecord.hostName(), srvRecord.port());
     }
 
-    private static List<String> urls(List<SrvRecord> services) {
-        return services.stream()
-                .map(service -> service.scheme() + "://" + service.host() + ":" + service.port())
+    private static List<String> urls(List<SrvRecord> srvRecords) {
+        return srvRecords.stream()
+                .map(srvRecord ->
+                        srvRecord.scheme() + "://" + srvRecord.host() + ":" + srvRecord.port())
                 .toList();
     }
 
     /**
      * Resolves the listen address, and rejects endpoints that would forward the gateway to itself.
      */
-    private InetSocketAddress listenAddress(List<MemberEndpoint> endpoints) {
+    private InetSocketAddress resolveListenAddress(List<MemberEndpoint> endpoints) {
         String address = flags.getString("listen-addr");
         MemberEndpoint listenEndpoint;
         try {
             listenEndpoint = MemberEndpoint.parse(address);
         } catch (IllegalArgumentException e) {
-            throw failure("failed to validate listen address: " + address);
+            throw exitError("failed to validate listen address: " + address);
         }
         Set<InetAddress> listenAddresses = new HashSet<>();
         if (!listenEndpoint.host().isEmpty()) {
@@ -186,7 +187,7 @@ final class StartCommand {
                         endpoint.port() == listenEndpoint.port()
                                 && listenAddresses.contains(resolvedAddress);
                 if (!isSelfLoop) continue;
-                throw failure(
+                throw exitError(
                         "SRV or endpoint (%s->%s:%d) should not resolve to the gateway listen addr (%s)"
                                 .formatted(
                                         endpoint,
@@ -204,7 +205,7 @@ final class StartCommand {
         try {
             return HostLookup.addresses(host);
         } catch (UnknownHostException e) {
-            throw failure(errorPrefix + host);
+            throw exitError(errorPrefix + host);
         }
     }
 
@@ -223,7 +224,7 @@ final class StartCommand {
         }
     }
 
-    private static ExitException failure(String message) {
+    private static ExitException exitError(String message) {
         return new ExitException(ExitException.ERROR, message);
     }
 }

@@ -43,7 +43,7 @@ public final class Warmup {
                     Thread.ofPlatform()
                             .start(() -> Main.program(silentTerminal, System.getenv()).run(args));
             Thread.ofPlatform().daemon().start(() -> echo(server));
-            try (Socket client = connect(port, gatewayThread)) {
+            try (Socket client = connectWithRetry(port, gatewayThread)) {
                 for (int round = 0; round < ROUNDS; round++) {
                     client.getOutputStream().write(round);
                     client.getInputStream().read();
@@ -54,7 +54,7 @@ public final class Warmup {
         }
     }
 
-    private static Socket connect(int port, Thread gatewayThread) throws IOException {
+    private static Socket connectWithRetry(int port, Thread gatewayThread) throws IOException {
         while (true) {
             try {
                 return new Socket(LOOPBACK, port);

@@ -28,7 +28,7 @@ class EndpointSelectorTest {
         "https://a.example.com:1/path, a.example.com:1",
         "[::1]:2379, [::1]:2379"
     })
-    void endpointsMayHaveAScheme(String endpoint, String expected) {
+    void endpointIsParsedWithOrWithoutScheme(String endpoint, String expected) {
         assertEquals(expected, MemberEndpoint.parse(endpoint).toString());
     }
 

@@ -50,20 +50,20 @@ class GatewayTest {
     void relaysLargeStreamsInBothDirectionsConcurrently() throws Exception {
         ServerSocket server = startServer(0);
         Socket client = connect(startGateway(Duration.ofMinutes(1), server.getLocalPort()));
-        Socket serverSide = accept(server);
+        Socket serverConnection = accept(server);
         byte[] upstreamBytes = new byte[20 << 20];
         byte[] downstreamBytes = new byte[20 << 20];
         new Random(1).nextBytes(upstreamBytes);
         new Random(2).nextBytes(downstreamBytes);
-        CompletableFuture<Void> clientSend = send(client, upstreamBytes);
-        CompletableFuture<Void> serverSend = send(serverSide, downstreamBytes);
-        assertArrayEquals(upstreamBytes, serverSide.getInputStream().readAllBytes());
+        CompletableFuture<Void> clientSend = sendAndHalfClose(client, upstreamBytes);
+        CompletableFuture<Void> serverSend = sendAndHalfClose(serverConnection, downstreamBytes);
+        assertArrayEquals(upstreamBytes, serverConnection.getInputStream().readAllBytes());
         assertArrayEquals(downstreamBytes, client.getInputStream().readAllBytes());
         clientSend.get();
         serverSend.get();
     }
 
-    private static CompletableFuture<Void> send(Socket socket, byte[] bytes) {
+    private static CompletableFuture<Void> sendAndHalfClose(Socket socket, byte[] bytes) {
         return CompletableFuture.runAsync(
                 () -> {
                     try {
@@ -82,10 +82,10 @@ class GatewayTest {
         Socket client = connect(startGateway(Duration.ofMinutes(1), server.getLocalPort()));
         client.getOutputStream().write("request".getBytes(StandardCharsets.US_ASCII));
         client.shutdownOutput();
-        Socket serverSide = accept(server);
-        byte[] request = serverSide.getInputStream().readAllBytes();
-        serverSide.getOutputStream().write(request);
-        serverSide.close();
+        Socket serverConnection = accept(server);
+        byte[] request = serverConnection.getInputStream().readAllBytes();
+        serverConnection.getOutputStream().write(request);
+        serverConnection.close();
         assertArrayEquals(request, client.getInputStream().readAllBytes());
     }
 
@@ -123,9 +123,9 @@ class GatewayTest {
     void clientConnectionClosesWhenServerResets() throws Exception {
         ServerSocket server = startServer(0);
         Socket client = connect(startGateway(Duration.ofMinutes(1), server.getLocalPort()));
-        Socket serverSide = accept(server);
-        serverSide.setSoLinger(true, 0);
-        serverSide.close();
+        Socket serverConnection = accept(server);
+        serverConnection.setSoLinger(true, 0);
+        serverConnection.close();
         assertEquals(-1, client.getInputStream().read());
     }
 
@@ -138,9 +138,9 @@ class GatewayTest {
     }
 
     private Socket accept(ServerSocket server) throws IOException {
-        Socket serverSide = server.accept();
-        resources.add(serverSide);
-        return serverSide;
+        Socket serverConnection = server.accept();
+        resources.add(serverConnection);
+        return serverConnection;
     }
 
     private Socket connect(Gateway gateway) throws IOException {

@@ -50,8 +50,8 @@ class StartCommandTest {
                 "gateway start --retry-delay=x | invalid argument \"x\" for \"--retry-delay\" flag:"
                         + " time: invalid duration \"x\"",
             })
-    void invalidFlagsAreReported(String line, String message) {
-        assertEquals(1, run(line));
+    void invalidFlagsAreReported(String commandLine, String message) {
+        assertEquals(1, runCommand(commandLine));
         assertTrue(text(err).contains("Error: " + message + "\n"), text(err));
     }
 
@@ -60,7 +60,9 @@ class StartCommandTest {
         try (ServerSocket occupiedSocket = new ServerSocket(0)) {
             assertEquals(
                     1,
-                    run("gateway start --listen-addr=127.0.0.1:" + occupiedSocket.getLocalPort()));
+                    runCommand(
+                            "gateway start --listen-addr=127.0.0.1:"
+                                    + occupiedSocket.getLocalPort()));
             assertTrue(text(err).contains("Error: listen tcp 127.0.0.1:"), text(err));
         }
     }
@@ -71,14 +73,15 @@ class StartCommandTest {
         try (FakeNameServer dns = new FakeNameServer(Map.of())) {
             dns.serve("_etcd-client._tcp.example.com", new Service(0, 0, 7, "localhost"));
             System.setProperty(DNS_SERVER_PROPERTY, dns.url());
-            String line = "gateway start --discovery-srv=example.com --listen-addr=127.0.0.1:7";
-            assertEquals(1, run(line));
+            String commandLine =
+                    "gateway start --discovery-srv=example.com --listen-addr=127.0.0.1:7";
+            assertEquals(1, runCommand(commandLine));
             assertTrue(text(err).contains("\"error\":\"is insecure\""), text(err));
             assertTrue(text(err).contains("use --insecure-discovery to accept insecure ones"));
             err.reset();
             // The record is now accepted, and rejected only because it points to the gateway
             // itself.
-            assertEquals(1, run(line + " --insecure-discovery"));
+            assertEquals(1, runCommand(commandLine + " --insecure-discovery"));
             assertTrue(text(err).contains("(localhost:7->127.0.0.1:7)"), text(err));
         } finally {
             System.clearProperty(DNS_SERVER_PROPERTY);
@@ -89,7 +92,7 @@ class StartCommandTest {
     @Tag("GT-01")
     @Tag("SD-45")
     void helpListsEtcdFlagsAndDefaults() {
-        assertEquals(0, run("gateway start --help"));
+        assertEquals(0, runCommand("gateway start --help"));
         for (String flag :
                 List.of(
                         "--discovery-srv string",
@@ -106,9 +109,9 @@ class StartCommandTest {
         }
     }
 
-    private int run(String line) {
+    private int runCommand(String commandLine) {
         Terminal terminal = new Terminal(InputStream.nullInputStream(), out, err);
-        return Main.program(terminal, Map.of()).run(List.of(line.split(" ")));
+        return Main.program(terminal, Map.of()).run(List.of(commandLine.split(" ")));
     }
 
     private static String text(ByteArrayOutputStream bytes) {

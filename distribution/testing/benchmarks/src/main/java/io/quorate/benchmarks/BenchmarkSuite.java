@@ -84,7 +84,8 @@ final class BenchmarkSuite {
     /** Expected duration of all {@link #STEPS}, with some margin. */
     static final Duration DEFAULT_TIME_BUDGET = Duration.ofMinutes(58);
 
-    private static final List<String> SCALED_OPTIONS = List.of("--warm-up", "--duration", "--idle");
+    private static final List<String> SCALED_DURATION_OPTIONS =
+            List.of("--warm-up", "--duration", "--idle");
     private static final int MIN_KEYS = 10_000;
 
     /** One benchmark command line and the base name of its result file. */
@@ -177,25 +178,25 @@ final class BenchmarkSuite {
 
     /** Runs all steps and returns one message for each step that failed or was skipped. */
     static List<String> run(Config config) throws IOException {
-        long start = System.nanoTime();
+        long startNanos = System.nanoTime();
         Files.createDirectories(config.resultsDirectory);
         double estimatedSeconds = 0;
-        for (BenchmarkOptions options : plan(config, 1)) {
+        for (BenchmarkOptions options : planSteps(config, 1)) {
             estimatedSeconds += estimateSeconds(options);
         }
         double scaleFactor = Math.min(1, config.timeBudget.toSeconds() / estimatedSeconds);
-        List<BenchmarkOptions> plan = plan(config, scaleFactor);
+        List<BenchmarkOptions> plan = planSteps(config, scaleFactor);
         double remainingSeconds = 0;
         for (BenchmarkOptions options : plan) remainingSeconds += estimateSeconds(options);
         List<String> failures = new ArrayList<>();
         try (ProgressDisplay progress =
-                ProgressDisplay.of(remainingSeconds, config.timeBudget.toSeconds())) {
+                ProgressDisplay.onStandardError(remainingSeconds, config.timeBudget.toSeconds())) {
             for (int i = 0; i < plan.size(); i++) {
                 String name = STEPS.get(i).name();
-                double elapsedSeconds = (System.nanoTime() - start) / 1e9;
-                double fraction = estimateSeconds(plan.get(i)) / remainingSeconds;
+                double elapsedSeconds = (System.nanoTime() - startNanos) / 1e9;
+                double budgetFraction = estimateSeconds(plan.get(i)) / remainingSeconds;
                 double stepBudgetSeconds =
-                        (config.timeBudget.toSeconds() - elapsedSeconds) * fraction;
+                        (config.timeBudget.toSeconds() - elapsedSeconds) * budgetFraction;
                 remainingSeconds -= estimateSeconds(plan.get(i));
                 if (stepBudgetSeconds <= 0) {
                     failures.add(
@@ -205,7 +206,7 @@ final class BenchmarkSuite {
                     continue;
                 }
                 try {
-                    measure(config, name, plan.get(i).withTimeBudget(stepBudgetSeconds), progress);
+                    runStep(config, name, plan.get(i).withTimeBudget(stepBudgetSeconds), progress);
                 } catch (IOException | RuntimeException e) {
                     failures.add(name + ": " + e.getMessage());
                 }
@@ -214,7 +215,7 @@ final class BenchmarkSuite {
         return failures;
     }
 
-    private static void measure(
+    private static void runStep(
             Config config, String name, BenchmarkOptions options, ProgressDisplay progress)
             throws IOException {
         Report report =
@@ -232,13 +233,13 @@ final class BenchmarkSuite {
      * Returns the options of each step, with durations and key counts multiplied by {@code
      * scaleFactor}.
      */
-    static List<BenchmarkOptions> plan(Config config, double scaleFactor) {
+    static List<BenchmarkOptions> planSteps(Config config, double scaleFactor) {
         List<BenchmarkOptions> plan = new ArrayList<>();
         for (Step step : STEPS) {
             List<String> args = new ArrayList<>(step.args());
             for (int i = 1; i < args.size(); i += 2) {
                 String option = args.get(i);
-                int minimum = SCALED_OPTIONS.contains(option) ? 1 : MIN_KEYS;
+                int minimum = SCALED_DURATION_OPTIONS.contains(option) ? 1 : MIN_KEYS;
                 if (minimum == MIN_KEYS && !option.equals("--keys")) continue;
                 long scaledValue = Math.round(Integer.parseInt(args.get(i + 1)) * scaleFactor);
                 args.set(i + 1, Long.toString(Math.max(minimum, scaledValue)));

@@ -155,14 +155,15 @@ jmh              runs the microbenchmarks; see the README
         double estimatedSeconds =
                 options.rounds() * options.servers().size() * options.estimatedRoundSeconds();
         Report report;
-        try (ProgressDisplay progress = ProgressDisplay.of(estimatedSeconds, Double.MAX_VALUE)) {
+        try (ProgressDisplay progress =
+                ProgressDisplay.onStandardError(estimatedSeconds, Double.MAX_VALUE)) {
             report =
                     BenchmarkRunner.run(
                             options, BenchmarkRunner.scenarioFor(options.mode()), progress);
         }
-        System.out.print(report.table());
-        if (options.json().isPresent()) {
-            Files.writeString(options.json().get(), report.json(RunMetadata.of(options)));
+        System.out.print(report.toTextTable());
+        if (options.jsonFile().isPresent()) {
+            Files.writeString(options.jsonFile().get(), report.json(RunMetadata.of(options)));
         }
     }
 
@@ -212,9 +213,9 @@ jmh              runs the microbenchmarks; see the README
                     case "log" -> RaftLogBenchmark.run(options);
                     default -> MemberBenchmark.run(options);
                 };
-        System.out.print(results.table());
-        if (options.json().isPresent()) {
-            Files.writeString(options.json().get(), results.json());
+        System.out.print(results.toTextTable());
+        if (options.jsonFile().isPresent()) {
+            Files.writeString(options.jsonFile().get(), results.json());
         }
     }
 }

@@ -25,7 +25,7 @@ final class RunMetadata {
         metadata.put(
                 "java", System.getProperty("java.vendor.version", Runtime.version().toString()));
         for (BenchmarkOptions.Server server : options.servers()) {
-            metadata.put("server " + server.name(), version(server));
+            metadata.put("server " + server.name(), readServerVersion(server));
         }
         return metadata;
     }
@@ -51,7 +51,7 @@ final class RunMetadata {
     }
 
     /** Returns the first line of {@code --version} that contains a version. */
-    private static String version(BenchmarkOptions.Server server) throws IOException {
+    private static String readServerVersion(BenchmarkOptions.Server server) throws IOException {
         Process process =
                 new ProcessBuilder(server.executable().toString(), "--version")
                         .redirectErrorStream(true)

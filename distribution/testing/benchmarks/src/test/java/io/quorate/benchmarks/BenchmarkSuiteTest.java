@@ -23,8 +23,8 @@ final class BenchmarkSuiteTest {
                     BenchmarkSuite.DEFAULT_TIME_BUDGET,
                     Optional.empty());
 
-    private static double estimatedSeconds(double factor) {
-        return BenchmarkSuite.plan(CONFIG, factor).stream()
+    private static double estimatedSeconds(double scaleFactor) {
+        return BenchmarkSuite.planSteps(CONFIG, scaleFactor).stream()
                 .mapToDouble(options -> options.rounds() * 2 * options.estimatedRoundSeconds())
                 .sum();
     }
@@ -39,13 +39,14 @@ final class BenchmarkSuiteTest {
 
     @Test
     void smallerBudgetShortensWindowsButKeepsClientCount() {
-        BenchmarkOptions full = BenchmarkSuite.plan(CONFIG, 1).get(1);
-        BenchmarkOptions scaled = BenchmarkSuite.plan(CONFIG, 0.01).get(1);
-        assertEquals(Duration.ofSeconds(4), full.duration());
-        assertEquals(Duration.ofSeconds(1), scaled.duration());
-        assertEquals(100, scaled.profile().clients());
-        assertEquals(List.of("ours", "etcd"), scaled.serverNames());
-        assertEquals(Optional.of(Duration.ofSeconds(7)), scaled.withTimeBudget(7.2).budget());
+        BenchmarkOptions fullOptions = BenchmarkSuite.planSteps(CONFIG, 1).get(1);
+        BenchmarkOptions scaledOptions = BenchmarkSuite.planSteps(CONFIG, 0.01).get(1);
+        assertEquals(Duration.ofSeconds(4), fullOptions.duration());
+        assertEquals(Duration.ofSeconds(1), scaledOptions.duration());
+        assertEquals(100, scaledOptions.profile().clients());
+        assertEquals(List.of("ours", "etcd"), scaledOptions.serverNames());
+        assertEquals(
+                Optional.of(Duration.ofSeconds(7)), scaledOptions.withTimeBudget(7.2).timeBudget());
     }
 
     @Test

@@ -22,13 +22,13 @@ import java.util.zip.InflaterInputStream;
  */
 final class Corpus {
     /** The size limit of a file's generated inputs, in encoded bytes. */
-    static final int MAX_BYTES = 8192;
+    static final int MAX_GENERATED_BYTES = 8192;
 
     private Corpus() {}
 
     /** One input; the comment is empty unless it is a regression input. */
     record Entry(byte[] input, String comment) {
-        String line() {
+        String toLine() {
             var compressed = new ByteArrayOutputStream();
             try (OutputStream out = new DeflaterOutputStream(compressed)) {
                 out.write(input);
@@ -61,19 +61,19 @@ final class Corpus {
     /** Keeps the file's regression inputs and replaces the rest with a sample of the given ones. */
     static void save(Path file, List<byte[]> inputs) throws IOException {
         var candidates = new TreeSet<String>();
-        for (byte[] input : inputs) candidates.add(new Entry(input, "").line());
-        List<String> shuffled = new ArrayList<>(candidates);
-        Collections.shuffle(shuffled, new Random(0));
+        for (byte[] input : inputs) candidates.add(new Entry(input, "").toLine());
+        List<String> shuffledLines = new ArrayList<>(candidates);
+        Collections.shuffle(shuffledLines, new Random(0));
         var sample = new TreeSet<String>();
         int size = 0;
-        for (String line : shuffled) {
-            if (size > 0 && size + line.length() >= MAX_BYTES) continue;
+        for (String line : shuffledLines) {
+            if (size > 0 && size + line.length() >= MAX_GENERATED_BYTES) continue;
             sample.add(line);
             size += line.length() + 1;
         }
         List<String> lines = new ArrayList<>();
         for (Entry entry : read(file)) {
-            if (!entry.comment().isEmpty()) lines.add(entry.line());
+            if (!entry.comment().isEmpty()) lines.add(entry.toLine());
         }
         lines.addAll(sample);
         Files.createDirectories(file.getParent());

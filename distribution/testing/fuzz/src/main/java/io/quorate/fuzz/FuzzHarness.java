@@ -16,18 +16,19 @@ import java.util.List;
 /** Runs one {@link FuzzTarget} and applies the checks that all targets share. Not thread-safe. */
 final class FuzzHarness {
     private static final long ALLOCATION_PER_INPUT_BYTE = 2048;
-    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    private static final ThreadMXBean THREAD_MX_BEAN =
+            (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     private final Object instance;
     private final Method method;
-    private final FuzzTarget settings;
+    private final FuzzTarget annotation;
     private final List<Class<? extends Exception>> expectedExceptions;
 
     FuzzHarness(Object instance, Method method) {
         this.instance = instance;
         this.method = method;
-        this.settings = method.getAnnotation(FuzzTarget.class);
-        this.expectedExceptions = List.of(settings.rejects());
+        this.annotation = method.getAnnotation(FuzzTarget.class);
+        this.expectedExceptions = List.of(annotation.allowedExceptions());
     }
 
     /** Creates a harness with a new instance of the method's class. */
@@ -36,13 +37,13 @@ final class FuzzHarness {
     }
 
     /** Returns {@code CLASS.METHOD}, without the package. */
-    static String name(Method method) {
+    static String targetName(Method method) {
         return method.getDeclaringClass().getSimpleName() + "." + method.getName();
     }
 
     /** Returns the corpus file, relative to the module's directory. */
     static Path corpusFile(Method method) {
-        return Path.of("src", "test", "fuzz", name(method) + ".txt");
+        return Path.of("src", "test", "fuzz", targetName(method) + ".txt");
     }
 
     /** Returns the seeds; fails if there are none. */
@@ -70,18 +71,22 @@ final class FuzzHarness {
             try {
                 ReflectionSupport.invokeMethod(method, instance, (Object) seeds.get(i));
             } catch (Throwable e) {
-                throw new AssertionError("seed " + i + " of " + name(method) + " failed: " + e, e);
+                throw new AssertionError(
+                        "seed " + i + " of " + targetName(method) + " failed: " + e, e);
             }
         }
         List<Corpus.Entry> entries = Corpus.read(corpusFile);
         if (entries.isEmpty()) {
             throw new AssertionError(
                     "the corpus %s is missing or empty; create it with: %s --save %s"
-                            .formatted(corpusFile, "distribution/testing/fuzz/fuzz", name(method)));
+                            .formatted(
+                                    corpusFile,
+                                    "distribution/testing/fuzz/fuzz",
+                                    targetName(method)));
         }
         for (int i = 0; i < entries.size(); i++) {
             try {
-                run(entries.get(i).input());
+                runInput(entries.get(i).input());
             } catch (Throwable e) {
                 throw new AssertionError(corpusFile + ":" + (i + 1) + " failed: " + e, e);
             }
@@ -92,27 +97,31 @@ final class FuzzHarness {
      * Runs one input. Throws if the target throws an unexpected exception or exceeds its allocation
      * limit.
      */
-    void run(byte[] input) {
-        long limit = ((long) settings.allocationMiB() << 20);
-        limit += ALLOCATION_PER_INPUT_BYTE * input.length;
-        if (runAndMeasureAllocation(input) <= limit) return;
+    void runInput(byte[] input) {
+        long limitBytes = ((long) annotation.allocationMiB() << 20);
+        limitBytes += ALLOCATION_PER_INPUT_BYTE * input.length;
+        if (runAndMeasureAllocation(input) <= limitBytes) return;
         // Class loading and instrumentation also allocate, but only in the first run, so measure
         // again.
-        long allocated = runAndMeasureAllocation(input);
-        if (allocated > limit) {
+        long allocatedBytes = runAndMeasureAllocation(input);
+        if (allocatedBytes > limitBytes) {
             throw new AssertionError(
-                    "an input of " + input.length + " bytes allocated " + allocated + " bytes");
+                    "an input of "
+                            + input.length
+                            + " bytes allocated "
+                            + allocatedBytes
+                            + " bytes");
         }
     }
 
     private long runAndMeasureAllocation(byte[] input) {
-        long before = THREADS.getCurrentThreadAllocatedBytes();
+        long allocatedBefore = THREAD_MX_BEAN.getCurrentThreadAllocatedBytes();
         try {
             // Rethrows checked exceptions without wrapping them.
             ReflectionSupport.invokeMethod(method, instance, (Object) input.clone());
         } catch (Exception e) {
             if (expectedExceptions.stream().noneMatch(type -> type.isInstance(e))) throw e;
         }
-        return THREADS.getCurrentThreadAllocatedBytes() - before;
+        return THREAD_MX_BEAN.getCurrentThreadAllocatedBytes() - allocatedBefore;
     }
 }

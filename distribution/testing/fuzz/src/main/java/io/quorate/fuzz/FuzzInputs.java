@@ -20,7 +20,7 @@ public final class FuzzInputs {
      */
     private static final String SEPARATOR = "\u00fe\u00fd";
 
-    /** How far from a non-zero byte {@link #corrupt} may write. */
+    /** How far from a non-zero byte {@link #corruptorOf} may write. */
     private static final int MAX_DISTANCE_BYTES = 8;
 
     private FuzzInputs() {}
@@ -45,7 +45,7 @@ public final class FuzzInputs {
      *
      * @param file not all zeros
      */
-    public static UnaryOperator<byte[]> corrupt(byte[] file) {
+    public static UnaryOperator<byte[]> corruptorOf(byte[] file) {
         var nearNonZero = new BitSet();
         for (int position = 0; position < file.length; position++) {
             if (file[position] != 0) {
@@ -65,7 +65,7 @@ public final class FuzzInputs {
     }
 
     /** Creates a directory below the module's {@code target}, for parsers that need a path. */
-    public static Path scratchDirectory() {
+    public static Path createScratchDirectory() {
         try {
             return Files.createTempDirectory(Path.of("target"), "fuzz-").toAbsolutePath();
         } catch (IOException e) {

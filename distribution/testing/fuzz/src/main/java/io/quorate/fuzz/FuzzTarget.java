@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
  * the seeds and with the corpus in {@code src/test/fuzz/CLASS.NAME.txt}. The script {@code
  * distribution/testing/fuzz/fuzz} runs it under Jazzer, which calls no JUnit lifecycle methods.
  *
- * <p>An input fails if the target throws anything not listed in {@link #rejects}, exceeds the
- * allocation limit, or hangs. A seed also fails if it is rejected.
+ * <p>An input fails if the target throws anything not listed in {@link #allowedExceptions}, exceeds
+ * the allocation limit, or hangs. A seed also fails if it is rejected.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 @ExtendWith(ReplayExtension.class)
 public @interface FuzzTarget {
     /** The exceptions, with their subclasses, that the parser documents for malformed input. */
-    Class<? extends Exception>[] rejects() default {};
+    Class<? extends Exception>[] allowedExceptions() default {};
 
     /**
      * The maximum length in bytes of generated inputs. If a seed is longer, its length is used
@@ -47,5 +47,5 @@ public @interface FuzzTarget {
      * malformed input can crash third-party software, such as etcd's WAL or a bbolt file. The saved
      * corpus then holds only the seeds and the inputs that were added by hand.
      */
-    boolean saveGenerated() default true;
+    boolean saveGeneratedInputs() default true;
 }

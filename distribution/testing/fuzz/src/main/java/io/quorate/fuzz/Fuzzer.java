@@ -57,36 +57,39 @@ public final class Fuzzer {
     public static void main(String[] args) throws Exception {
         boolean passed = true;
         for (Method target : findTargets(Pattern.compile(args[2]))) {
-            Path directory = Path.of("target", "fuzz", FuzzHarness.name(target));
+            Path directory = Path.of("target", "fuzz", FuzzHarness.targetName(target));
             var fuzzer = new Fuzzer(target, FuzzHarness.corpusFile(target), directory);
             if (!fuzzer.fuzz("-max_total_time=" + Integer.parseInt(args[0]))) passed = false;
-            else if (!args[1].equals("none")) fuzzer.save(args[1].equals("minimize"));
+            else if (!args[1].equals("none")) fuzzer.saveCorpus(args[1].equals("minimize"));
         }
         System.exit(passed ? 0 : 1);
     }
 
     private static List<Method> findTargets(Pattern filter) throws Exception {
-        Path classes = Path.of("target", "test-classes");
+        Path classesDirectory = Path.of("target", "test-classes");
         List<Method> targets = new ArrayList<>();
-        try (Stream<Path> files = Files.walk(classes)) {
+        try (Stream<Path> files = Files.walk(classesDirectory)) {
             for (Path file : files.filter(f -> f.toString().endsWith("FuzzTest.class")).toList()) {
-                String name = classes.relativize(file).toString().replace(".class", "");
+                String name = classesDirectory.relativize(file).toString().replace(".class", "");
                 Class<?> type =
                         ClassLoader.getSystemClassLoader().loadClass(name.replace('/', '.'));
                 Arrays.stream(type.getDeclaredMethods())
                         .filter(method -> method.isAnnotationPresent(FuzzTarget.class))
-                        .filter(method -> filter.matcher(FuzzHarness.name(method)).find())
+                        .filter(method -> filter.matcher(FuzzHarness.targetName(method)).find())
                         .forEach(targets::add);
             }
         }
-        targets.sort(Comparator.comparing(FuzzHarness::name));
+        targets.sort(Comparator.comparing(FuzzHarness::targetName));
         return targets;
     }
 
-    /** Fuzzes until the given libFuzzer limit, prints a summary, and returns whether all passed. */
-    boolean fuzz(String limit) throws IOException, InterruptedException {
+    /**
+     * Fuzzes the target until the given libFuzzer limit is reached, prints a summary, and returns
+     * whether every input passed.
+     */
+    boolean fuzz(String limitFlag) throws IOException, InterruptedException {
         Files.createDirectories(inputsDirectory);
-        for (Path staleFile : list(Files.createDirectories(findingsDirectory))) {
+        for (Path staleFile : listFiles(Files.createDirectories(findingsDirectory))) {
             Files.delete(staleFile);
         }
         List<byte[]> initialInputs = FuzzHarness.of(target).seeds();
@@ -97,41 +100,41 @@ public final class Fuzzer {
             maxLength = Math.max(maxLength, initialInputs.get(i).length);
         }
         Path log = directory.resolve("fuzz.log");
-        int status =
+        int exitCode =
                 runJazzer(
                         log,
-                        limit,
+                        limitFlag,
                         "--keep_going=10",
                         "-max_len=" + maxLength,
                         "-len_control=20",
                         "-print_final_stats=1",
                         inputsDirectory.toString());
         String output = Files.readString(log, StandardCharsets.ISO_8859_1);
-        List<Path> findingFiles = list(findingsDirectory);
+        List<Path> findingFiles = listFiles(findingsDirectory);
         System.out.printf(
                 "%s: %s executions, %s edges, %d findings%n",
-                FuzzHarness.name(target),
+                FuzzHarness.targetName(target),
                 lastMatch(EXECUTIONS, output),
                 lastMatch(COVERAGE, output),
                 findingFiles.size());
         for (Path file : findingFiles) {
             Path corpusLineFile = file.resolveSibling(file.getFileName() + ".txt");
             Files.writeString(
-                    corpusLineFile, new Corpus.Entry(Files.readAllBytes(file), "").line() + "\n");
+                    corpusLineFile, new Corpus.Entry(Files.readAllBytes(file), "").toLine() + "\n");
         }
-        if (status == 0 && findingFiles.isEmpty()) return true;
+        if (exitCode == 0 && findingFiles.isEmpty()) return true;
         System.out.println("  failed; see " + log.toAbsolutePath());
         return false;
     }
 
     /** Saves a sample of the full corpus, or of its minimized form. */
-    private void save(boolean minimize) throws IOException, InterruptedException {
-        if (!target.getAnnotation(FuzzTarget.class).saveGenerated()) {
+    private void saveCorpus(boolean minimize) throws IOException, InterruptedException {
+        if (!target.getAnnotation(FuzzTarget.class).saveGeneratedInputs()) {
             Corpus.save(corpusFile, FuzzHarness.of(target).seeds());
             return;
         }
         List<byte[]> retainedInputs = new ArrayList<>();
-        for (Path file : list(minimize ? minimize() : inputsDirectory)) {
+        for (Path file : listFiles(minimize ? minimize() : inputsDirectory)) {
             retainedInputs.add(Files.readAllBytes(file));
         }
         Corpus.save(corpusFile, retainedInputs);
@@ -143,16 +146,16 @@ public final class Fuzzer {
      */
     private Path minimize() throws IOException, InterruptedException {
         Path minimalDirectory = Files.createDirectories(directory.resolve("minimal"));
-        for (Path staleFile : list(minimalDirectory)) Files.delete(staleFile);
+        for (Path staleFile : listFiles(minimalDirectory)) Files.delete(staleFile);
         Path log = directory.resolve("merge.log");
-        int status =
+        int exitCode =
                 runJazzer(
                         log,
                         "-merge=1",
                         "-use_counters=0",
                         minimalDirectory.toString(),
                         inputsDirectory.toString());
-        if (status != 0 || list(minimalDirectory).isEmpty()) {
+        if (exitCode != 0 || listFiles(minimalDirectory).isEmpty()) {
             throw new IOException("minimization failed; see " + log.toAbsolutePath());
         }
         return minimalDirectory;
@@ -205,7 +208,7 @@ public final class Fuzzer {
         return matches.isEmpty() ? "?" : matches.getLast().group(1);
     }
 
-    private static List<Path> list(Path directory) throws IOException {
+    private static List<Path> listFiles(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.sorted().toList();
         }

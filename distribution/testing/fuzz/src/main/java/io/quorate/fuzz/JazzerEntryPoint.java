@@ -18,6 +18,6 @@ public final class JazzerEntryPoint {
 
     /** Runs one input. */
     public static void fuzzerTestOneInput(byte[] input) {
-        requireNonNull(harness).run(input);
+        requireNonNull(harness).runInput(input);
     }
 }

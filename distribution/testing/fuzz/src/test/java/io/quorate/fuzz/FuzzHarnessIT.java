@@ -23,7 +23,7 @@ class FuzzHarnessIT {
     private static final class DefectiveTargets {
         static byte[] sink;
 
-        @FuzzTarget(rejects = IOException.class)
+        @FuzzTarget(allowedExceptions = IOException.class)
         void parse(byte[] input) throws IOException {
             String text = new String(input, StandardCharsets.UTF_8);
             if (text.equals("throw")) throw new IllegalStateException("planted");
@@ -35,7 +35,7 @@ class FuzzHarnessIT {
             return List.of("valid");
         }
 
-        @FuzzTarget(rejects = IOException.class)
+        @FuzzTarget(allowedExceptions = IOException.class)
         void rejectAll(byte[] input) throws IOException {
             throw new IOException("rejected");
         }
@@ -45,26 +45,26 @@ class FuzzHarnessIT {
         }
     }
 
-    private static Method target(String name) throws NoSuchMethodException {
+    private static Method targetMethod(String name) throws NoSuchMethodException {
         return DefectiveTargets.class.getDeclaredMethod(name, byte[].class);
     }
 
     private Path writeCorpus(String input) throws IOException {
         var entry = new Corpus.Entry(input.getBytes(StandardCharsets.UTF_8), "regression");
-        return Files.writeString(directory.resolve("corpus.txt"), entry.line() + "\n");
+        return Files.writeString(directory.resolve("corpus.txt"), entry.toLine() + "\n");
     }
 
-    private static void assertReplayFails(String name, Path corpus, String reason)
+    private static void assertReplayFails(String targetName, Path corpus, String expectedMessage)
             throws Exception {
-        FuzzHarness harness = FuzzHarness.of(target(name));
+        FuzzHarness harness = FuzzHarness.of(targetMethod(targetName));
         String message =
                 assertThrows(AssertionError.class, () -> harness.replay(corpus)).getMessage();
-        assertTrue(message.contains(reason), message);
+        assertTrue(message.contains(expectedMessage), message);
     }
 
     @Test
     void replayAcceptsDocumentedException() throws Exception {
-        FuzzHarness.of(target("parse")).replay(writeCorpus("malformed"));
+        FuzzHarness.of(targetMethod("parse")).replay(writeCorpus("malformed"));
     }
 
     @Test
@@ -92,7 +92,7 @@ class FuzzHarnessIT {
     @Test
     void saveKeepsRegressionInputsAndBoundsSize() throws Exception {
         Path file = writeCorpus("throw");
-        long before = Files.size(file);
+        long initialSize = Files.size(file);
         Corpus.save(
                 file,
                 IntStream.range(0, 5000)
@@ -101,12 +101,14 @@ class FuzzHarnessIT {
         List<Corpus.Entry> entries = Corpus.read(file);
         assertEquals("regression", entries.getFirst().comment());
         assertTrue(entries.size() > 100);
-        assertTrue(Files.size(file) <= before + Corpus.MAX_BYTES);
+        assertTrue(Files.size(file) <= initialSize + Corpus.MAX_GENERATED_BYTES);
     }
 
     @Test
     void jazzerReportsFindingInInitialCorpus() throws Exception {
-        assertFalse(new Fuzzer(target("parse"), writeCorpus("throw"), directory).fuzz("-runs=10"));
+        assertFalse(
+                new Fuzzer(targetMethod("parse"), writeCorpus("throw"), directory)
+                        .fuzz("-runs=10"));
         String log = Files.readString(directory.resolve("fuzz.log"), StandardCharsets.ISO_8859_1);
         assertTrue(log.contains("IllegalStateException: planted"), log);
     }

@@ -45,7 +45,7 @@ public class ApplyBenchmark {
     private final byte[] value = new byte[256];
     private final byte[][] keys = new byte[KEYS][];
     private BenchmarkStorageEnv storage;
-    private StateMachine machine;
+    private StateMachine stateMachine;
     private long index;
 
     /**
@@ -60,12 +60,12 @@ public class ApplyBenchmark {
         index = 0;
         // The memory backend does not use its directory.
         storage = new BenchmarkStorageEnv(new MemoryStorageProvider(), Map.of(), Path.of(""));
-        machine = StateMachine.open(storage.openState());
+        stateMachine = StateMachine.open(storage.openState());
     }
 
     @TearDown(Level.Iteration)
     public void close() {
-        machine.close();
+        stateMachine.close();
         storage.close();
     }
 
@@ -74,10 +74,10 @@ public class ApplyBenchmark {
     public Object applyPutBatch() {
         for (int i = 0; i < BATCH_SIZE; i++) {
             byte[] key = keys[random.nextInt(KEYS)];
-            machine.apply(
+            stateMachine.apply(
                     new Command.Put(key, value, 0, false, false, false),
                     new LogPosition(++index, 1));
         }
-        return machine.commit(Durability.LAZY);
+        return stateMachine.commit(Durability.LAZY);
     }
 }

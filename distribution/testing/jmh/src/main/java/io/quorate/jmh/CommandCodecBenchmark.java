@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 @Warmup(iterations = 3, time = 1)
 @Measurement(iterations = 5, time = 1)
 public class CommandCodecBenchmark {
-    private final Command put =
+    private final Command putCommand =
             new Command.Put(
                     "0000000000000042".getBytes(StandardCharsets.US_ASCII),
                     new byte[256],
@@ -38,15 +38,15 @@ public class CommandCodecBenchmark {
                     false,
                     false,
                     false);
-    private final byte[] encoded = CommandCodec.encode(7, put, Caller.ANONYMOUS);
+    private final byte[] encodedPut = CommandCodec.encode(7, putCommand, Caller.ANONYMOUS);
 
     @Benchmark
     public byte[] encode() {
-        return CommandCodec.encode(7, put, Caller.ANONYMOUS);
+        return CommandCodec.encode(7, putCommand, Caller.ANONYMOUS);
     }
 
     @Benchmark
     public Command decode() throws InvalidProtocolBufferException {
-        return CommandCodec.decode(encoded).decodeCommand();
+        return CommandCodec.decode(encodedPut).command();
     }
 }

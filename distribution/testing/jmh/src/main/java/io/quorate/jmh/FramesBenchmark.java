@@ -37,20 +37,20 @@ public class FramesBenchmark {
     private static final int MAX_HEADER_LIST_BYTES = 8_192;
 
     private final byte[] headerBlock = requestHeaders();
-    private final byte[] bytes = encodeRequests(headerBlock);
+    private final byte[] encodedRequests = encodeRequests(headerBlock);
     private final HpackDecoder decoder = new HpackDecoder(HPACK_TABLE_BYTES, MAX_HEADER_LIST_BYTES);
     private final Http2FrameReader reader = new Http2FrameReader(new byte[0], this::onFrame);
     private long payloadBytes;
 
     private boolean onFrame(
-            int type, int flags, int stream, byte[] buffer, int offset, int length) {
+            int type, int flags, int streamId, byte[] buffer, int offset, int length) {
         payloadBytes += length;
         return true;
     }
 
     private static byte[] requestHeaders() {
         return new HeaderBlockBuilder()
-                .post(false, "127.0.0.1:2379", "/etcdserverpb.KV/Put")
+                .addPostPseudoHeaders(false, "127.0.0.1:2379", "/etcdserverpb.KV/Put")
                 .add("te", "trailers")
                 .add("content-type", "application/grpc")
                 .add("user-agent", "grpc-java")
@@ -60,30 +60,31 @@ public class FramesBenchmark {
     private static byte[] encodeRequests(byte[] headerBlock) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (int i = 0; i < REQUESTS; i++) {
-            int stream = 2 * i + 1;
-            append(out, headerBlock, Http2Frames.HEADERS, Http2Frames.FLAG_END_HEADERS, stream);
-            append(
+            int streamId = 2 * i + 1;
+            appendFrame(
+                    out, headerBlock, Http2Frames.HEADERS, Http2Frames.FLAG_END_HEADERS, streamId);
+            appendFrame(
                     out,
                     new byte[MESSAGE_BYTES],
                     Http2Frames.DATA,
                     Http2Frames.FLAG_END_STREAM,
-                    stream);
+                    streamId);
         }
         return out.toByteArray();
     }
 
-    private static void append(
-            ByteArrayOutputStream out, byte[] payloadBytes, int type, int flags, int stream) {
+    private static void appendFrame(
+            ByteArrayOutputStream out, byte[] payload, int type, int flags, int streamId) {
         byte[] header = new byte[Http2Frames.HEADER_BYTES];
-        Http2Frames.putHeader(header, 0, payloadBytes.length, type, flags, stream);
+        Http2Frames.putHeader(header, 0, payload.length, type, flags, streamId);
         out.writeBytes(header);
-        out.writeBytes(payloadBytes);
+        out.writeBytes(payload);
     }
 
     @Benchmark
     @OperationsPerInvocation(REQUESTS)
     public long parseFrames() throws Http2ConnectionException {
-        reader.receive(bytes, 0, bytes.length);
+        reader.receive(encodedRequests, 0, encodedRequests.length);
         return payloadBytes;
     }
 

@@ -52,9 +52,11 @@ public class KeyIndexBenchmark {
     }
 
     private void put(byte[] key) {
-        long main = ++revision;
+        long mainRevision = ++revision;
         // Do not link older versions, or the heap would grow without bound.
-        index.put(key, newest -> IndexEntry.put(key, main, 0, main, 1, 0, null, null));
+        index.put(
+                key,
+                newest -> IndexEntry.put(key, mainRevision, 0, mainRevision, 1, 0, null, null));
     }
 
     @Benchmark

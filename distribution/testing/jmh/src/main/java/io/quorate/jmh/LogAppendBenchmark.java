@@ -70,11 +70,13 @@ public class LogAppendBenchmark {
 
     @Benchmark
     public long appendDurably() {
-        long last = log.lastIndex();
+        long lastIndex = log.lastIndex();
         List<LogEntry> batch = new ArrayList<>(entries);
-        for (int i = 1; i <= entries; i++) batch.add(new LogEntry(last + i, 1, 0, payload));
+        for (int i = 1; i <= entries; i++) batch.add(new LogEntry(lastIndex + i, 1, 0, payload));
         log.append(batch, null).join();
-        if (last - log.baseIndex() > 2 * RETAINED_ENTRIES) log.compact(last - RETAINED_ENTRIES);
+        if (lastIndex - log.baseIndex() > 2 * RETAINED_ENTRIES) {
+            log.compact(lastIndex - RETAINED_ENTRIES);
+        }
         return log.durableIndex();
     }
 }

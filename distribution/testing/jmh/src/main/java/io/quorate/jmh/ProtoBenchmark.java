@@ -33,12 +33,12 @@ import java.util.concurrent.TimeUnit;
 public class ProtoBenchmark {
     private final ByteString key = ByteString.copyFromUtf8("0000000000000042");
     private final ByteString value = ByteString.copyFrom(new byte[256]);
-    private final byte[] put =
+    private final byte[] encodedPutRequest =
             PutRequest.newBuilder().setKey(key).setValue(value).build().toByteArray();
 
     @Benchmark
     public PutRequest decodePutRequest() throws InvalidProtocolBufferException {
-        return PutRequest.parseFrom(put);
+        return PutRequest.parseFrom(encodedPutRequest);
     }
 
     @Benchmark

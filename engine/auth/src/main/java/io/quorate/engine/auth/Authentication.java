@@ -39,7 +39,7 @@ public final class Authentication {
     private static final long PURGE_INTERVAL_NANOS = 1_000_000_000;
 
     private final StateMachine state;
-    private final TokenProvider tokens;
+    private final TokenProvider tokenProvider;
     private final LongSupplier nanoTime;
     private final long maxWaitNanos;
     private final Supplier<CompletableFuture<Void>> readIndex;
@@ -54,13 +54,13 @@ public final class Authentication {
     private volatile long oldestKnownRevision;
 
     /** The auth revision, published only after the tokens that it invalidates are dropped. */
-    private volatile long revision;
+    private volatile long authRevision;
 
-    /** The latest sync point, or the time of construction while {@link #synced} is false. */
-    private final AtomicLong syncPoint;
+    /** The latest sync point, or the time of construction while {@link #hasSyncPoint} is false. */
+    private final AtomicLong syncPointNanos;
 
-    private volatile boolean synced;
-    private volatile boolean syncing;
+    private volatile boolean hasSyncPoint;
+    private volatile boolean syncInProgress;
 
     /** Guarded by itself. */
     private final PriorityQueue<Waiter> waiters = new PriorityQueue<>();
@@ -102,20 +102,20 @@ public final class Authentication {
      */
     Authentication(
             StateMachine state,
-            TokenProvider tokens,
+            TokenProvider tokenProvider,
             LongSupplier nanoTime,
             long maxWaitNanos,
             Supplier<CompletableFuture<Void>> readIndex) {
         this.state = state;
-        this.tokens = tokens;
+        this.tokenProvider = tokenProvider;
         this.nanoTime = nanoTime;
         this.maxWaitNanos = maxWaitNanos;
         this.appliedIndex = state.applied().index();
         this.lastPurgeNanos = nanoTime.getAsLong();
         this.readIndex = readIndex;
-        this.syncPoint = new AtomicLong(lastPurgeNanos);
-        this.revision = state.auth().revision();
-        this.oldestKnownRevision = revision;
+        this.syncPointNanos = new AtomicLong(lastPurgeNanos);
+        this.authRevision = state.auth().revision();
+        this.oldestKnownRevision = authRevision;
     }
 
     /**
@@ -124,13 +124,14 @@ public final class Authentication {
      * @param operation starts a ReadIndex request or a proposal of this member
      * @return its outcome, after the sync point has been recorded
      */
-    public <T> CompletableFuture<T> sync(Supplier<CompletableFuture<T>> operation) {
+    public <T> CompletableFuture<T> runAndRecordSyncPoint(
+            Supplier<CompletableFuture<T>> operation) {
         long start = nanoTime.getAsLong();
         return operation
                 .get()
                 .thenApply(result -> {
-                    syncPoint.updateAndGet(last -> start - last > 0 ? start : last);
-                    synced = true;
+                    syncPointNanos.updateAndGet(last -> start - last > 0 ? start : last);
+                    hasSyncPoint = true;
                     return result;
                 });
     }
@@ -146,28 +147,30 @@ public final class Authentication {
         if (!state.auth().enabled()) {
             return CompletableFuture.completedFuture(Caller.ANONYMOUS);
         }
-        OptionalLong index = tokens.requiredIndex(token);
-        if (index.isEmpty()) {
+        OptionalLong requiredIndex = tokenProvider.requiredIndex(token);
+        if (requiredIndex.isEmpty()) {
             return CompletableFuture.failedFuture(EtcdError.INVALID_AUTH_TOKEN.exception());
         }
-        if (index.getAsLong() <= appliedIndex) {
+        if (requiredIndex.getAsLong() <= appliedIndex) {
             try {
                 return CompletableFuture.completedFuture(resolve(token));
             } catch (EtcdException e) {
                 return CompletableFuture.failedFuture(e);
             }
         }
-        return awaitApplied(index.getAsLong()).thenApply(ignored -> resolve(token));
+        return awaitApplied(requiredIndex.getAsLong()).thenApply(ignored -> resolve(token));
     }
 
     /**
-     * Reads the auth revision before the token, so that a concurrently invalidated token is paired
-     * with a stale revision.
+     * Resolves a token whose login has been applied. The auth revision is read before the token is
+     * looked up, so that a token that is invalidated concurrently gets a stale revision and cannot
+     * pass as current.
      */
     private Caller resolve(String token) {
-        long currentRevision = revision;
+        long currentRevision = authRevision;
         Caller caller =
-                tokens.resolveCaller(token, currentRevision)
+                tokenProvider
+                        .resolveCaller(token, currentRevision)
                         .orElseThrow(EtcdError.INVALID_AUTH_TOKEN::exception);
         if (caller.authRevision() < currentRevision && !hasSameCredentials(caller)) {
             throw EtcdError.AUTH_OLD_REVISION.exception();
@@ -200,7 +203,7 @@ public final class Authentication {
 
     /** Returns the login command for a user whose password has been verified. */
     public AuthCommand.Authenticate newLoginCommand(String user) {
-        return new AuthCommand.Authenticate(user, tokens.newPrefix());
+        return new AuthCommand.Authenticate(user, tokenProvider.newPrefix());
     }
 
     /**
@@ -209,7 +212,7 @@ public final class Authentication {
      * @throws EtcdException {@code VERIFY_ONLY} if this member cannot sign tokens
      */
     public String issueToken(AuthCommand.Authenticate command, Result.Authenticated result) {
-        return tokens.issue(command.user(), command.tokenPrefix(), result);
+        return tokenProvider.issue(command.user(), command.tokenPrefix(), result);
     }
 
     /**
@@ -219,8 +222,9 @@ public final class Authentication {
     public void onApplied(Command command, Result result) {
         switch (command) {
             case AuthCommand.Authenticate(String user, String prefix) -> {
-                if (synced) {
-                    tokens.register(user, prefix, (Result.Authenticated) result, syncPoint.get());
+                if (hasSyncPoint) {
+                    tokenProvider.register(
+                            user, prefix, (Result.Authenticated) result, syncPointNanos.get());
                 }
             }
             case AuthCommand.Disable disable -> invalidateAll();
@@ -228,17 +232,17 @@ public final class Authentication {
                     credentialRevisions.put(add.name(), state.auth().revision());
             case AuthCommand.UserDelete(String name) -> {
                 credentialRevisions.remove(name);
-                tokens.invalidate(name);
+                tokenProvider.invalidate(name);
             }
             case AuthCommand.UserChangePassword change -> {
                 credentialRevisions.put(change.name(), state.auth().revision());
-                tokens.invalidate(change.name());
+                tokenProvider.invalidate(change.name());
             }
             default -> {
                 // No other command issues or invalidates tokens.
             }
         }
-        if (command instanceof AuthCommand) revision = state.auth().revision();
+        if (command instanceof AuthCommand) authRevision = state.auth().revision();
     }
 
     /**
@@ -247,13 +251,13 @@ public final class Authentication {
      */
     public void onSnapshotInstalled() {
         invalidateAll();
-        revision = state.auth().revision();
+        authRevision = state.auth().revision();
     }
 
     private void invalidateAll() {
         oldestKnownRevision = state.auth().revision();
         credentialRevisions.clear();
-        tokens.invalidateAll();
+        tokenProvider.invalidateAll();
     }
 
     /** Records that the log is applied up to an index, and wakes the callers that wait for it. */
@@ -262,14 +266,14 @@ public final class Authentication {
         if (!hasWaiters) {
             return;
         }
-        List<Waiter> ready = new ArrayList<>();
+        List<Waiter> readyWaiters = new ArrayList<>();
         synchronized (waiters) {
             while (!waiters.isEmpty() && waiters.peek().index <= index) {
-                ready.add(waiters.remove());
+                readyWaiters.add(waiters.remove());
             }
             hasWaiters = !waiters.isEmpty();
         }
-        ready.forEach(waiter -> waiter.future.complete(null));
+        readyWaiters.forEach(waiter -> waiter.future.complete(null));
     }
 
     /** Times out waiting callers and purges expired tokens. Called on the ticker thread. */
@@ -280,34 +284,41 @@ public final class Authentication {
         }
         if (now - lastPurgeNanos > PURGE_INTERVAL_NANOS) {
             lastPurgeNanos = now;
-            tokens.purgeExpired();
+            tokenProvider.purgeExpired();
         }
         // Sync even while auth is disabled: a login may follow "auth enable" within one tick.
-        if (!syncing && now - syncPoint.get() > tokens.syncIntervalNanos().orElse(Long.MAX_VALUE)) {
-            syncing = true;
-            var _ = sync(readIndex).whenComplete((done, failure) -> syncing = false);
+        if (!syncInProgress
+                && now - syncPointNanos.get()
+                        > tokenProvider.syncIntervalNanos().orElse(Long.MAX_VALUE)) {
+            syncInProgress = true;
+            var _ =
+                    runAndRecordSyncPoint(readIndex)
+                            .whenComplete((done, failure) -> syncInProgress = false);
         }
     }
 
-    /** Fails all waiting and future callers with {@code STOPPED}. */
+    /**
+     * Fails all waiting callers with {@code STOPPED}, as well as later callers that would have to
+     * wait.
+     */
     public void close() {
         closed = true;
         failWaiters(EtcdError.STOPPED, 0, true);
     }
 
     private void failWaiters(EtcdError error, long now, boolean failAll) {
-        List<Waiter> failed = new ArrayList<>();
+        List<Waiter> failedWaiters = new ArrayList<>();
         synchronized (waiters) {
             waiters.removeIf(waiter -> {
-                boolean expired = failAll || now - waiter.deadlineNanos >= 0;
-                if (expired) {
-                    failed.add(waiter);
+                boolean shouldFail = failAll || now - waiter.deadlineNanos >= 0;
+                if (shouldFail) {
+                    failedWaiters.add(waiter);
                 }
-                return expired;
+                return shouldFail;
             });
             hasWaiters = !waiters.isEmpty();
         }
-        failed.forEach(waiter -> waiter.future.completeExceptionally(error.exception()));
+        failedWaiters.forEach(waiter -> waiter.future.completeExceptionally(error.exception()));
     }
 
     /** A caller whose token refers to an index that has not been applied yet. */

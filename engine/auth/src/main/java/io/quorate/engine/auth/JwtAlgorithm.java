@@ -40,7 +40,7 @@ enum JwtAlgorithm {
         this.curveBits = curveBits;
     }
 
-    static Optional<JwtAlgorithm> of(String jwsName) {
+    static Optional<JwtAlgorithm> fromJwsName(String jwsName) {
         for (JwtAlgorithm algorithm : values()) {
             if (algorithm.jwsName.equals(jwsName)) {
                 return Optional.of(algorithm);

@@ -81,14 +81,15 @@ final class JwtKeys {
         }
     }
 
-    private static JwtKeys fromSecret(JwtAlgorithm algorithm, byte[] bytes) throws JOSEException {
-        if (bytes.length == 0) {
+    private static JwtKeys fromSecret(JwtAlgorithm algorithm, byte[] secret) throws JOSEException {
+        if (secret.length == 0) {
             throw new IllegalArgumentException("auth: missing key data");
         }
         // etcd accepts secrets of any length. HMAC pads short keys with zeros (RFC 2104,
         // section 2), so padding them here does not change the signature.
-        byte[] key = Arrays.copyOf(bytes, Math.max(bytes.length, PADDED_SECRET_BYTES));
-        return new JwtKeys(algorithm, Optional.of(new MACSigner(key)), new MACVerifier(key));
+        byte[] paddedSecret = Arrays.copyOf(secret, Math.max(secret.length, PADDED_SECRET_BYTES));
+        return new JwtKeys(
+                algorithm, Optional.of(new MACSigner(paddedSecret)), new MACVerifier(paddedSecret));
     }
 
     private static JwtKeys fromKeyPair(JwtAlgorithm algorithm, byte[] privateKey, byte[] publicKey)
@@ -130,7 +131,7 @@ final class JwtKeys {
                                         + " pub-key=PUB"));
     }
 
-    private static <K extends Key> K requireKeyType(JwtAlgorithm algorithm, String name, K key)
+    private static <K extends Key> K requireKeyType(JwtAlgorithm algorithm, String keyLabel, K key)
             throws GeneralSecurityException {
         boolean matches =
                 switch (algorithm.family) {
@@ -147,7 +148,7 @@ final class JwtKeys {
                 };
         if (!matches) {
             throw new GeneralSecurityException(
-                    name + " is not a valid key for " + algorithm.jwsName);
+                    keyLabel + " is not a valid key for " + algorithm.jwsName);
         }
         return key;
     }

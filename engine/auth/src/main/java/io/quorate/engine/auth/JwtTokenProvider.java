@@ -75,7 +75,7 @@ final class JwtTokenProvider implements TokenProvider {
     @Override
     public Optional<Caller> resolveCaller(String token, long authRevision) {
         try {
-            return Optional.of(caller(token));
+            return Optional.of(verifyAndGetCaller(token));
         } catch (IllegalArgumentException e) {
             LOG.log(
                     WARNING,
@@ -86,8 +86,8 @@ final class JwtTokenProvider implements TokenProvider {
     }
 
     private Map<?, ?> verifiedClaims(String token) {
-        Map<?, ?> cached = claimsCache.get(token);
-        if (cached != null) return cached;
+        Map<?, ?> cachedClaims = claimsCache.get(token);
+        if (cachedClaims != null) return cachedClaims;
         JWSObject jws = parse(token);
         if (!jws.getHeader().getAlgorithm().equals(keys.algorithm())) {
             throw new IllegalArgumentException("invalid signing method");
@@ -102,7 +102,7 @@ final class JwtTokenProvider implements TokenProvider {
         return claims;
     }
 
-    private Caller caller(String token) {
+    private Caller verifyAndGetCaller(String token) {
         Map<?, ?> claims = verifiedClaims(token);
         long now = wallClock.instant().getEpochSecond();
         if (claims.get("exp") instanceof Number expiry && now >= expiry.doubleValue()) {

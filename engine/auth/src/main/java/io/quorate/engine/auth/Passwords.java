@@ -45,8 +45,8 @@ public final class Passwords {
      *     select the default of 10
      */
     public Passwords(int cost) {
-        boolean valid = cost >= MIN_COST && cost <= MAX_COST;
-        if (!valid) {
+        boolean costIsValid = cost >= MIN_COST && cost <= MAX_COST;
+        if (!costIsValid) {
             LOG.log(
                     Level.WARNING,
                     "use default bcrypt cost instead of the invalid given cost",
@@ -60,7 +60,7 @@ public final class Passwords {
                             "given-cost",
                             cost));
         }
-        this.cost = valid ? cost : DEFAULT_COST;
+        this.cost = costIsValid ? cost : DEFAULT_COST;
         this.executor = newExecutor(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     }
 
@@ -97,10 +97,10 @@ public final class Passwords {
     /** Returns whether a password matches a hash. */
     public boolean matches(String password, byte[] hash) {
         byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
-        String text = new String(hash, StandardCharsets.ISO_8859_1);
+        String hashText = new String(hash, StandardCharsets.ISO_8859_1);
         return computeOnPool(() -> {
             try {
-                return BCrypt.checkpw(bytes, text);
+                return BCrypt.checkpw(bytes, hashText);
             } catch (IllegalArgumentException invalidHash) {
                 // A client may have supplied a malformed hash, which no password matches.
                 return false;

@@ -55,7 +55,7 @@ final class SimpleTokenProvider implements TokenProvider {
 
     @Override
     public void register(String user, String prefix, Result.Authenticated result, long notBefore) {
-        tokens.put(format(prefix, result), new Entry(user, notBefore + ttlNanos));
+        tokens.put(formatToken(prefix, result), new Entry(user, notBefore + ttlNanos));
     }
 
     @Override
@@ -65,24 +65,24 @@ final class SimpleTokenProvider implements TokenProvider {
 
     @Override
     public String issue(String user, String prefix, Result.Authenticated result) {
-        String token = format(prefix, result);
+        String token = formatToken(prefix, result);
         // The issuing member knows exactly when the TTL starts.
         Entry entry = tokens.get(token);
         if (entry != null) entry.expiryNanos = nanoTime.getAsLong() + ttlNanos;
         return token;
     }
 
-    private static String format(String prefix, Result.Authenticated result) {
+    private static String formatToken(String prefix, Result.Authenticated result) {
         return prefix + "." + Long.toUnsignedString(result.index() - 1);
     }
 
     @Override
     public OptionalLong requiredIndex(String token) {
-        int dot = token.indexOf('.');
+        int dotIndex = token.indexOf('.');
         try {
-            return dot < 0
+            return dotIndex < 0
                     ? OptionalLong.empty()
-                    : OptionalLong.of(Long.parseLong(token.substring(dot + 1)) + 1);
+                    : OptionalLong.of(Long.parseLong(token.substring(dotIndex + 1)) + 1);
         } catch (NumberFormatException e) {
             return OptionalLong.empty();
         }

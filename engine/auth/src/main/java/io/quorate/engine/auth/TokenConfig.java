@@ -43,21 +43,21 @@ public sealed interface TokenConfig {
          * @throws IllegalArgumentException if they do not suit the signing algorithm
          */
         public Jwt {
-            keys(method, privateKey, publicKey);
+            parseKeys(method, privateKey, publicKey);
         }
 
-        JwtKeys keys() {
-            return keys(method, privateKey, publicKey);
+        JwtKeys parseKeys() {
+            return parseKeys(method, privateKey, publicKey);
         }
 
-        private static JwtKeys keys(String method, byte[] privateKey, byte[] publicKey) {
+        private static JwtKeys parseKeys(String method, byte[] privateKey, byte[] publicKey) {
             JwtAlgorithm algorithm =
-                    JwtAlgorithm.of(method)
+                    JwtAlgorithm.fromJwsName(method)
                             .orElseThrow(() -> new IllegalArgumentException(INVALID_OPTIONS));
             return JwtKeys.of(algorithm, privateKey, publicKey);
         }
 
-        private static Jwt of(
+        private static Jwt fromOptions(
                 Map<String, String> options, Function<String, Duration> durationParser) {
             try {
                 String ttl = options.getOrDefault("ttl", "");
@@ -103,7 +103,7 @@ public sealed interface TokenConfig {
         return switch (parts[0]) {
             case "simple" -> simpleTtl.isZero() ? DEFAULT : new Simple(simpleTtl);
             case "" -> new None();
-            case "jwt" -> Jwt.of(options, durationParser);
+            case "jwt" -> Jwt.fromOptions(options, durationParser);
             default -> throw new IllegalArgumentException(INVALID_OPTIONS);
         };
     }

@@ -17,7 +17,7 @@ interface TokenProvider {
         return switch (config) {
             case TokenConfig.Simple(Duration ttl) ->
                     new SimpleTokenProvider(ttl.toNanos(), nanoTime, new SecureRandom());
-            case TokenConfig.Jwt jwt -> new JwtTokenProvider(jwt.keys(), jwt.ttl(), wallClock);
+            case TokenConfig.Jwt jwt -> new JwtTokenProvider(jwt.parseKeys(), jwt.ttl(), wallClock);
             case TokenConfig.None none -> new NoopTokenProvider();
         };
     }
@@ -33,8 +33,8 @@ interface TokenProvider {
     void register(String user, String prefix, Result.Authenticated result, long notBefore);
 
     /**
-     * Returns how stale the {@code notBefore} of {@link #register} may become, in nanoseconds;
-     * empty if it is not used.
+     * Returns the maximum age, in nanoseconds, of the {@code notBefore} time that is passed to
+     * {@link #register}; empty if this provider does not use that time.
      */
     default OptionalLong syncIntervalNanos() {
         return OptionalLong.empty();

@@ -35,25 +35,26 @@ class AuthenticationTest {
             StateMachine.open(
                     new MemoryStorageProvider()
                             .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
-    private long now = Long.MAX_VALUE - MAX_WAIT_NANOS / 2;
+    private long nowNanos = Long.MAX_VALUE - MAX_WAIT_NANOS / 2;
     private long index;
 
     /** The outcome of ReadIndex requests; incomplete while the member is partitioned. */
-    private CompletableFuture<Void> readIndex = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> readIndexResult = CompletableFuture.completedFuture(null);
 
     private Authentication authentication =
-            newAuthentication(new SimpleTokenProvider(TTL_NANOS, () -> now, new Random(1)));
+            newAuthentication(new SimpleTokenProvider(TTL_NANOS, () -> nowNanos, new Random(1)));
 
     private Authentication newAuthentication(TokenProvider tokens) {
-        return new Authentication(state, tokens, () -> now, MAX_WAIT_NANOS, () -> readIndex);
+        return new Authentication(
+                state, tokens, () -> nowNanos, MAX_WAIT_NANOS, () -> readIndexResult);
     }
 
-    private void sync() {
-        authentication.sync(() -> CompletableFuture.completedFuture(null)).join();
+    private void recordSyncPoint() {
+        authentication.runAndRecordSyncPoint(() -> CompletableFuture.completedFuture(null)).join();
     }
 
     /** Applies a login that another member has served. */
-    private String remoteLogin(String user) {
+    private String applyRemoteLogin(String user) {
         AuthCommand.Authenticate command = authentication.newLoginCommand(user);
         apply(command);
         return command.tokenPrefix() + "." + (index - 1);
@@ -62,7 +63,7 @@ class AuthenticationTest {
     private void useJwt() {
         var config = new TokenConfig.Jwt("HS256", new byte[32], new byte[0], Duration.ofHours(1));
         authentication =
-                newAuthentication(TokenProvider.of(config, () -> now, InstantSource.system()));
+                newAuthentication(TokenProvider.of(config, () -> nowNanos, InstantSource.system()));
     }
 
     private Result apply(AuthCommand command) {
@@ -78,7 +79,7 @@ class AuthenticationTest {
         apply(new AuthCommand.UserGrantRole("root", "root"));
         apply(new AuthCommand.UserAdd("u", "", false));
         apply(new AuthCommand.Enable());
-        sync();
+        recordSyncPoint();
     }
 
     private String login(String user) {
@@ -86,7 +87,7 @@ class AuthenticationTest {
         return authentication.issueToken(command, (Result.Authenticated) apply(command));
     }
 
-    private Caller caller(String token) {
+    private Caller resolveImmediately(String token) {
         CompletableFuture<Caller> caller = authentication.resolveCaller(token);
         assertTrue(caller.isDone());
         return caller.join();
@@ -101,7 +102,7 @@ class AuthenticationTest {
     @Test
     @Tag("SE-107")
     void tokensAreIgnoredWhileAuthIsDisabled() {
-        assertEquals(Caller.ANONYMOUS, caller("nonsense"));
+        assertEquals(Caller.ANONYMOUS, resolveImmediately("nonsense"));
     }
 
     @Test
@@ -111,11 +112,11 @@ class AuthenticationTest {
         enableAuth();
         String token = login("u");
         for (int i = 0; i < 3; i++) {
-            now += TTL_NANOS;
+            nowNanos += TTL_NANOS;
             authentication.tick();
-            assertEquals(new Caller("u", state.auth().revision()), caller(token));
+            assertEquals(new Caller("u", state.auth().revision()), resolveImmediately(token));
         }
-        now += TTL_NANOS + 1;
+        nowNanos += TTL_NANOS + 1;
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(token));
         authentication.tick();
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(token));
@@ -125,8 +126,8 @@ class AuthenticationTest {
     @Tag("SE-100")
     void tokenSuffixIsIndexBeforeLogin() {
         enableAuth();
-        long before = index;
-        assertEquals("." + before, login("u").substring(16));
+        long indexBeforeLogin = index;
+        assertEquals("." + indexBeforeLogin, login("u").substring(16));
     }
 
     @Test
@@ -145,10 +146,10 @@ class AuthenticationTest {
         apply(command);
         assertEquals("u", earlyCaller.join().user());
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, forgedCaller);
-        now += MAX_WAIT_NANOS - 1;
+        nowNanos += MAX_WAIT_NANOS - 1;
         authentication.tick();
         assertFalse(farFutureCaller.isDone());
-        now++;
+        nowNanos++;
         authentication.tick();
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, farFutureCaller);
     }
@@ -162,7 +163,7 @@ class AuthenticationTest {
         apply(new AuthCommand.UserDelete("u"));
         assertRejected(
                 EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(deletedUserToken));
-        caller(rootToken);
+        resolveImmediately(rootToken);
         apply(new AuthCommand.UserChangePassword("root", ""));
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(rootToken));
         String tokenBeforeDisable = login("root");
@@ -180,47 +181,48 @@ class AuthenticationTest {
     void loginReplayedAfterRestartGivesNoToken() {
         enableAuth();
         authentication =
-                newAuthentication(new SimpleTokenProvider(TTL_NANOS, () -> now, new Random(2)));
-        String replayedToken = remoteLogin("u");
-        sync();
+                newAuthentication(
+                        new SimpleTokenProvider(TTL_NANOS, () -> nowNanos, new Random(2)));
+        String replayedToken = applyRemoteLogin("u");
+        recordSyncPoint();
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(replayedToken));
-        assertEquals("u", caller(remoteLogin("u")).user());
+        assertEquals("u", resolveImmediately(applyRemoteLogin("u")).user());
     }
 
     @Test
     void loginAppliedAfterPartitionLongerThanTtlGivesNoToken() {
         enableAuth();
-        readIndex = new CompletableFuture<>();
-        now += TTL_NANOS / 2;
+        readIndexResult = new CompletableFuture<>();
+        nowNanos += TTL_NANOS / 2;
         authentication.tick();
-        now += TTL_NANOS / 2 + 1;
-        String lateToken = remoteLogin("u");
-        readIndex.complete(null);
+        nowNanos += TTL_NANOS / 2 + 1;
+        String lateToken = applyRemoteLogin("u");
+        readIndexResult.complete(null);
         authentication.tick();
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(lateToken));
-        assertEquals("u", caller(remoteLogin("u")).user());
+        assertEquals("u", resolveImmediately(applyRemoteLogin("u")).user());
     }
 
     @Test
     void idleMemberAcceptsRemoteTokenForNineTenthsOfTtl() {
         enableAuth();
         for (int tick = 0; tick < 1234; tick++) {
-            now += TTL_NANOS / 100;
+            nowNanos += TTL_NANOS / 100;
             authentication.tick();
         }
-        String token = remoteLogin("u");
-        now += TTL_NANOS / 10 * 9;
-        assertEquals("u", caller(token).user());
+        String token = applyRemoteLogin("u");
+        nowNanos += TTL_NANOS / 10 * 9;
+        assertEquals("u", resolveImmediately(token).user());
     }
 
     @Test
     void failedReadIndexIsNotASyncPoint() {
         enableAuth();
-        readIndex = CompletableFuture.failedFuture(EtcdError.TIMEOUT.exception());
-        now += TTL_NANOS + 1;
+        readIndexResult = CompletableFuture.failedFuture(EtcdError.TIMEOUT.exception());
+        nowNanos += TTL_NANOS + 1;
         authentication.tick();
         assertRejected(
-                EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(remoteLogin("u")));
+                EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(applyRemoteLogin("u")));
     }
 
     @Test
@@ -238,7 +240,10 @@ class AuthenticationTest {
         for (List<AuthCommand> change : changes) {
             String token = login("u");
             apply(new AuthCommand.UserChangePassword("root", ""));
-            assertEquals("u", caller(token).user(), "a change of another user must not matter");
+            assertEquals(
+                    "u",
+                    resolveImmediately(token).user(),
+                    "a change of another user must not matter");
             change.forEach(this::apply);
             assertRejected(EtcdError.AUTH_OLD_REVISION, authentication.resolveCaller(token));
         }
@@ -255,7 +260,7 @@ class AuthenticationTest {
                 List.<Runnable>of(authentication::onSnapshotInstalled, this::useJwt)) {
             event.run();
             assertRejected(EtcdError.AUTH_OLD_REVISION, authentication.resolveCaller(oldToken));
-            assertEquals("u", caller(newToken).user());
+            assertEquals("u", resolveImmediately(newToken).user());
         }
     }
 

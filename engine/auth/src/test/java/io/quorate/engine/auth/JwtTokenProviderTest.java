@@ -86,22 +86,22 @@ class JwtTokenProviderTest {
 
     private record EncodedKeyPair(byte[] privateKey, byte[] publicKey) {}
 
-    private static EncodedKeyPair pair(JwtAlgorithm algorithm) {
+    private static EncodedKeyPair keyPair(JwtAlgorithm algorithm) {
         boolean rsa =
                 algorithm.family == JwtAlgorithm.Family.RSA
                         || algorithm.family == JwtAlgorithm.Family.RSA_PSS;
         // RSA keys are slow to generate, so all RSA algorithms share one pair.
         return KEY_PAIRS.computeIfAbsent(
-                rsa ? JwtAlgorithm.RS256 : algorithm, JwtTokenProviderTest::generate);
+                rsa ? JwtAlgorithm.RS256 : algorithm, JwtTokenProviderTest::generateKeyPair);
     }
 
-    private static EncodedKeyPair generate(JwtAlgorithm algorithm) {
+    private static EncodedKeyPair generateKeyPair(JwtAlgorithm algorithm) {
         try {
             return switch (algorithm.family) {
                 case HMAC -> new EncodedKeyPair(utf8("secret of " + algorithm), NO_KEY);
                 case EC -> ecPair(utf8(EC_KEYS.get(algorithm)));
                 case RSA, RSA_PSS -> rsaPair();
-                case ED -> pair(KeyPairGenerator.getInstance("Ed25519").generateKeyPair());
+                case ED -> keyPair(KeyPairGenerator.getInstance("Ed25519").generateKeyPair());
             };
         } catch (IOException | GeneralSecurityException e) {
             throw new AssertionError(e);
@@ -111,15 +111,19 @@ class JwtTokenProviderTest {
     private static EncodedKeyPair rsaPair() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
         generator.initialize(2048);
-        return pair(generator.generateKeyPair());
+        return keyPair(generator.generateKeyPair());
     }
 
-    private static EncodedKeyPair ecPair(byte[] file) throws IOException, GeneralSecurityException {
+    private static EncodedKeyPair ecPair(byte[] privateKeyPem)
+            throws IOException, GeneralSecurityException {
         return new EncodedKeyPair(
-                file, pem("PUBLIC KEY", Pem.derivePublicKey("a", file).orElseThrow().getEncoded()));
+                privateKeyPem,
+                pem(
+                        "PUBLIC KEY",
+                        Pem.derivePublicKey("a", privateKeyPem).orElseThrow().getEncoded()));
     }
 
-    private static EncodedKeyPair pair(KeyPair keys) {
+    private static EncodedKeyPair keyPair(KeyPair keys) {
         return new EncodedKeyPair(
                 pem("PRIVATE KEY", keys.getPrivate().getEncoded()),
                 pem("PUBLIC KEY", keys.getPublic().getEncoded()));
@@ -139,8 +143,8 @@ class JwtTokenProviderTest {
         return new JwtTokenProvider(JwtKeys.of(algorithm, privateKey, publicKey), TTL, () -> now);
     }
 
-    private static String issue(JwtTokenProvider tokens, String user) {
-        return tokens.issue(user, tokens.newPrefix(), new Result.Authenticated(1, 42, 7));
+    private static String issue(JwtTokenProvider provider, String user) {
+        return provider.issue(user, provider.newPrefix(), new Result.Authenticated(1, 42, 7));
     }
 
     @ParameterizedTest
@@ -148,7 +152,7 @@ class JwtTokenProviderTest {
     @Tag("SE-102")
     @Tag("SE-103")
     void anyMemberWithKeyVerifiesToken(JwtAlgorithm algorithm) {
-        EncodedKeyPair pair = pair(algorithm);
+        EncodedKeyPair pair = keyPair(algorithm);
         JwtTokenProvider signer = newProvider(algorithm, pair.privateKey, NO_KEY);
         String token = issue(signer, "ü\"\\");
         Caller caller = new Caller("ü\"\\", 42);
@@ -175,30 +179,30 @@ class JwtTokenProviderTest {
                     token + "x",
                     "",
                     "..",
-                    encode("{\"alg\":\"none\"}") + "." + rootClaims + ".",
+                    base64Url("{\"alg\":\"none\"}") + "." + rootClaims + ".",
                 }) {
             assertEquals(Optional.empty(), signer.resolveCaller(forgedToken, 99), forgedToken);
         }
     }
 
-    private static String encode(String text) {
+    private static String base64Url(String text) {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(utf8(text));
     }
 
     @Test
     @Tag("SE-102")
     void tokenIsValidUntilExpiry() {
-        JwtTokenProvider tokens = newProvider(JwtAlgorithm.HS256, utf8("s"), NO_KEY);
-        String token = issue(tokens, "u");
+        JwtTokenProvider provider = newProvider(JwtAlgorithm.HS256, utf8("s"), NO_KEY);
+        String token = issue(provider, "u");
         assertEquals(
                 "{\"exp\":1000000300,\"revision\":42,\"username\":\"u\"}",
                 new String(
                         Base64.getUrlDecoder().decode(token.split("\\.")[1]),
                         StandardCharsets.UTF_8));
         now = now.plus(TTL).minusSeconds(1);
-        assertTrue(tokens.resolveCaller(token, 42).isPresent());
+        assertTrue(provider.resolveCaller(token, 42).isPresent());
         now = now.plusSeconds(1);
-        assertFalse(tokens.resolveCaller(token, 42).isPresent());
+        assertFalse(provider.resolveCaller(token, 42).isPresent());
     }
 
     /** Covers tokens from other issuers, which may have additional claims. */
@@ -234,7 +238,7 @@ class JwtTokenProviderTest {
 
     /** Signs with the JDK, independently of the code under test. */
     static String hmacToken(String algorithm, byte[] secret, String header, String claims) {
-        String signingInput = encode(header) + "." + encode(claims);
+        String signingInput = base64Url(header) + "." + base64Url(claims);
         try {
             Mac mac = Mac.getInstance(algorithm);
             mac.init(new SecretKeySpec(secret, algorithm));
@@ -262,7 +266,7 @@ class JwtTokenProviderTest {
 
     @Test
     void tokenOfAnotherAlgorithmIsRejectedEvenWithTheSameKey() {
-        byte[] key = pair(JwtAlgorithm.RS256).privateKey;
+        byte[] key = keyPair(JwtAlgorithm.RS256).privateKey;
         String token = issue(newProvider(JwtAlgorithm.RS512, key, NO_KEY), "u");
         assertEquals(
                 Optional.empty(),
@@ -273,16 +277,17 @@ class JwtTokenProviderTest {
     void rsaKeyOf1024BitsIsAccepted() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
         generator.initialize(1024);
-        EncodedKeyPair keys = pair(generator.generateKeyPair());
-        JwtTokenProvider tokens = newProvider(JwtAlgorithm.RS256, keys.privateKey, keys.publicKey);
-        assertTrue(tokens.resolveCaller(issue(tokens, "u"), 42).isPresent());
+        EncodedKeyPair keys = keyPair(generator.generateKeyPair());
+        JwtTokenProvider provider =
+                newProvider(JwtAlgorithm.RS256, keys.privateKey, keys.publicKey);
+        assertTrue(provider.resolveCaller(issue(provider, "u"), 42).isPresent());
     }
 
     /** RFC 7515, appendix A.1; RFC 8037, appendix A.4. */
     @Test
     void signaturesMatchRfcTestVectors() throws Exception {
         Base64.Decoder base64 = Base64.getUrlDecoder();
-        JwtKeys hmac =
+        JwtKeys hmacKeys =
                 JwtKeys.of(
                         JwtAlgorithm.HS256,
                         base64.decode(
@@ -290,7 +295,7 @@ class JwtTokenProviderTest {
                                         + "PS4hcgUuTwjAzZr1Z9CAow"),
                         NO_KEY);
         assertTrue(
-                hmac.verify(
+                hmacKeys.verify(
                         JWSObject.parse(
                                 "eyJ0eXAiOiJKV1QiLA0KICJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJqb2UiLA0KICJl"
                                         + "eHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19y"
@@ -302,9 +307,9 @@ class JwtTokenProviderTest {
         byte[] seed = base64.decode("nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A");
         byte[] der = Arrays.copyOf(pkcs8Header, pkcs8Header.length + seed.length);
         System.arraycopy(seed, 0, der, pkcs8Header.length, seed.length);
-        JwtKeys ed = JwtKeys.of(JwtAlgorithm.EDDSA, pem("PRIVATE KEY", der), NO_KEY);
+        JwtKeys ed25519Keys = JwtKeys.of(JwtAlgorithm.EDDSA, pem("PRIVATE KEY", der), NO_KEY);
         assertTrue(
-                ed.verify(
+                ed25519Keys.verify(
                         JWSObject.parse(
                                 "eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNpZ25pbmc."
                                         + "hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4"
@@ -322,8 +327,8 @@ class JwtTokenProviderTest {
     @Test
     @Tag("FL-76")
     void mismatchedKeysAreRejected(@TempDir Path directory) throws Exception {
-        EncodedKeyPair first = pair(JwtAlgorithm.RS256);
-        EncodedKeyPair second = generate(JwtAlgorithm.RS256);
+        EncodedKeyPair first = keyPair(JwtAlgorithm.RS256);
+        EncodedKeyPair second = generateKeyPair(JwtAlgorithm.RS256);
         assertRejected(
                 "auth: public and private keys don't match",
                 JwtAlgorithm.RS256,
@@ -333,7 +338,11 @@ class JwtTokenProviderTest {
         assertRejected("auth: missing key data", JwtAlgorithm.HS256, NO_KEY, first.publicKey);
         assertThrows(
                 IllegalArgumentException.class,
-                () -> JwtKeys.of(JwtAlgorithm.ES384, pair(JwtAlgorithm.ES256).privateKey, NO_KEY));
+                () ->
+                        JwtKeys.of(
+                                JwtAlgorithm.ES384,
+                                keyPair(JwtAlgorithm.ES256).privateKey,
+                                NO_KEY));
         assertThrows(
                 IllegalArgumentException.class,
                 () -> JwtKeys.of(JwtAlgorithm.RS256, utf8("no key"), NO_KEY));
@@ -348,12 +357,12 @@ class JwtTokenProviderTest {
     }
 
     private static void assertRejected(
-            String text, JwtAlgorithm algorithm, byte[] privateKey, byte[] publicKey) {
+            String expectedMessage, JwtAlgorithm algorithm, byte[] privateKey, byte[] publicKey) {
         var thrown =
                 assertThrows(
                         IllegalArgumentException.class,
                         () -> JwtKeys.of(algorithm, privateKey, publicKey));
-        assertEquals(text, thrown.getMessage());
+        assertEquals(expectedMessage, thrown.getMessage());
     }
 
     /**
@@ -362,10 +371,10 @@ class JwtTokenProviderTest {
      */
     @Test
     void readsPkcs1Keys() {
-        EncodedKeyPair keys = pair(JwtAlgorithm.RS256);
+        EncodedKeyPair keys = keyPair(JwtAlgorithm.RS256);
         JwtKeys.of(
                 JwtAlgorithm.RS256,
-                pem("RSA PRIVATE KEY", unwrapPkcs8(der(keys.privateKey))),
+                pem("RSA PRIVATE KEY", unwrapPkcs8(pemToDer(keys.privateKey))),
                 keys.publicKey);
     }
 
@@ -375,7 +384,7 @@ class JwtTokenProviderTest {
     void ecKeyWithoutPublicPointRequiresPublicKey() throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"));
-        EncodedKeyPair keys = pair(generator.generateKeyPair());
+        EncodedKeyPair keys = keyPair(generator.generateKeyPair());
         assertRejected(
                 "auth: the priv-key of --auth-token does not include its public key; extract it"
                         + " with openssl pkey -in KEY -pubout -out PUB, and add pub-key=PUB",
@@ -385,7 +394,7 @@ class JwtTokenProviderTest {
         JwtKeys.of(JwtAlgorithm.ES256, keys.privateKey, keys.publicKey);
     }
 
-    private static byte[] der(byte[] pem) {
+    private static byte[] pemToDer(byte[] pem) {
         String text = new String(pem, StandardCharsets.US_ASCII);
         return Base64.getMimeDecoder().decode(text.replaceAll("-----[^-]*-----", ""));
     }
@@ -396,9 +405,9 @@ class JwtTokenProviderTest {
      */
     private static byte[] unwrapPkcs8(byte[] pkcs8) {
         int offset = skipHeader(pkcs8, 0);
-        offset = skip(pkcs8, offset);
-        offset = skip(pkcs8, offset);
-        return Arrays.copyOfRange(pkcs8, skipHeader(pkcs8, offset), skip(pkcs8, offset));
+        offset = skipElement(pkcs8, offset);
+        offset = skipElement(pkcs8, offset);
+        return Arrays.copyOfRange(pkcs8, skipHeader(pkcs8, offset), skipElement(pkcs8, offset));
     }
 
     private static int skipHeader(byte[] der, int offset) {
@@ -406,12 +415,12 @@ class JwtTokenProviderTest {
         return offset + 2 + (length < 128 ? 0 : length - 128);
     }
 
-    private static int skip(byte[] der, int offset) {
-        int first = der[offset + 1] & 0xff;
-        int length = first;
-        if (first >= 128) {
+    private static int skipElement(byte[] der, int offset) {
+        int firstLengthByte = der[offset + 1] & 0xff;
+        int length = firstLengthByte;
+        if (firstLengthByte >= 128) {
             length = 0;
-            for (int i = 0; i < first - 128; i++) {
+            for (int i = 0; i < firstLengthByte - 128; i++) {
                 length = length << 8 | der[offset + 2 + i] & 0xff;
             }
         }

@@ -29,9 +29,9 @@ final class PasswordsTest {
     @Tag("SE-108")
     void verifiesHashWithDifferentCost() {
         byte[] hash = hash(new Passwords(5), "secret");
-        Passwords otherCost = new Passwords(4);
-        assertTrue(otherCost.matches("secret", hash));
-        assertFalse(otherCost.matches("Secret", hash));
+        Passwords otherCostHasher = new Passwords(4);
+        assertTrue(otherCostHasher.matches("secret", hash));
+        assertFalse(otherCostHasher.matches("Secret", hash));
     }
 
     private static byte[] hash(Passwords passwords, String password) {

@@ -21,21 +21,21 @@ class TokenProviderFuzzTest {
     private static final byte[] SECRET = {1, 2, 3};
 
     private final JwtKeys keys = JwtKeys.of(JwtAlgorithm.HS256, SECRET, new byte[0]);
-    private final TokenProvider jwt =
+    private final TokenProvider jwtProvider =
             new JwtTokenProvider(keys, TTL, InstantSource.fixed(Instant.EPOCH));
-    private final TokenProvider simple =
+    private final TokenProvider simpleProvider =
             new SimpleTokenProvider(TTL.toNanos(), () -> 0, new Random(0));
 
     /** Presents the input as a token, and then signs its first two lines as a header and claims. */
     @FuzzTarget
     void token(byte[] input) {
         String text = new String(input, UTF_8);
-        simple.requiredIndex(text);
-        assertEquals(Optional.empty(), simple.resolveCaller(text, 1));
-        assertEquals(Optional.empty(), jwt.resolveCaller(text, 1));
+        simpleProvider.requiredIndex(text);
+        assertEquals(Optional.empty(), simpleProvider.resolveCaller(text, 1));
+        assertEquals(Optional.empty(), jwtProvider.resolveCaller(text, 1));
         String[] lines = text.split("\n", 2);
         if (lines.length < 2) return;
-        jwt.resolveCaller(
+        jwtProvider.resolveCaller(
                 JwtTokenProviderTest.hmacToken("HmacSHA256", SECRET, lines[0], lines[1]), 1);
     }
 
@@ -45,10 +45,10 @@ class TokenProviderFuzzTest {
         return List.of(
                 "abcdefghijklmnop.42",
                 header + "\n" + claims,
-                encode(header) + "." + encode(claims) + ".AAAA");
+                base64Url(header) + "." + base64Url(claims) + ".AAAA");
     }
 
-    private static String encode(String text) {
+    private static String base64Url(String text) {
         return BASE64.encodeToString(text.getBytes(UTF_8));
     }
 }

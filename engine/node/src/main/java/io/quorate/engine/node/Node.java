@@ -54,7 +54,7 @@ public final class Node implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private final NodeConfig config;
-    private final ClusterSettings cluster;
+    private final ClusterSettings clusterSettings;
     private final NodeRuntime runtime;
     private final NodeComponents components;
     private final Ticker.Handle tickHandle;
@@ -99,25 +99,25 @@ public final class Node implements AutoCloseable {
      */
     public static Node start(
             NodeConfig config,
-            ClusterSettings cluster,
+            ClusterSettings clusterSettings,
             RaftLog log,
             StateStore store,
             MetricRegistry metrics,
             NodeListener listener) {
-        return start(config, cluster, log, store, metrics, listener, NodeRuntime.system());
+        return start(config, clusterSettings, log, store, metrics, listener, NodeRuntime.system());
     }
 
     /** Starts a member with the given cluster settings, clocks and threads. */
     public static Node start(
             NodeConfig config,
-            ClusterSettings cluster,
+            ClusterSettings clusterSettings,
             RaftLog log,
             StateStore store,
             MetricRegistry metrics,
             NodeListener listener,
             NodeRuntime runtime) {
         try (var closeGuard = new CloseGuard(log, store)) {
-            Node node = new Node(config, cluster, log, store, metrics, listener, runtime);
+            Node node = new Node(config, clusterSettings, log, store, metrics, listener, runtime);
             closeGuard.release();
             node.startLoops();
             return node;
@@ -126,18 +126,25 @@ public final class Node implements AutoCloseable {
 
     private Node(
             NodeConfig config,
-            ClusterSettings cluster,
+            ClusterSettings clusterSettings,
             RaftLog log,
             StateStore store,
             MetricRegistry registry,
             NodeListener listener,
             NodeRuntime runtime) {
         this.config = config;
-        this.cluster = cluster;
+        this.clusterSettings = clusterSettings;
         this.runtime = runtime;
         this.components =
                 new NodeComponents(
-                        config, cluster, log, store, registry, listener, runtime, this::halt);
+                        config,
+                        clusterSettings,
+                        log,
+                        store,
+                        registry,
+                        listener,
+                        runtime,
+                        this::halt);
         NodeGauges.register(registry, this);
         components.metrics.reloadStateGauges(memberId(), state());
         this.tickHandle = runtime.ticker().start(config.tick(), this::tick);
@@ -163,7 +170,7 @@ public final class Node implements AutoCloseable {
                 "starting etcd server",
                 LogFields.of(
                         "local-member-id",
-                        memberHex(),
+                        memberIdHex(),
                         "local-server-version",
                         ServerVersion.ETCD,
                         "cluster-id",
@@ -175,17 +182,17 @@ public final class Node implements AutoCloseable {
         List<Member> members = components.initialPeers;
         // Set the peers before the loops start, or this would overwrite membership changes that the
         // loops apply.
-        components.peers.ifPresent(peers -> peers.update(members));
+        components.peers.ifPresent(peers -> peers.updatePeers(members));
         Workers workers = runtime.workers();
-        applyWorker = workers.start("apply-" + memberHex(), components.applyLoop);
-        raftWorker = workers.start("raft-" + memberHex(), components.raftLoop);
-        lessorWorker = workers.start("lessor-" + memberHex(), components.lessor);
+        applyWorker = workers.start("apply-" + memberIdHex(), components.applyLoop);
+        raftWorker = workers.start("raft-" + memberIdHex(), components.raftLoop);
+        lessorWorker = workers.start("lessor-" + memberIdHex(), components.lessor);
         if (components.state.isRemovedMember(components.identity.memberId())) {
             components.shutdown.onRemoved();
         } else {
             components.publisher.publish();
-            // A sole member needs no tick advance. The list is empty if the state was never
-            // flushed.
+            // A single-member cluster needs no election tick advance. The member list is empty if
+            // the state was never flushed, so that case is treated as a larger cluster.
             tickAdvance =
                     members.size() != 1
                             ? components.peers.flatMap(this::startTickAdvance)
@@ -194,7 +201,7 @@ public final class Node implements AutoCloseable {
     }
 
     private Optional<ElectionTickAdvance> startTickAdvance(PeerManager peers) {
-        if (!cluster.electionTickAdvance()) {
+        if (!clusterSettings.electionTickAdvance()) {
             LOG.log(
                     INFO,
                     "skipping initial election tick advance",
@@ -205,7 +212,7 @@ public final class Node implements AutoCloseable {
                 new ElectionTickAdvance(
                         components.identity.memberId(),
                         config.electionTicks(),
-                        peers::activeCount,
+                        peers::connectedPeerCount,
                         components.raftLoop::advanceTicks,
                         runtime.nanoTime(),
                         runtime.ticker()));
@@ -270,7 +277,7 @@ public final class Node implements AutoCloseable {
                 ? components.promoter.promote(promotion, token)
                 : components
                         .reconfigValidator
-                        .check(change, components.inbox::status)
+                        .validate(change, components.inbox::status)
                         .thenCompose(validated -> propose(change));
     }
 
@@ -279,7 +286,7 @@ public final class Node implements AutoCloseable {
      * MEMBER_NOT_FOUND, LEARNER_NOT_READY, NOT_ENOUGH_STARTED or STOPPED.
      */
     public CompletableFuture<Void> checkPromotion(long learnerId) {
-        return components.promoter.check(new Command.MemberPromote(learnerId));
+        return components.promoter.checkPromotable(new Command.MemberPromote(learnerId));
     }
 
     /**
@@ -373,8 +380,8 @@ public final class Node implements AutoCloseable {
      *     exist, or -1 if the follower should retry
      * @throws IllegalArgumentException if the request is malformed or too large
      */
-    public CompletableFuture<byte[]> renewLeaseBatch(byte[] request) {
-        return components.leases.renewBatch(request);
+    public CompletableFuture<byte[]> handleLeaseRenewalBatch(byte[] request) {
+        return components.leases.handleRenewalBatch(request);
     }
 
     /**
@@ -397,7 +404,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** Returns the IDs of all leases. The leader sorts them by expiry time. */
-    public List<Long> leases() {
+    public List<Long> leaseIds() {
         return components.leases.leaseIds();
     }
 
@@ -530,7 +537,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** Returns the number of local proposals in flight. */
-    public int pendingProposals() {
+    public int pendingProposalCount() {
         return components.proposer.pendingCount();
     }
 
@@ -547,7 +554,7 @@ public final class Node implements AutoCloseable {
         return components.state.clusterVersion().orElse("");
     }
 
-    private String memberHex() {
+    private String memberIdHex() {
         return Long.toHexString(components.identity.memberId());
     }
 
@@ -597,7 +604,7 @@ public final class Node implements AutoCloseable {
                 && !components.shutdown.isRemoved()) {
             components.leadershipTransfer.transferOnShutdown();
         }
-        components.shutdown.begin();
+        components.shutdown.beginGracefulShutdown();
         periodicTasks.close();
         tickAdvance.ifPresent(ElectionTickAdvance::close);
         tickHandle.close();

@@ -80,8 +80,8 @@ import java.util.function.LongSupplier;
  * member's identity ({@link Bootstrap}) and constructs each component from the preceding ones.
  * Afterwards only the transport is running; its messages wait in the mailbox of the Raft loop.
  *
- * <p>The Raft loop is created late because it calls most other components. They query it through
- * methods of this class, and only after the loops have started.
+ * <p>The Raft loop is created late because it calls most other components. Those components query
+ * the Raft loop through methods of this class, and only after the loops have started.
  *
  * <p>The constructor runs on the thread that starts the member.
  */
@@ -138,7 +138,7 @@ final class NodeComponents {
     private final NodeConfig config;
     private final NodeRuntime runtime;
     private final LongSupplier nanoTime;
-    private final Mailbox<RaftEvent> events = new Mailbox<>();
+    private final Mailbox<RaftEvent> raftMailbox = new Mailbox<>();
     private final PendingProposals pendingProposals;
     private final BackendQuota quota;
     private final CorruptionChecker corruptionChecker;
@@ -153,7 +153,7 @@ final class NodeComponents {
      */
     NodeComponents(
             NodeConfig config,
-            ClusterSettings cluster,
+            ClusterSettings clusterSettings,
             RaftLog log,
             StateStore store,
             MetricRegistry registry,
@@ -173,16 +173,18 @@ final class NodeComponents {
                         task -> runtime.workers().execute("watch-dispatch", task));
 
         // Identity and initial state.
-        var etcdApplySettings = new EtcdApplySettings(config.minLeaseTtl(), cluster.maxLearners());
+        var etcdApplySettings =
+                new EtcdApplySettings(config.minLeaseTtl(), clusterSettings.maxLearners());
         var modeSwitch =
                 new CompatibilityModeSwitch(
                         log,
                         state,
-                        cluster.transportFactory()
+                        clusterSettings
+                                .transportFactory()
                                 .filter(TransportFactory::supportsEtcdPeers)
                                 .map(present -> etcdApplySettings));
-        modeSwitch.drainOldMode();
-        var bootstrap = Bootstrap.of(config, cluster, log, state);
+        modeSwitch.applyCommittedEntriesInOldMode();
+        var bootstrap = Bootstrap.of(config, clusterSettings, log, state);
         modeSwitch.enterNewMode();
         this.identity = bootstrap.identity();
         this.initialPeers = bootstrap.initialPeers();
@@ -191,7 +193,7 @@ final class NodeComponents {
 
         // Shutdown handling and the inputs of the Raft loop.
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
-        this.inbox = new RaftInbox(events, nanoTime, timeout.toNanos(), shutdown::isStopping);
+        this.inbox = new RaftInbox(raftMailbox, nanoTime, timeout.toNanos(), shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota = new BackendQuota(config.maintenance(), state::sizeOnDisk);
         this.diskMonitor =
@@ -207,7 +209,7 @@ final class NodeComponents {
                         requestIds,
                         this::applyBacklog,
                         pendingProposals,
-                        events::post,
+                        raftMailbox::post,
                         metrics,
                         nanoTime,
                         shutdown::isStopping);
@@ -217,13 +219,17 @@ final class NodeComponents {
         this.peerClient =
                 new PeerHttpClient(
                         timeout,
-                        cluster.transportFactory().flatMap(TransportFactory::sslSocketFactory));
+                        clusterSettings
+                                .transportFactory()
+                                .flatMap(TransportFactory::sslSocketFactory));
         this.renewalClient =
                 new PeerHttpClient(
                         timeout,
-                        cluster.transportFactory().flatMap(TransportFactory::sslSocketFactory));
+                        clusterSettings
+                                .transportFactory()
+                                .flatMap(TransportFactory::sslSocketFactory));
         var hashClient = new PeerHashClient(identity, state::members, peerClient);
-        boolean standalone = cluster.transportFactory().isEmpty();
+        boolean standalone = clusterSettings.transportFactory().isEmpty();
         this.corruptionChecker =
                 createCorruptionChecker(
                         standalone ? PeerHashes.NONE : hashClient,
@@ -234,7 +240,8 @@ final class NodeComponents {
 
         // Publication, cluster version, leases and authentication.
         this.publisher =
-                new MemberPublisher(identity, config, timeout, this::publish, shutdown::isStopping);
+                new MemberPublisher(
+                        identity, config, timeout, this::publishAttributes, shutdown::isStopping);
         var versionClient = new PeerVersionClient(memberId, state::members, peerClient);
         this.versionMonitor =
                 new ClusterVersionMonitor(
@@ -268,7 +275,8 @@ final class NodeComponents {
         var snapshots =
                 new OutgoingSnapshots(
                         state::view,
-                        cluster.transportFactory()
+                        clusterSettings
+                                .transportFactory()
                                 .map(TransportFactory::snapshotFormat)
                                 .orElse(SnapshotFormat.NATIVE));
         var storage =
@@ -279,13 +287,13 @@ final class NodeComponents {
                         bootstrap.conf(),
                         snapshots);
         RawNode rawNode = createRawNode(bootstrap, storage);
-        this.peers = cluster.transportFactory().map(this::createPeerManager);
+        this.peers = clusterSettings.transportFactory().map(this::createPeerManager);
         this.appendStatistics =
                 peers.map(PeerManager::appendStatistics)
                         .orElseGet(() -> new AppendStatistics(nanoTime));
         this.reconfigValidator =
                 new ReconfigValidator(
-                        cluster,
+                        clusterSettings,
                         memberId,
                         state,
                         peers.map(present -> present::connectedSince),
@@ -322,8 +330,8 @@ final class NodeComponents {
      * Publishes the member's attributes. This is also the first sync point for auth tokens, so a
      * member that serves clients accepts new tokens.
      */
-    private CompletableFuture<Result> publish(Command attributes) {
-        return authentication.sync(() -> proposer.proposeIdempotent(attributes));
+    private CompletableFuture<Result> publishAttributes(Command attributes) {
+        return authentication.runAndRecordSyncPoint(() -> proposer.proposeIdempotent(attributes));
     }
 
     private boolean isLeader() {
@@ -467,7 +475,7 @@ final class NodeComponents {
                         log::sizeOnDisk,
                         nanoTime,
                         metrics.checkpoints,
-                        position -> events.post(new RaftEvent.Checkpointed(position)),
+                        position -> raftMailbox.post(new RaftEvent.Checkpointed(position)),
                         shutdown::fail,
                         diskMonitor);
         var observer =
@@ -491,7 +499,7 @@ final class NodeComponents {
                 authentication,
                 nanoTime,
                 runtime.workers(),
-                events::post,
+                raftMailbox::post,
                 shutdown::fail,
                 shutdown::hasFailed,
                 diskMonitor);
@@ -504,7 +512,7 @@ final class NodeComponents {
             OutgoingSnapshots snapshots,
             long initialReadId) {
         return new RaftLoop(
-                events,
+                raftMailbox,
                 identity.memberId(),
                 rawNode,
                 bootstrap.conf(),
@@ -577,7 +585,7 @@ final class NodeComponents {
 
         @Override
         public void onMembershipChanged() {
-            peers.ifPresent(present -> present.update(state.members()));
+            peers.ifPresent(present -> present.updatePeers(state.members()));
             if (state.isRemovedMember(identity.memberId())) {
                 shutdown.onRemoved();
             }

@@ -30,7 +30,7 @@ final class NodeGauges {
         registry.gauge(
                 "etcd_server_proposals_pending",
                 "The current number of pending proposals to commit.",
-                () -> node.pendingProposals());
+                () -> node.pendingProposalCount());
         registry.gauge(
                 "etcd_mvcc_db_total_size_in_bytes",
                 "Total size of the underlying database physically allocated in bytes.",

@@ -80,7 +80,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final SnapshotMetrics metrics;
     private final LongSupplier nanoTime;
     private final AppendStatistics appendStatistics;
-    private final SnapshotFormat format;
+    private final SnapshotFormat snapshotFormat;
     private final Transport transport;
 
     // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
@@ -120,12 +120,12 @@ final class PeerManager implements PeerSender, AutoCloseable {
         this.raftEventSink = raftEventSink;
         this.onRemoved = onRemoved;
         this.diskMonitor = diskMonitor;
-        this.format = transportFactory.snapshotFormat();
+        this.snapshotFormat = transportFactory.snapshotFormat();
         this.metrics = metrics;
         this.nanoTime = nanoTime;
         this.appendStatistics = new AppendStatistics(nanoTime);
-        // Peers can connect as soon as the transport is open. The lock holds their threads until
-        // the field is assigned.
+        // Peers can connect as soon as the transport is open. The lock blocks their threads until
+        // the transport field is assigned.
         synchronized (this) {
             this.transport =
                     transportFactory.open(
@@ -136,7 +136,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     }
 
     /** Sets the peers to the given members, excluding this one, and drops removed members. */
-    synchronized void update(List<Member> members) {
+    synchronized void updatePeers(List<Member> members) {
         Map<Long, Peer> desiredPeers = new HashMap<>();
         for (Member member : members) {
             if (member.peerUrls().stream().allMatch(url -> MemberUrl.tryParse(url).isEmpty())) {
@@ -166,11 +166,12 @@ final class PeerManager implements PeerSender, AutoCloseable {
     }
 
     /**
-     * Also dials the URLs that a disconnected peer has announced.
+     * Periodically adds the URLs that a disconnected peer has announced to the URLs that are
+     * dialed.
      *
      * <p>The state lags behind the cluster after a restart or during a join, so it may record a URL
-     * that the peer no longer uses. This member could then never respond to that peer, and never
-     * receive the entry that updates the URL.
+     * that the peer no longer uses. Without the announced URLs, this member could never respond to
+     * that peer, and would never receive the entry that updates the URL.
      */
     synchronized void tick() {
         if (++ticks % STALE_URL_CHECK_TICKS != 0) return;
@@ -238,7 +239,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
         SnapshotMetrics.Transfer transfer = metrics.startSend(to);
         long start = nanoTime.getAsLong();
         transport
-                .sendSnapshot(to, RaftMessageCodec.encode(message), new ViewBody(view, format))
+                .sendSnapshot(
+                        to, RaftMessageCodec.encode(message), new ViewBody(view, snapshotFormat))
                 .whenComplete((done, thrown) -> {
                     transfer.end(thrown == null, nanoTime.getAsLong() - start);
                     if (thrown == null) {
@@ -255,21 +257,21 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 });
     }
 
-    private Map<String, Object> logFields(long peer, Snapshot snapshot) {
+    private Map<String, Object> logFields(long peerId, Snapshot snapshot) {
         return LogFields.of(
                 "local-member-id",
                 hex(identity.memberId()),
                 "remote-peer-id",
-                hex(peer),
+                hex(peerId),
                 "snapshot-index",
                 snapshot.index());
     }
 
     /** Streams a read view as a snapshot body. */
-    private record ViewBody(ReadView view, SnapshotFormat format) implements SnapshotBody {
+    private record ViewBody(ReadView view, SnapshotFormat snapshotFormat) implements SnapshotBody {
         @Override
         public void writeTo(OutputStream out) throws IOException {
-            format.write(view, out);
+            snapshotFormat.write(view, out);
         }
 
         @Override
@@ -296,7 +298,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     }
 
     /** Returns the number of connected peers. */
-    synchronized int activeCount() {
+    synchronized int connectedPeerCount() {
         return (int)
                 registeredPeers.keySet().stream()
                         .filter(id -> connectedSince(id).isPresent())
@@ -308,18 +310,18 @@ final class PeerManager implements PeerSender, AutoCloseable {
         transport.close();
     }
 
-    private void warnOnce(long peer, String warning) {
-        warnOnce(peer, warning, "");
+    private void warnOnce(long peerId, String warning) {
+        warnOnce(peerId, warning, "");
     }
 
-    private void warnOnce(long peer, String warning, String error) {
+    private void warnOnce(long peerId, String warning, String error) {
         if (lastWarnings.size() > MAX_LOGGED_PEERS) lastWarnings.clear();
-        if (warning.equals(lastWarnings.put(peer, warning))) {
+        if (warning.equals(lastWarnings.put(peerId, warning))) {
             return;
         }
         var fields =
                 LogFields.of(
-                        "local-member-id", hex(identity.memberId()), "remote-peer-id", hex(peer));
+                        "local-member-id", hex(identity.memberId()), "remote-peer-id", hex(peerId));
         if (!error.isEmpty()) {
             fields.put("error", error);
         }
@@ -352,9 +354,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
         }
 
         @Override
-        public void onMessages(long from, List<byte[]> encoded) {
-            List<Message> messages = new ArrayList<>(encoded.size());
-            for (byte[] bytes : encoded) decodeInto(from, bytes, messages);
+        public void onMessages(long from, List<byte[]> encodedMessages) {
+            List<Message> messages = new ArrayList<>(encodedMessages.size());
+            for (byte[] bytes : encodedMessages) decodeInto(from, bytes, messages);
             if (!messages.isEmpty()) raftEventSink.accept(new RaftEvent.Step(messages));
         }
 
@@ -364,8 +366,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 PeerMessageValidator.validate(message, false);
                 if (message.to() == identity.memberId()) {
                     appendStatistics.received(message, bytes.length);
-                    if (message.type() == MessageType.PROP) addValidProposal(from, message, target);
-                    else target.add(message);
+                    if (message.type() == MessageType.PROP) {
+                        addValidProposalEntries(from, message, target);
+                    } else target.add(message);
                 }
             } catch (IllegalArgumentException e) {
                 warnOnce(from, "dropped an invalid or unknown Raft message: " + e.getMessage());
@@ -373,7 +376,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         }
 
         /** Drops the invalid entries of a forwarded proposal; their clients time out. */
-        private void addValidProposal(long from, Message proposal, List<Message> target) {
+        private void addValidProposalEntries(long from, Message proposal, List<Message> target) {
             List<Entry> validEntries = new ArrayList<>(proposal.entries().size());
             for (Entry entry : proposal.entries()) {
                 Optional<String> rejection = ProposalValidator.rejectionReason(entry, state);
@@ -450,7 +453,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             SnapshotInstaller installer = state.beginInstall(position);
             boolean staged = false;
             try {
-                format.read(message.requireSnapshot(), body, installer);
+                snapshotFormat.read(message.requireSnapshot(), body, installer);
                 installer.prepare();
                 diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
                 staged = true;
@@ -466,10 +469,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
                     installer.close();
                 }
             }
-            ReceivedSnapshot received =
+            ReceivedSnapshot receivedSnapshot =
                     new ReceivedSnapshot(message, installer, new CompletableFuture<>());
-            raftEventSink.accept(new RaftEvent.SnapshotReceived(received));
-            return received.future()
+            raftEventSink.accept(new RaftEvent.SnapshotReceived(receivedSnapshot));
+            return receivedSnapshot
+                    .future()
                     .thenRun(() ->
                             LOG.log(
                                     INFO,
@@ -487,12 +491,12 @@ final class PeerManager implements PeerSender, AutoCloseable {
         public void onRejected(long memberId, RejectionReason reason, String explanation) {
             if (reason == RejectionReason.CLUSTER_ID_MISMATCH) {
                 // etcd logs different messages on the dialing side and on the accepting side.
-                boolean known;
+                boolean isRegisteredPeer;
                 synchronized (PeerManager.this) {
-                    known = PeerManager.this.registeredPeers.containsKey(memberId);
+                    isRegisteredPeer = PeerManager.this.registeredPeers.containsKey(memberId);
                 }
                 String warning =
-                        known
+                        isRegisteredPeer
                                 ? "request sent was ignored by remote peer due to cluster ID"
                                         + " mismatch"
                                 : "request cluster ID mismatch";

@@ -4,7 +4,7 @@ import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.spi.storage.StorageException;
 
 import java.time.Duration;
@@ -16,13 +16,13 @@ import java.util.concurrent.atomic.AtomicLong;
  * Coordinates the three ways in which a member stops:
  *
  * <ul>
- *   <li>Gracefully: {@link Node#close} calls {@link #begin}.
+ *   <li>Gracefully: {@link Node#close} calls {@link #beginGracefulShutdown}.
  *   <li>On a fatal error: {@link #fail} halts the components and then notifies the listener.
  *   <li>On removal: {@link #onRemoved} notifies the listener after a delay, and the listener closes
  *       the node.
  * </ul>
  *
- * <p>Thread-safe, except that only the ticker thread may call {@link #tickInterval}.
+ * <p>Thread-safe, except that only the ticker thread may call {@link #tick()}.
  */
 final class ShutdownCoordinator {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -30,26 +30,26 @@ final class ShutdownCoordinator {
     /** How long a removed member keeps running, so that its last responses are delivered. */
     private static final Duration REMOVAL_DELAY = Duration.ofSeconds(1);
 
-    private final String memberHex;
+    private final String memberIdHex;
     private final Duration tickInterval;
     private final NodeListener listener;
     private final Runnable halt;
     private final AtomicBoolean failureReported = new AtomicBoolean();
     private final AtomicBoolean removed = new AtomicBoolean();
     // Ticks until the listener is notified of the removal; negative if no notification is due.
-    private final AtomicLong removalTicks = new AtomicLong(-1);
+    private final AtomicLong ticksUntilRemovalNotice = new AtomicLong(-1);
     private volatile boolean stopping;
     private volatile boolean failed;
 
     /**
      * Creates a coordinator.
      *
-     * @param tickInterval the interval between calls of {@link #tickInterval}
+     * @param tickInterval the interval between calls of {@link #tick()}
      * @param halt stops the components after a failure, without waiting for them
      */
     ShutdownCoordinator(
             long memberId, Duration tickInterval, NodeListener listener, Runnable halt) {
-        this.memberHex = Long.toHexString(memberId);
+        this.memberIdHex = Long.toHexString(memberId);
         this.tickInterval = tickInterval;
         this.listener = listener;
         this.halt = halt;
@@ -71,7 +71,7 @@ final class ShutdownCoordinator {
     }
 
     /** Begins a graceful shutdown. */
-    void begin() {
+    void beginGracefulShutdown() {
         stopping = true;
     }
 
@@ -90,7 +90,7 @@ final class ShutdownCoordinator {
         LOG.log(
                 ERROR,
                 failureMessage(rootCause),
-                LogFields.of("local-member-id", memberHex, "error", String.valueOf(rootCause)));
+                LogFields.of("local-member-id", memberIdHex, "error", String.valueOf(rootCause)));
         listener.failed(rootCause);
     }
 
@@ -101,7 +101,7 @@ final class ShutdownCoordinator {
                     "no space left for the Raft log or the state; free space on the disk of the"
                             + " data directory, then restart this member";
             case StorageException.CorruptionException e
-                    when e.getCause() instanceof UnknownEffectException ->
+                    when e.getCause() instanceof UnsupportedEntryException ->
                     "stopping before a log entry that this release cannot apply exactly as the"
                             + " other members do; the data is intact; see \"When a member stops\" in"
                             + " docs/operations/migrate-from-etcd.md";
@@ -125,16 +125,16 @@ final class ShutdownCoordinator {
                 "server error",
                 LogFields.of(
                         "local-member-id",
-                        memberHex,
+                        memberIdHex,
                         "error",
                         "the member has been permanently removed from the cluster"));
         LOG.log(WARNING, "data-dir used by this member must be removed");
-        removalTicks.set(Math.max(1, REMOVAL_DELAY.dividedBy(tickInterval)));
+        ticksUntilRemovalNotice.set(Math.max(1, REMOVAL_DELAY.dividedBy(tickInterval)));
     }
 
     /** Advances the removal delay by one tick. */
     void tick() {
-        if (removalTicks.get() >= 0 && removalTicks.getAndDecrement() == 0) {
+        if (ticksUntilRemovalNotice.get() >= 0 && ticksUntilRemovalNotice.getAndDecrement() == 0) {
             listener.removed();
         }
     }

@@ -31,7 +31,7 @@ final class ClusterIT {
     @Tag("CS-01")
     @Tag("SE-20")
     @Tag("SE-32")
-    void threeMembersServeReadsAndWritesThroughAnyOfThem() {
+    void everyMemberServesReadsAndWrites() {
         try (TestCluster cluster = TestCluster.of(3)) {
             int i = 0;
             for (Replica writer : cluster.replicas.values()) {
@@ -97,11 +97,14 @@ final class ClusterIT {
     @Tag("T2")
     void voteRequestsWaitUntilTermIsDurable() {
         try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
-            cluster.start("a", TestCluster.memory(), null);
-            cluster.start("b", TestCluster.memory(), null);
+            cluster.start("a", TestCluster.memoryProvider(), null);
+            cluster.start("b", TestCluster.memoryProvider(), null);
             SimulatedLog candidateLog = new SimulatedLog();
             Replica candidate =
-                    cluster.start("c", candidateLog, TestCluster.state(TestCluster.memory(), null));
+                    cluster.start(
+                            "c",
+                            candidateLog,
+                            TestCluster.openState(TestCluster.memoryProvider(), null));
             cluster.awaitReady();
             until(() -> candidate.node.state().clusterVersion().isPresent());
             Replica leader = cluster.leader();
@@ -111,7 +114,8 @@ final class ClusterIT {
                 leader = cluster.leaderOtherThan(candidate);
             }
             assertTrue(cluster.hashesMatch());
-            // Without ticks no member campaigns, and the leader knows that all have its log.
+            // Without ticks no member campaigns. The put below ensures that the leader knows that
+            // all followers are up to date.
             cluster.stopTicks();
             TestMember.await(leader.put("key", "value"));
             assertTrue(cluster.hashesMatch());
@@ -119,7 +123,7 @@ final class ClusterIT {
             candidateLog.stall();
             var unused = leader.node.moveLeader(candidate.id());
             until(() -> candidate.node.term() == term + 1);
-            // Completes after the iteration in which it became a candidate.
+            // Completes after the Raft loop iteration in which the member became a candidate.
             TestMember.await(candidate.node.raftStatus());
             for (Replica other : cluster.replicas.values()) {
                 if (other != candidate) {
@@ -146,7 +150,7 @@ final class ClusterIT {
             assertTrue(cluster.hashesMatch());
             CountDownLatch deliveryLatch = new CountDownLatch(1);
             cluster.network.holdMessages(follower.id(), deliveryLatch);
-            // No tick can start the second round.
+            // Stop the ticks, so that a tick cannot be what starts the second round.
             cluster.stopTicks();
             CompletableFuture<Void> first = follower.node.readBarrier();
             // Completes in the iteration that starts the first round, or later.
@@ -194,7 +198,7 @@ final class ClusterIT {
             CompletableFuture<Void> pendingRead = leader.node.readBarrier();
             others.forEach(other -> cluster.network.rejoin(other.id()));
             TestMember.await(pendingWrite);
-            TestCluster.awaitRead(pendingRead); // may also fail with LEADER_CHANGED
+            TestCluster.awaitRead(pendingRead); // The read may also fail with LEADER_CHANGED.
             assertEquals("value", others.getFirst().get("key"));
         }
     }
@@ -236,7 +240,7 @@ final class ClusterIT {
             for (int i = 0; i < 40; i++) {
                 TestMember.await(leader.put("large" + i, largeValue));
             }
-            cluster.network.restore(laggingFollower.id());
+            cluster.network.removeBlackhole(laggingFollower.id());
             assertEquals(largeValue, laggingFollower.get("large39"));
             int largestMessageBytes = cluster.network.maxMessageBytesTo(laggingFollower.id());
             assertTrue(
@@ -294,8 +298,8 @@ final class ClusterIT {
     }
 
     /**
-     * Raft allows one membership change at a time. The second becomes an empty entry and its caller
-     * times out, as in etcd.
+     * Raft allows one membership change at a time. A concurrent second change becomes an empty
+     * entry and its caller times out, as in etcd.
      */
     @Test
     @Tag("T16")
@@ -304,16 +308,19 @@ final class ClusterIT {
             Map<String, SimulatedLog> logs = new TreeMap<>();
             for (String name : List.of("a", "b", "c")) {
                 logs.put(name, new SimulatedLog());
-                cluster.start(name, logs.get(name), TestCluster.state(TestCluster.memory(), null));
+                cluster.start(
+                        name,
+                        logs.get(name),
+                        TestCluster.openState(TestCluster.memoryProvider(), null));
             }
             cluster.awaitReady();
             Replica leader = cluster.leader();
             List<Replica> followers = cluster.followers();
             // Nothing commits, but the followers still respond to heartbeats.
             followers.forEach(follower -> logs.get(follower.name).stall());
-            CompletableFuture<Result> first = leader.node.reconfigure(addLearner(7));
+            CompletableFuture<Result> first = leader.node.reconfigure(addLearnerCommand(7));
             TestCluster.until(() -> leader.log.lastIndex() > leader.node.committedIndex());
-            CompletableFuture<Result> second = leader.node.reconfigure(addLearner(8));
+            CompletableFuture<Result> second = leader.node.reconfigure(addLearnerCommand(8));
             TestCluster.until(() -> leader.log.lastIndex() > leader.node.committedIndex() + 1);
             assertFalse(first.isDone() || second.isDone());
             followers.forEach(follower -> logs.get(follower.name).release());
@@ -329,12 +336,12 @@ final class ClusterIT {
                                 .toList());
             }
             TestMember.await(leader.node.reconfigure(new Command.MemberRemove(7)));
-            TestMember.await(leader.node.reconfigure(addLearner(8)));
+            TestMember.await(leader.node.reconfigure(addLearnerCommand(8)));
             assertTrue(cluster.hashesMatch());
         }
     }
 
-    private static Command addLearner(long id) {
+    private static Command addLearnerCommand(long id) {
         List<String> urls = List.of("http://nobody:" + id);
         return new Command.MemberAdd(new Member(id, "", urls, List.of(), true));
     }
@@ -346,7 +353,10 @@ final class ClusterIT {
             Map<String, SimulatedStore> stores = new TreeMap<>();
             for (String name : List.of("a", "b", "c")) {
                 stores.put(name, new SimulatedStore());
-                cluster.start(name, TestCluster.log(TestCluster.memory(), null), stores.get(name));
+                cluster.start(
+                        name,
+                        TestCluster.openLog(TestCluster.memoryProvider(), null),
+                        stores.get(name));
             }
             cluster.awaitReady();
             Replica leader = cluster.leader();

@@ -27,11 +27,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Tests compaction with pauses that the test ends explicitly. */
+/** Tests the pauses between compaction batches. The test decides when each pause ends. */
 class CompactionPauseTest {
     private static final Duration PAUSE = Duration.ofMillis(10);
     private static final int BATCH_LIMIT = 10;
-    private static final int VERSIONS = 5 * BATCH_LIMIT;
+    private static final int VERSION_COUNT = 5 * BATCH_LIMIT;
 
     private final BlockingQueue<Pause> pauses = new LinkedBlockingQueue<>();
     private TestMember member;
@@ -46,21 +46,21 @@ class CompactionPauseTest {
     @Tag("FL-94")
     void commandsAreAppliedWhileACompactionPauses() throws InterruptedException {
         start(PAUSE);
-        CompletableFuture<Result> compaction = compactAll();
-        int steps = 0;
+        CompletableFuture<Result> compaction = writeVersionsAndCompact();
+        int pauseCount = 0;
         while (!compaction.isDone()) {
             Pause pause = pauses.poll(10, TimeUnit.MILLISECONDS);
             if (pause == null) {
                 continue;
             }
-            steps++;
+            pauseCount++;
             await(member.put("other", "v"));
             assertFalse(compaction.isDone(), "compaction continued before its pause ended");
             assertNull(pauses.peek());
             assertTrue(pause.nanos >= PAUSE.toNanos(), pause.toString());
             pause.resume.run();
         }
-        assertTrue(steps >= VERSIONS / BATCH_LIMIT, steps + " pauses");
+        assertTrue(pauseCount >= VERSION_COUNT / BATCH_LIMIT, pauseCount + " pauses");
         assertNotNull(member.get("k"));
     }
 
@@ -68,7 +68,7 @@ class CompactionPauseTest {
     @Tag("FL-94")
     void zeroPauseRunsCompactionWithoutDelay() {
         start(Duration.ZERO);
-        await(compactAll());
+        await(writeVersionsAndCompact());
         assertEquals(0, pauses.size());
     }
 
@@ -77,7 +77,7 @@ class CompactionPauseTest {
     void backloggedCompactionUsesMinimumPause() throws InterruptedException {
         start(PAUSE);
         member.advanceClockOnEachRead(PAUSE);
-        compactAll();
+        writeVersionsAndCompact();
         Pause normalPause = pauses.take();
         assertTrue(normalPause.nanos > PAUSE.toNanos(), normalPause.toString());
         long revision = await(member.put("k", "later")).revision();
@@ -87,7 +87,7 @@ class CompactionPauseTest {
     }
 
     private void start(Duration pause) {
-        var maintenance =
+        var maintenanceConfig =
                 new MaintenanceConfig(
                         0,
                         new AutoCompaction.Off(),
@@ -96,15 +96,15 @@ class CompactionPauseTest {
                         MaintenanceConfig.DEFAULT_SLOW_APPLY_THRESHOLD);
         member =
                 new TestMember(
-                                TestMember.CONFIG.with(maintenance),
+                                TestMember.CONFIG.with(maintenanceConfig),
                                 new SimulatedLog(),
                                 new SimulatedStore(),
                                 new PauseCapturingWorkers(Workers.threads()))
                         .awaitReady();
     }
 
-    private CompletableFuture<Result> compactAll() {
-        for (int version = 1; version <= VERSIONS; version++) {
+    private CompletableFuture<Result> writeVersionsAndCompact() {
+        for (int version = 1; version <= VERSION_COUNT; version++) {
             await(member.put("k", "v" + version));
         }
         long revision = member.node.state().revision();

@@ -30,7 +30,7 @@ import java.util.concurrent.CountDownLatch;
  */
 @Timeout(120)
 final class DefragmentationTest {
-    private static final int KEYS = 500;
+    private static final int KEY_COUNT = 500;
 
     private final CountDownLatch mergeStarted = new CountDownLatch(1);
     private final CountDownLatch mergeReleased = new CountDownLatch(1);
@@ -50,20 +50,20 @@ final class DefragmentationTest {
                         TestStorageEnv.forDirectory(subdirectory("state"))
                                 .withFileIo(mergeBlockingIo()));
         try (var member = new TestMember(TestMember.CONFIG, log, state).awaitReady()) {
-            for (int i = 0; i < KEYS; i++) await(member.put("k" + i, "older"));
+            for (int i = 0; i < KEY_COUNT; i++) await(member.put("k" + i, "older"));
             member.node.defragment();
-            for (int i = 0; i < KEYS; i++) await(member.put("k" + i, "old"));
+            for (int i = 0; i < KEY_COUNT; i++) await(member.put("k" + i, "old"));
             blockMerges = true;
             var defragmentation = CompletableFuture.runAsync(member.node::defragment);
             mergeStarted.await();
-            for (int i = 0; i < KEYS; i++) await(member.put("k" + i, "new"));
-            for (int i = 0; i < KEYS; i++) {
+            for (int i = 0; i < KEY_COUNT; i++) await(member.put("k" + i, "new"));
+            for (int i = 0; i < KEY_COUNT; i++) {
                 assertEquals("new", text(member.get("k" + i).value()));
             }
             assertFalse(defragmentation.isDone());
             mergeReleased.countDown();
             await(defragmentation);
-            assertEquals(KEYS, member.getAll().count());
+            assertEquals(KEY_COUNT, member.getAll().count());
         }
     }
 
@@ -77,19 +77,19 @@ final class DefragmentationTest {
                 FileIo.class,
                 (method, arguments) -> {
                     Object result = invoke(method, delegate, arguments);
-                    return result instanceof FileIo.Channel file
+                    return result instanceof FileIo.Channel channel
                             ? proxy(
                                     FileIo.Channel.class,
-                                    (call, callArguments) -> {
-                                        blockIfMerging(call);
-                                        return invoke(call, file, callArguments);
+                                    (channelMethod, channelArguments) -> {
+                                        blockIfMerging(channelMethod);
+                                        return invoke(channelMethod, channel, channelArguments);
                                     })
                             : result;
                 });
     }
 
     private void blockIfMerging(Method method) throws InterruptedException {
-        boolean onMergeThread = Thread.currentThread().getName().equals("quorate-state-merge");
+        boolean onMergeThread = Thread.currentThread().getName().equals("quorate-lsm-compaction");
         if (blockMerges && onMergeThread && method.getName().equals("write")) {
             mergeStarted.countDown();
             mergeReleased.await();

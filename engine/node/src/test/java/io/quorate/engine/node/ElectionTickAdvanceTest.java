@@ -25,7 +25,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Uses manual clocks, and the minimum election timeout on every member. */
+/**
+ * Tests the initial election tick advance, with manual clocks and the minimum election timeout on
+ * every member.
+ */
 @Tag("RA-06")
 @Timeout(120)
 final class ElectionTickAdvanceTest {
@@ -124,7 +127,7 @@ final class ElectionTickAdvanceTest {
 
     /** One member of a three-member cluster. */
     private final class ManualMember {
-        private final Map<Duration, Runnable> scheduledTicks = new HashMap<>();
+        private final Map<Duration, Runnable> tickCallbacksByPeriod = new HashMap<>();
         private volatile long nanos = 1;
         private final Node node;
 
@@ -133,7 +136,7 @@ final class ElectionTickAdvanceTest {
             for (String peer : List.of("a", "b", "c")) {
                 initialCluster.put(peer, List.of("http://" + peer + ":2380"));
             }
-            var storage = TestCluster.memory();
+            var storage = TestCluster.memoryProvider();
             node =
                     Node.start(
                             TestMember.memberConfig(name, initialCluster, "test"),
@@ -144,8 +147,8 @@ final class ElectionTickAdvanceTest {
                                     Optional.empty(),
                                     false,
                                     tickAdvanceEnabled),
-                            TestCluster.log(storage, null),
-                            TestCluster.state(storage, null),
+                            TestCluster.openLog(storage, null),
+                            TestCluster.openState(storage, null),
                             new MetricRegistry(),
                             cause -> {
                                 throw new AssertionError(cause);
@@ -159,16 +162,16 @@ final class ElectionTickAdvanceTest {
         }
 
         private Ticker.Handle schedule(Duration period, Runnable tick) {
-            scheduledTicks.put(period, tick);
-            return () -> scheduledTicks.remove(period);
+            tickCallbacksByPeriod.put(period, tick);
+            return () -> tickCallbacksByPeriod.remove(period);
         }
 
         private void poll() {
-            scheduledTicks.get(ElectionTickAdvance.POLL_INTERVAL).run();
+            tickCallbacksByPeriod.get(ElectionTickAdvance.POLL_INTERVAL).run();
         }
 
         private boolean isPolling() {
-            return scheduledTicks.containsKey(ElectionTickAdvance.POLL_INTERVAL);
+            return tickCallbacksByPeriod.containsKey(ElectionTickAdvance.POLL_INTERVAL);
         }
 
         private void advanceClock(Duration time) {
@@ -181,7 +184,7 @@ final class ElectionTickAdvanceTest {
 
         /** Ticks once and waits until Raft has processed the tick. */
         private void tick() {
-            scheduledTicks.get(TICK).run();
+            tickCallbacksByPeriod.get(TICK).run();
             role();
         }
 

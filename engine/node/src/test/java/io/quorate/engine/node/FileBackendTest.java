@@ -36,21 +36,22 @@ class FileBackendTest {
     @Test
     void acknowledgedWritesSurviveRestart() throws IOException {
         long appliedIndex;
-        try (var first = start(TestMember.CONFIG).awaitReady()) {
+        try (var originalMember = start(TestMember.CONFIG).awaitReady()) {
             List<CompletableFuture<Result>> writes = new ArrayList<>();
             for (int i = 0; i < 2_000; i++) {
-                writes.add(first.put("k" + i % 100, "v" + i));
+                writes.add(originalMember.put("k" + i % 100, "v" + i));
             }
             writes.forEach(TestMember::await);
-            appliedIndex = first.node.appliedIndex();
+            appliedIndex = originalMember.node.appliedIndex();
         }
-        try (var second = start(TestMember.CONFIG)) {
+        try (var restartedMember = start(TestMember.CONFIG)) {
             assertTrue(
-                    second.node.appliedIndex() >= appliedIndex, "the state must not need a replay");
-            second.awaitReady();
-            assertEquals("v1999", text(second.get("k99").value()));
-            assertEquals(2_001, second.node.state().revision());
-            assertEquals(100, second.getAll().count());
+                    restartedMember.node.appliedIndex() >= appliedIndex,
+                    "the state must not need a replay");
+            restartedMember.awaitReady();
+            assertEquals("v1999", text(restartedMember.get("k99").value()));
+            assertEquals(2_001, restartedMember.node.state().revision());
+            assertEquals(100, restartedMember.getAll().count());
         }
     }
 
@@ -59,13 +60,13 @@ class FileBackendTest {
         var random = new Random(7);
         int writeCount = 0;
         for (int run = 0; run < 8; run++) {
-            NodeConfig config = TestMember.checkpointEvery(50, 10);
+            NodeConfig config = TestMember.configWithSnapshotCount(50, 10);
             var member = start(config).awaitReady();
             for (int i = 0; i < writeCount; i++) {
                 assertEquals("v" + i, text(member.get("k" + i).value()), "run " + run);
             }
-            int target = writeCount + random.nextInt(200);
-            while (writeCount < target) {
+            int targetWriteCount = writeCount + random.nextInt(200);
+            while (writeCount < targetWriteCount) {
                 await(member.put("k" + writeCount, "v" + writeCount));
                 writeCount++;
             }
@@ -74,9 +75,9 @@ class FileBackendTest {
             member.close();
             assertEquals("killed", await(member.failure).getMessage());
         }
-        try (var last = start(TestMember.CONFIG).awaitReady()) {
-            assertEquals(writeCount, last.getAll().count());
-            assertEquals(writeCount + 1, last.node.state().revision());
+        try (var finalMember = start(TestMember.CONFIG).awaitReady()) {
+            assertEquals(writeCount, finalMember.getAll().count());
+            assertEquals(writeCount + 1, finalMember.node.state().revision());
         }
     }
 
@@ -86,7 +87,8 @@ class FileBackendTest {
         long maxLogBytes = 24 << 20;
         int maxEntries = 1_500;
         RaftLog writtenLog = openLog();
-        try (var member = start(TestMember.checkpointEvery(500, 100), writtenLog).awaitReady()) {
+        try (var member =
+                start(TestMember.configWithSnapshotCount(500, 100), writtenLog).awaitReady()) {
             for (int round = 0; round < 40; round++) {
                 List<CompletableFuture<Result>> writes = new ArrayList<>();
                 for (int i = 0; i < 200; i++) {

@@ -52,20 +52,21 @@ final class ForceNewClusterTest {
             forcedReplica.close();
 
             // The membership persists across restarts, with and without the flag.
-            Replica restarted = cluster.start("b", storageProvider, directory.resolve("b"));
-            await(restarted.node.ready());
-            assertEquals("other", restarted.get("key"));
-            restarted.close();
+            Replica restartedReplica = cluster.start("b", storageProvider, directory.resolve("b"));
+            await(restartedReplica.node.ready());
+            assertEquals("other", restartedReplica.get("key"));
+            restartedReplica.close();
             Replica secondForcedReplica =
                     cluster.startForced("b", storageProvider, directory.resolve("b"));
             await(secondForcedReplica.node.ready());
             assertEquals("other", secondForcedReplica.get("key"));
 
             // The cluster can grow again.
-            Member added = secondForcedReplica.add("http://member:300", true);
-            Replica joined = cluster.join(added, "z", storageProvider, directory.resolve("z"));
-            await(joined.node.ready());
-            assertEquals("other", joined.get("key"));
+            Member addedMember = secondForcedReplica.addMember("http://member:300", true);
+            Replica joinedReplica =
+                    cluster.join(addedMember, "z", storageProvider, directory.resolve("z"));
+            await(joinedReplica.node.ready());
+            assertEquals("other", joinedReplica.get("key"));
         }
     }
 
@@ -83,7 +84,7 @@ final class ForceNewClusterTest {
             leader.put("late", "value");
             TestCluster.until(() -> leader.log.durableIndex() > lastIndexBefore);
             String name = leader.name;
-            // A failure prevents the leadership transfer.
+            // Fail the member, so that it does not transfer leadership on shutdown.
             leader.node.fail(new AssertionError("killed"));
             List.copyOf(cluster.replicas.values()).forEach(Replica::close);
             Replica forcedReplica =

@@ -55,7 +55,7 @@ class ForwardedProposalBufferTest {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica leader = cluster.leader();
             Replica transferee = cluster.followers().getFirst();
-            Replica other = cluster.followers().getLast();
+            Replica otherFollower = cluster.followers().getLast();
             cluster.stopTicks();
             TestMember.await(leader.put("key", "before"));
             assertTrue(cluster.hashesMatch());
@@ -63,9 +63,9 @@ class ForwardedProposalBufferTest {
 
             cluster.network.isolate(transferee.id());
             leader.node.moveLeader(transferee.id());
-            var put = other.put("key", "meanwhile");
-            TestMember.await(other.node.raftStatus());
-            TestMember.await(other.node.raftStatus());
+            var put = otherFollower.put("key", "meanwhile");
+            TestMember.await(otherFollower.node.raftStatus());
+            TestMember.await(otherFollower.node.raftStatus());
             cluster.network.awaitDelivery(leader.id());
             assertEquals(
                     transferee.id(), TestMember.await(leader.node.raftStatus()).leadTransferee());

@@ -82,7 +82,7 @@ class FullDiskIT {
     }
 
     /** Disarms alarms until none is left, as an operator would. */
-    private static void disarm(TestMember member) {
+    private static void disarmAlarms(TestMember member) {
         tickUntil(
                 member,
                 () -> {
@@ -94,11 +94,12 @@ class FullDiskIT {
     @ParameterizedTest
     @MethodSource("backends")
     void failedLogWriteIsRetriedWhenSpaceReturns(StorageProvider backend) {
-        SimulatedDisk log = new SimulatedDisk();
-        SimulatedDisk state = new SimulatedDisk();
-        try (TestMember member = start(TestMember.CONFIG, backend, log, state).awaitReady()) {
+        SimulatedDisk logDisk = new SimulatedDisk();
+        SimulatedDisk stateDisk = new SimulatedDisk();
+        try (TestMember member =
+                start(TestMember.CONFIG, backend, logDisk, stateDisk).awaitReady()) {
             await(member.put("k", "v"));
-            fillDisk(log);
+            fillDisk(logDisk);
             CompletableFuture<Result> blockedWrite = member.put("k", "w");
             tickUntil(member, () -> !member.node.alarms().isEmpty());
             assertEquals(List.of(noSpaceAlarm(member.node)), member.node.alarms());
@@ -114,18 +115,21 @@ class FullDiskIT {
             assertFalse(
                     blockedWrite.isDone(), "a write must not be acknowledged before it is durable");
 
-            freeSpace(log);
+            freeSpace(logDisk);
             tickUntil(member, blockedWrite::isDone);
             await(blockedWrite);
             tickUntil(member, () -> !member.node.state().alarms().isEmpty());
-            assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")), "until disarmed");
-            disarm(member);
+            assertEquals(
+                    EtcdError.NO_SPACE,
+                    errorOf(member.put("x", "y")),
+                    "writes must be rejected until the alarm is disarmed");
+            disarmAlarms(member);
             await(member.put("x", "y"));
             assertFalse(member.failure.isDone());
         }
         Random random = new Random(1);
         try (TestMember restarted =
-                start(TestMember.CONFIG, backend, log.crash(random), state.crash(random))) {
+                start(TestMember.CONFIG, backend, logDisk.crash(random), stateDisk.crash(random))) {
             restarted.awaitReady();
             assertEquals("w", text(restarted.get("k").value()));
             assertEquals("y", text(restarted.get("x").value()));
@@ -136,12 +140,12 @@ class FullDiskIT {
     @ParameterizedTest
     @MethodSource("backends")
     void fullStateDiskLosesNoAcknowledgedWrite(StorageProvider backend) {
-        SimulatedDisk log = new SimulatedDisk();
-        SimulatedDisk state = new SimulatedDisk();
-        NodeConfig config = TestMember.checkpointEvery(1, 1);
+        SimulatedDisk logDisk = new SimulatedDisk();
+        SimulatedDisk stateDisk = new SimulatedDisk();
+        NodeConfig config = TestMember.configWithSnapshotCount(1, 1);
         int writeCount = 0;
-        try (TestMember member = start(config, backend, log, state).awaitReady()) {
-            fillDisk(state);
+        try (TestMember member = start(config, backend, logDisk, stateDisk).awaitReady()) {
+            fillDisk(stateDisk);
             while (member.node.alarms().isEmpty()) {
                 await(member.put("k" + writeCount, "v" + writeCount));
                 writeCount++;
@@ -150,15 +154,15 @@ class FullDiskIT {
             assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
             assertEquals(writeCount, member.getAll().count());
 
-            freeSpace(state);
-            disarm(member);
+            freeSpace(stateDisk);
+            disarmAlarms(member);
             await(member.put("k" + writeCount, "v" + writeCount));
             writeCount++;
             assertFalse(member.failure.isDone());
         }
         Random random = new Random(1);
         try (TestMember restarted =
-                start(config, backend, log.crash(random), state.crash(random))) {
+                start(config, backend, logDisk.crash(random), stateDisk.crash(random))) {
             assertEquals(writeCount, restarted.awaitReady().getAll().count());
             assertEquals(writeCount + 1, restarted.node.state().revision());
         }
@@ -170,7 +174,7 @@ class FullDiskIT {
         SimulatedStore store = new SimulatedStore();
         try (TestMember member = new TestMember(log, store).awaitReady()) {
             await(member.put("k", "v"));
-            store.failNextCommit(
+            store.failCommitsWith(
                     new StorageException.NoSpaceException("the simulated disk is full", null));
             await(member.put("k", "w"));
             assertEquals(
@@ -179,12 +183,12 @@ class FullDiskIT {
             assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
             long committedIndex = store.applied().index();
 
-            store.failNextCommit(null);
-            disarm(member);
+            store.failCommitsWith(null);
+            disarmAlarms(member);
             assertTrue(store.applied().index() > committedIndex);
             await(member.put("x", "y"));
         }
-        SimulatedStore.Survivors survivors = store.crash(log, new Random(1));
+        SimulatedStore.SurvivingStorage survivors = store.crash(log, new Random(1));
         try (TestMember restarted =
                 new TestMember(survivors.log(), survivors.store()).awaitReady()) {
             assertEquals("w", text(restarted.get("k").value()));
@@ -198,9 +202,9 @@ class FullDiskIT {
         SimulatedStore store = new SimulatedStore();
         TestMember member = new TestMember(log, store).awaitReady();
         await(member.put("k", "v"));
-        store.failNextCommit(
+        store.failCommitsWith(
                 new StorageException.NoSpaceException("the simulated disk is full", null));
-        log.fill();
+        log.fillDisk();
         CompletableFuture<Result> blockedWrite = member.put("k", "w");
         until(() -> !member.node.alarms().isEmpty());
         member.close();
@@ -212,25 +216,26 @@ class FullDiskIT {
     void snapshotIsResentAfterFullDisk() {
         try (TestCluster cluster = TestCluster.unstarted(3, 40)) {
             SimulatedStore state = new SimulatedStore();
-            cluster.start("a", TestCluster.memory(), null);
-            cluster.start("b", TestCluster.memory(), null);
+            cluster.start("a", TestCluster.memoryProvider(), null);
+            cluster.start("b", TestCluster.memoryProvider(), null);
             Replica laggingReplica =
-                    cluster.start("c", TestCluster.log(TestCluster.memory(), null), state);
+                    cluster.start(
+                            "c", TestCluster.openLog(TestCluster.memoryProvider(), null), state);
             cluster.awaitReady();
-            Replica leader = leaderOtherThan(cluster, laggingReplica);
+            Replica leader = ensureLeaderOtherThan(cluster, laggingReplica);
             await(leader.put("k", "old"));
             until(() -> "old".equals(laggingReplica.getLocally("k")));
             isolateUntilLogCompacted(cluster, leader, laggingReplica);
             state.failInstalls();
             cluster.network.rejoin(laggingReplica.id());
             List<Alarm> alarms = List.of(noSpaceAlarm(laggingReplica.node));
-            Node healthy = leader.node;
-            until(() -> healthy.state().alarms().equals(alarms));
+            Node healthyMember = leader.node;
+            until(() -> healthyMember.state().alarms().equals(alarms));
             assertEquals("old", laggingReplica.getLocally("k"), "the old state must be intact");
 
             state.release();
             until(() -> "new".equals(laggingReplica.getLocally("k")));
-            await(healthy.propose(new Command.ClearAlarm(alarms.getFirst())));
+            await(healthyMember.propose(new Command.ClearAlarm(alarms.getFirst())));
             await(leader.put("k", "newer"));
             assertTrue(cluster.hashesMatch());
             assertFalse(laggingReplica.failure.isDone());
@@ -242,7 +247,7 @@ class FullDiskIT {
         try (TestCluster cluster = clusterWithSimulatedLogs()) {
             Replica fullReplica = cluster.leader();
             await(fullReplica.put("k", "v"));
-            log(fullReplica).fill();
+            simulatedLogOf(fullReplica).fillDisk();
             CompletableFuture<Result> blockedWrite = fullReplica.put("k", "w");
             Replica leader = cluster.leaderOtherThan(fullReplica);
             assertNotEquals(fullReplica.id(), leader.id());
@@ -252,7 +257,7 @@ class FullDiskIT {
                     leader.node.state().alarms().equals(List.of(noSpaceAlarm(fullReplica.node))));
             assertEquals(EtcdError.NO_SPACE, errorOf(leader.put("x", "y")));
 
-            log(fullReplica).freeSpace();
+            simulatedLogOf(fullReplica).freeSpace();
             until(() -> fullReplica.node.appliedIndex() >= leader.node.appliedIndex());
             until(() -> {
                 await(leader.node.propose(new Command.ClearAlarm(noSpaceAlarm(fullReplica.node))));
@@ -268,14 +273,14 @@ class FullDiskIT {
     private static TestCluster clusterWithSimulatedLogs() {
         TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
         for (String name : List.of("a", "b", "c")) {
-            StateStore state = TestCluster.state(TestCluster.memory(), null);
+            StateStore state = TestCluster.openState(TestCluster.memoryProvider(), null);
             cluster.start(name, new SimulatedLog(), state);
         }
         cluster.awaitReady();
         return cluster;
     }
 
-    private static SimulatedLog log(Replica replica) {
+    private static SimulatedLog simulatedLogOf(Replica replica) {
         return (SimulatedLog) replica.log;
     }
 
@@ -285,7 +290,7 @@ class FullDiskIT {
         return replica.node.propose(new Command.DeleteRange(key, new byte[0], false));
     }
 
-    private static void disarm(Replica replica) {
+    private static void disarmAlarms(Replica replica) {
         until(() -> {
             for (Alarm alarm : replica.node.alarms()) {
                 await(replica.node.propose(new Command.ClearAlarm(alarm)));
@@ -299,32 +304,36 @@ class FullDiskIT {
         try (TestCluster cluster = clusterWithSimulatedLogs()) {
             Replica leader = cluster.leader();
             Replica fullReplica = cluster.followers().getFirst();
-            Replica healthy = cluster.followers().getLast();
+            Replica healthyMember = cluster.followers().getLast();
             await(leader.put("k", "v"));
-            log(fullReplica).fill();
+            simulatedLogOf(fullReplica).fillDisk();
             await(proposeEmptyDelete(leader));
             until(() ->
-                    healthy.node.state().alarms().equals(List.of(noSpaceAlarm(fullReplica.node))));
-            log(leader).fill();
+                    healthyMember
+                            .node
+                            .state()
+                            .alarms()
+                            .equals(List.of(noSpaceAlarm(fullReplica.node))));
+            simulatedLogOf(leader).fillDisk();
             CompletableFuture<Result> blockedWrite = proposeEmptyDelete(leader);
             until(() -> leader.node.alarms().contains(noSpaceAlarm(leader.node)));
 
             cluster.awaitTicks(3 * NodeConfig.DEFAULT_ELECTION_TICKS);
-            assertEquals(leader.id(), healthy.node.leader());
+            assertEquals(leader.id(), healthyMember.node.leader());
             assertEquals("v", leader.get("k"));
-            assertEquals("v", healthy.get("k"));
+            assertEquals("v", healthyMember.get("k"));
             assertFalse(blockedWrite.isDone());
 
-            log(leader).freeSpace();
-            log(fullReplica).freeSpace();
+            simulatedLogOf(leader).freeSpace();
+            simulatedLogOf(fullReplica).freeSpace();
             await(blockedWrite);
             // The leader's alarm also waited for space, and must not arrive after the disarm.
-            for (Replica replica : List.of(leader, fullReplica, healthy)) {
+            for (Replica replica : List.of(leader, fullReplica, healthyMember)) {
                 until(() -> replica.node.state().alarms().size() == 2);
             }
             cluster.awaitTicks(3);
-            disarm(healthy);
-            await(healthy.put("k", "w"));
+            disarmAlarms(healthyMember);
+            await(healthyMember.put("k", "w"));
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -335,22 +344,22 @@ class FullDiskIT {
         try (TestCluster cluster = clusterWithSimulatedLogs()) {
             Replica leader = cluster.leader();
             Replica fullReplica = cluster.followers().getFirst();
-            log(fullReplica).fill();
+            simulatedLogOf(fullReplica).fillDisk();
             await(leader.put("k", "v"));
             until(() -> fullReplica.node.alarms().contains(noSpaceAlarm(fullReplica.node)));
             for (int i = 0; i < missedEntries; i++) {
                 await(proposeEmptyDelete(leader));
             }
-            int batchesBefore = log(fullReplica).batchSizes().size();
-            log(fullReplica).freeSpace();
+            int batchesBefore = simulatedLogOf(fullReplica).batchSizes().size();
+            simulatedLogOf(fullReplica).freeSpace();
             until(() -> fullReplica.node.appliedIndex() >= leader.node.committedIndex());
-            int batches = log(fullReplica).batchSizes().size() - batchesBefore;
+            int newBatchCount = simulatedLogOf(fullReplica).batchSizes().size() - batchesBefore;
             assertTrue(
-                    batches < missedEntries / 10,
-                    "entries were queued individually, batches: " + batches);
+                    newBatchCount < missedEntries / 10,
+                    "entries were queued individually, batches: " + newBatchCount);
             until(() -> fullReplica.node.state().alarms().contains(noSpaceAlarm(fullReplica.node)));
             cluster.awaitTicks(3);
-            disarm(leader);
+            disarmAlarms(leader);
             await(leader.put("k", "w"));
             assertTrue(cluster.hashesMatch());
             assertFalse(fullReplica.failure.isDone());
@@ -360,23 +369,23 @@ class FullDiskIT {
     @Test
     void earlierFlushCompletionDoesNotClearDiskFull() {
         SimulatedStore store = new SimulatedStore();
-        NodeConfig config = TestMember.checkpointEvery(1, 1);
+        NodeConfig config = TestMember.configWithSnapshotCount(1, 1);
         try (TestMember member = new TestMember(config, new SimulatedLog(), store).awaitReady()) {
             store.stallFlushes();
             until(() -> {
                 await(member.put("k", "v"));
                 return store.isFlushing();
             });
-            store.failNextCommit(
+            store.failCommitsWith(
                     new StorageException.NoSpaceException("the simulated disk is full", null));
             await(member.put("k", "w"));
             tickUntil(member, () -> !member.node.state().alarms().isEmpty());
             store.release();
             assertTrue(store.applied().index() < member.node.appliedIndex());
 
-            store.failNextCommit(null);
+            store.failCommitsWith(null);
             tickUntil(member, () -> store.applied().index() == member.node.appliedIndex());
-            disarm(member);
+            disarmAlarms(member);
             await(member.put("x", "y"));
         }
     }
@@ -385,16 +394,17 @@ class FullDiskIT {
     void logResetAfterSnapshotIsRetriedOnFullDisk() {
         try (TestCluster cluster = TestCluster.unstarted(3, 40)) {
             SimulatedLog log = new SimulatedLog();
-            cluster.start("a", TestCluster.memory(), null);
-            cluster.start("b", TestCluster.memory(), null);
+            cluster.start("a", TestCluster.memoryProvider(), null);
+            cluster.start("b", TestCluster.memoryProvider(), null);
             Replica laggingReplica =
-                    cluster.start("c", log, TestCluster.state(TestCluster.memory(), null));
+                    cluster.start(
+                            "c", log, TestCluster.openState(TestCluster.memoryProvider(), null));
             cluster.awaitReady();
-            Replica leader = leaderOtherThan(cluster, laggingReplica);
+            Replica leader = ensureLeaderOtherThan(cluster, laggingReplica);
             await(leader.put("k", "old"));
             until(() -> "old".equals(laggingReplica.getLocally("k")));
             isolateUntilLogCompacted(cluster, leader, laggingReplica);
-            log.fill();
+            log.fillDisk();
             cluster.network.rejoin(laggingReplica.id());
             until(() -> log.failedResets() > 0);
             // Each retry flushes the state, which would normally trigger log compaction.
@@ -404,7 +414,7 @@ class FullDiskIT {
 
             log.freeSpace();
             until(() -> log.baseIndex() > 0 && "new".equals(laggingReplica.getLocally("k")));
-            disarm(leader);
+            disarmAlarms(leader);
             await(leader.put("k", "newer"));
             assertTrue(cluster.hashesMatch());
             assertFalse(laggingReplica.failure.isDone());
@@ -422,8 +432,8 @@ class FullDiskIT {
         SimulatedStore state = new SimulatedStore();
         try (TestCluster cluster = TestCluster.unstarted(3, 40)) {
             Replica laggingReplica = cluster.start("a", log, state);
-            cluster.start("b", TestCluster.memory(), null);
-            cluster.start("c", TestCluster.memory(), null);
+            cluster.start("b", TestCluster.memoryProvider(), null);
+            cluster.start("c", TestCluster.memoryProvider(), null);
             cluster.awaitReady();
             if (cluster.leader() != laggingReplica) {
                 await(cluster.leader().node.moveLeader(laggingReplica.id()));
@@ -450,20 +460,20 @@ class FullDiskIT {
             assertTrue(leader.log.lastIndex() < log.lastIndex());
             log.failResets();
             cluster.network.rejoin(laggingReplica.id());
-            until(() -> cluster.network.snapshotsTo(laggingReplica.id()) > 0);
+            until(() -> cluster.network.snapshotCountTo(laggingReplica.id()) > 0);
             cluster.awaitTicks(NodeConfig.DEFAULT_ELECTION_TICKS);
             state.release();
             until(() -> log.failedResets() > 0);
             laggingReplica.close();
 
-            SimulatedStore.Survivors survivors = state.crash(log, new Random(1));
+            SimulatedStore.SurvivingStorage survivors = state.crash(log, new Random(1));
             Replica restarted = cluster.start("a", survivors.log(), survivors.store());
             until(() -> "new".equals(restarted.getLocally("k")));
             assertTrue(cluster.hashesMatch());
         }
     }
 
-    private static Replica leaderOtherThan(TestCluster cluster, Replica follower) {
+    private static Replica ensureLeaderOtherThan(TestCluster cluster, Replica follower) {
         Replica leader = cluster.leader();
         if (leader == follower) {
             leader = cluster.replicas.get("a");

@@ -46,20 +46,21 @@ final class LaggingStateTest {
         try (TestCluster cluster = TestCluster.of(1)) {
             Replica leader = cluster.leader();
             await(leader.put("key", "before"));
-            Member added = leader.add("http://member:300", true);
+            Member addedMember = leader.addMember("http://member:300", true);
             await(leader.put("key", "after"));
             var existingCluster =
                     new ExistingCluster(leader.node.clusterId(), leader.node.state().members());
             var log = new SimulatedLog();
             try (Replica learner =
                     cluster.startAdded(
-                            added, log, new SimulatedStore(), Optional.of(existingCluster))) {
+                            addedMember, log, new SimulatedStore(), Optional.of(existingCluster))) {
                 await(learner.node.ready());
             }
             for (long index = 0, lastIndex = log.lastIndex(); index <= lastIndex; index++) {
                 log = log.crash(DURABLE_ONLY);
                 try (Replica learner =
-                        cluster.startAdded(added, log, stateAt(log, index), Optional.empty())) {
+                        cluster.startAdded(
+                                addedMember, log, stateAt(log, index), Optional.empty())) {
                     await(learner.node.ready());
                     assertEquals("after", learner.get("key"), "index " + index);
                     assertEquals(1, learner.metric("etcd_server_is_learner"), "index " + index);
@@ -76,33 +77,36 @@ final class LaggingStateTest {
             }
             cluster.awaitReady();
             Replica survivor = cluster.leader();
-            Replica removed = cluster.followers().getFirst();
-            await(survivor.node.propose(new Command.MemberRemove(removed.id())));
+            Replica removedReplica = cluster.followers().getFirst();
+            await(survivor.node.propose(new Command.MemberRemove(removedReplica.id())));
             long removalIndex = survivor.node.appliedIndex();
-            removed.close();
+            removedReplica.close();
             // No further write follows that could carry the commit index.
             SimulatedLog log = (SimulatedLog) survivor.log;
             TestCluster.until(() -> log.crash(DURABLE_ONLY).hardState().commit() >= removalIndex);
             SimulatedLog crashedLog = log.crash(DURABLE_ONLY);
             survivor.close();
 
-            Replica restarted = cluster.start(survivor.name, crashedLog, new SimulatedStore());
-            await(restarted.node.ready());
-            await(restarted.put("key", "value"));
+            Replica restartedReplica =
+                    cluster.start(survivor.name, crashedLog, new SimulatedStore());
+            await(restartedReplica.node.ready());
+            await(restartedReplica.put("key", "value"));
         }
     }
 
     @Test
-    void forceNewClusterIgnoresRejectedChangesWhereverTheStateWasFlushed() {
+    void forceNewClusterIgnoresRejectedChangesAtAnyFlushedIndex() {
         try (TestCluster cluster = TestCluster.unstarted(1, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
             var log = new SimulatedLog();
-            try (Replica first = cluster.start("a", log, new SimulatedStore())) {
-                await(first.node.ready());
-                await(first.put("key", "value"));
-                var removeLastVoter = new Command.MemberRemove(first.id());
-                assertThrows(EtcdException.class, () -> await(first.node.propose(removeLastVoter)));
+            try (Replica originalReplica = cluster.start("a", log, new SimulatedStore())) {
+                await(originalReplica.node.ready());
+                await(originalReplica.put("key", "value"));
+                var removeLastVoter = new Command.MemberRemove(originalReplica.id());
+                assertThrows(
+                        EtcdException.class,
+                        () -> await(originalReplica.node.propose(removeLastVoter)));
                 await(
-                        first.node.propose(
+                        originalReplica.node.propose(
                                 new Command.MemberAdd(
                                         new Member(
                                                 7,
@@ -110,11 +114,12 @@ final class LaggingStateTest {
                                                 List.of("http://member:7"),
                                                 List.of(),
                                                 false))));
-                first.node.skipLeadershipTransfer();
+                originalReplica.node.skipLeadershipTransfer();
             }
             for (long index = 0; index <= log.lastIndex(); index++) {
-                SimulatedLog copy = log.crash(DURABLE_ONLY);
-                try (Replica forcedReplica = cluster.startForced("a", copy, stateAt(copy, index))) {
+                SimulatedLog logCopy = log.crash(DURABLE_ONLY);
+                try (Replica forcedReplica =
+                        cluster.startForced("a", logCopy, stateAt(logCopy, index))) {
                     await(forcedReplica.node.ready());
                     assertEquals("value", forcedReplica.get("key"), "index " + index);
                     assertEquals(1, forcedReplica.node.state().members().size(), "index " + index);
@@ -135,13 +140,13 @@ final class LaggingStateTest {
             await(member.put("key", "value"));
         }
         SimulatedLog ownLog = log.crash(DURABLE_ONLY);
-        var rejection =
+        var exception =
                 assertThrows(
                         StorageException.CorruptionException.class,
                         () ->
                                 new TestMember(
                                         config, ownLog, otherMembersState.crash(DURABLE_ONLY)));
-        assertTrue(rejection.getMessage().contains("is not a member"), rejection.getMessage());
+        assertTrue(exception.getMessage().contains("is not a member"), exception.getMessage());
         assertEquals(0, ownLog.crash(DURABLE_ONLY).baseIndex());
     }
 

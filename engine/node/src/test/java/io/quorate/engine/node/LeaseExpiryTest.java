@@ -53,9 +53,9 @@ class LeaseExpiryTest {
     @Tag("LE-04")
     void grantGeneratesIdAndEnforcesMinimumTtl() {
         for (long requestedTtl : new long[] {1, 0, -5}) {
-            Result.LeaseGrant granted = grant(0, requestedTtl);
-            assertTrue(granted.id() > 0);
-            assertEquals(2, granted.ttl());
+            Result.LeaseGrant grantResult = grant(0, requestedTtl);
+            assertTrue(grantResult.id() > 0);
+            assertEquals(2, grantResult.ttl());
         }
         assertEquals(3, grant(77, 3).ttl());
         assertNotEquals(grant(0, 5).id(), grant(0, 5).id());
@@ -72,10 +72,10 @@ class LeaseExpiryTest {
         await(member.node.readBarrier());
         assertTrue(member.node.state().lease(7).isPresent());
         member.advanceClock(SCAN_INTERVAL);
-        until(() -> member.node.state().lease(7).isEmpty());
+        awaitCondition(() -> member.node.state().lease(7).isEmpty());
         assertEquals(null, member.get("k"));
         assertTrue(member.node.committedIndex() > committedIndexBefore);
-        until(() -> hasMetricLine("etcd_debugging_server_lease_expired_total 1"));
+        awaitCondition(() -> hasMetricLine("etcd_debugging_server_lease_expired_total 1"));
     }
 
     @Test
@@ -112,18 +112,18 @@ class LeaseExpiryTest {
     }
 
     @Test
-    void batchDoesNotWaitForTheRevokeOfAnExpiredLease() {
+    void batchRenewalDoesNotWaitForRevocationOfExpiredLease() {
         grant(7, 10);
         grant(8, 60);
         byte[] request = ByteBuffer.allocate(16).putLong(7).putLong(8).array();
         log.stall();
         member.advanceClock(Duration.ofSeconds(11));
-        ByteBuffer ttls = ByteBuffer.wrap(await(member.node.renewLeaseBatch(request)));
+        ByteBuffer ttls = ByteBuffer.wrap(await(member.node.handleLeaseRenewalBatch(request)));
         assertEquals(List.of(-1L, 60L), List.of(ttls.getLong(), ttls.getLong()));
         log.release();
-        until(() -> member.node.state().lease(7).isEmpty());
+        awaitCondition(() -> member.node.state().lease(7).isEmpty());
         assertEquals(0, await(member.node.renewLease(7)));
-        ttls = ByteBuffer.wrap(await(member.node.renewLeaseBatch(request)));
+        ttls = ByteBuffer.wrap(await(member.node.handleLeaseRenewalBatch(request)));
         assertEquals(List.of(0L, 60L), List.of(ttls.getLong(), ttls.getLong()));
     }
 
@@ -138,7 +138,7 @@ class LeaseExpiryTest {
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 10, 11)), await(member.node.leaseTimeToLive(7)));
         member.advanceClock(Duration.ofSeconds(10).plus(ELECTION_TIMEOUT));
-        until(() -> member.node.state().lease(7).isEmpty());
+        awaitCondition(() -> member.node.state().lease(7).isEmpty());
     }
 
     @Test
@@ -149,7 +149,8 @@ class LeaseExpiryTest {
         restart(configWithCheckpoints());
         grant(7, 1000);
         member.advanceClock(Duration.ofSeconds(400));
-        until(() -> member.node.state().lease(7).equals(Optional.of(new Lease(7, 1000, 600))));
+        awaitCondition(
+                () -> member.node.state().lease(7).equals(Optional.of(new Lease(7, 1000, 600))));
         restart(configWithCheckpoints());
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 1000, 601)),
@@ -190,14 +191,14 @@ class LeaseExpiryTest {
         grant(1, 30);
         grant(2, 10);
         grant(3, 20);
-        assertEquals(List.of(2L, 3L, 1L), member.node.leases());
+        assertEquals(List.of(2L, 3L, 1L), member.node.leaseIds());
         member.advanceClock(Duration.ofSeconds(5));
         await(member.node.renewLease(2));
-        assertEquals(List.of(2L, 3L, 1L), member.node.leases());
+        assertEquals(List.of(2L, 3L, 1L), member.node.leaseIds());
         await(member.node.renewLease(1));
         member.advanceClock(Duration.ofSeconds(9));
         await(member.node.renewLease(2));
-        assertEquals(List.of(3L, 2L, 1L), member.node.leases());
+        assertEquals(List.of(3L, 2L, 1L), member.node.leaseIds());
     }
 
     @Test
@@ -216,7 +217,7 @@ class LeaseExpiryTest {
         member.advanceClock(SCAN_INTERVAL);
         TestCluster.until(() -> member.node.state().leases().size() == leaseCount - 1000);
         member.advanceClock(SCAN_INTERVAL);
-        until(() -> member.node.state().leases().isEmpty());
+        awaitCondition(() -> member.node.state().leases().isEmpty());
     }
 
     @Test
@@ -245,7 +246,7 @@ class LeaseExpiryTest {
     @Tag("SE-77")
     void leaseRequestsTimeOutAfterOneSecondOfSlowApply() {
         grant(7, 10);
-        long slowReadsBefore = slowReads(); // startup may have caused a slow read
+        long slowReadsBefore = slowReadCount(); // Startup may have caused a slow read.
         store.stall();
         var blockedWrite = member.put("k", "v");
         while (member.node.committedIndex() == member.node.appliedIndex()) {
@@ -313,8 +314,8 @@ class LeaseExpiryTest {
     }
 
     /**
-     * Waits until the lessor is serving. A grant succeeds earlier too, but time that passes before
-     * then is not deducted from its TTL.
+     * Waits until the lessor is serving. A grant can succeed earlier, but time that passes before
+     * the lessor is serving is not deducted from the lease's TTL.
      */
     private static TestMember awaitLessor(TestMember member) {
         await(member.awaitReady().node.leaseTimeToLive(1));
@@ -353,10 +354,10 @@ class LeaseExpiryTest {
         return member.metricsText().lines().anyMatch(line::equals);
     }
 
-    /** Waits without advancing the clock. */
+    /** Waits until the slow read count reaches {@code count}, without advancing the clock. */
     private void awaitSlowReads(long count) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (slowReads() < count) {
+        while (slowReadCount() < count) {
             assertTrue(System.nanoTime() < deadline, "timed out waiting for slow reads");
             Thread.onSpinWait();
         }
@@ -365,7 +366,7 @@ class LeaseExpiryTest {
     /**
      * Returns the number of ReadIndex rounds that were confirmed before their index was applied.
      */
-    private long slowReads() {
+    private long slowReadCount() {
         String name = "etcd_server_slow_read_indexes_total ";
         return member.metricsText()
                 .lines()
@@ -379,7 +380,7 @@ class LeaseExpiryTest {
      * Waits for a condition. Advances the clock only if that takes long, so that operations that
      * timed out after a clock jump are retried.
      */
-    private void until(BooleanSupplier condition) {
+    private void awaitCondition(BooleanSupplier condition) {
         long start = System.nanoTime();
         long nextAdvance = start + TimeUnit.SECONDS.toNanos(2);
         while (!condition.getAsBoolean()) {

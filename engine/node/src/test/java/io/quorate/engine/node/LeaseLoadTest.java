@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
  * {@code -Dquorate.node.leaseKeys=100000}.
  */
 class LeaseLoadTest {
-    private static final int LEASES = Integer.getInteger("quorate.node.leases", 5_000);
-    private static final int KEYS = Integer.getInteger("quorate.node.leaseKeys", 10_000);
+    private static final int LEASE_COUNT = Integer.getInteger("quorate.node.leases", 5_000);
+    private static final int KEY_COUNT = Integer.getInteger("quorate.node.leaseKeys", 10_000);
     private static final int MAX_IN_FLIGHT = 1000;
     private static final long LARGE_LEASE_ID = Long.MAX_VALUE;
 
@@ -35,21 +35,21 @@ class LeaseLoadTest {
     void massExpiryDoesNotBlockOtherWrites() {
         try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).awaitReady()) {
             Deque<CompletableFuture<?>> pendingRequests = new ArrayDeque<>();
-            for (int id = 1; id <= LEASES; id++) {
+            for (int id = 1; id <= LEASE_COUNT; id++) {
                 trackRequest(pendingRequests, member.node.grantLease(id, 10));
                 trackRequest(pendingRequests, put(member, "small-" + id, id));
             }
             await(member.node.grantLease(LARGE_LEASE_ID, 10));
-            for (int i = 0; i < KEYS; i++) {
+            for (int i = 0; i < KEY_COUNT; i++) {
                 trackRequest(pendingRequests, put(member, "huge-" + i, LARGE_LEASE_ID));
             }
             pendingRequests.forEach(TestMember::await);
 
             long renewalStart = System.nanoTime();
-            for (int id = 1; id <= LEASES; id++) {
+            for (int id = 1; id <= LEASE_COUNT; id++) {
                 assertEquals(10, await(member.node.renewLease(id)));
             }
-            report("%d renewals", LEASES, System.nanoTime() - renewalStart);
+            printDuration("%d renewals", LEASE_COUNT, System.nanoTime() - renewalStart);
 
             member.advanceClock(Duration.ofSeconds(10));
             long expiryStart = System.nanoTime();
@@ -62,8 +62,9 @@ class LeaseLoadTest {
                 maxLatencyNanos = Math.max(maxLatencyNanos, System.nanoTime() - start);
                 member.advanceClock(Duration.ofMillis(500));
             }
-            report("expiry of all %d leases", LEASES + 1, System.nanoTime() - expiryStart);
-            report("maximum latency of sequential puts%s", "", maxLatencyNanos);
+            printDuration(
+                    "expiry of all %d leases", LEASE_COUNT + 1, System.nanoTime() - expiryStart);
+            printDuration("maximum latency of sequential puts%s", "", maxLatencyNanos);
             assertEquals(1, member.getAll().count());
             assertFalse(member.failure.isDone(), "the member failed");
         }
@@ -83,7 +84,7 @@ class LeaseLoadTest {
         }
     }
 
-    private static void report(String format, Object count, long nanos) {
+    private static void printDuration(String format, Object count, long nanos) {
         System.out.printf("%s: %d ms%n", format.formatted(count), nanos / 1_000_000);
     }
 }

@@ -35,7 +35,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.CompatibilityMode;
 import io.quorate.engine.state.compat.EtcdApplySettings;
-import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DowngradeInfo;
@@ -120,14 +120,15 @@ final class MixedClusterApplyTest {
     }
 
     @Test
-    void v2StoreIsDisabledAfter35() {
+    void v2StoreIsDisabledAfterVersion35() {
         setClusterVersion("3.5.0");
-        assertEquals(Optional.empty(), compatibility.incompatibility(V2_WRITE, Caller.ANONYMOUS));
+        assertEquals(
+                Optional.empty(), compatibility.findIncompatibility(V2_WRITE, Caller.ANONYMOUS));
 
         setClusterVersion("3.6.0");
         apply(memberAdd(0xb, false));
 
-        assertTrue(compatibility.incompatibility(V2_WRITE, Caller.ANONYMOUS).isPresent());
+        assertTrue(compatibility.findIncompatibility(V2_WRITE, Caller.ANONYMOUS).isPresent());
         assertEquals(0, state.v2Store().index());
         assertEquals(0, StateMachine.open(store).v2Store().index());
     }
@@ -169,20 +170,21 @@ final class MixedClusterApplyTest {
         var plainUrlUpdate =
                 new Command.MemberUpdate(0xa, List.of("http://a-1.b:2380", "https://[::1]:1"));
         assertEquals(
-                Optional.empty(), compatibility.incompatibility(plainUrlUpdate, Caller.ANONYMOUS));
+                Optional.empty(),
+                compatibility.findIncompatibility(plainUrlUpdate, Caller.ANONYMOUS));
 
         List<String> socketUrls = List.of("unix://peer:2380");
         var add = new Command.MemberAdd(new Member(0xb, "", socketUrls, List.of(), true));
-        assertTrue(compatibility.incompatibility(add, Caller.ANONYMOUS).isPresent());
+        assertTrue(compatibility.findIncompatibility(add, Caller.ANONYMOUS).isPresent());
         assertTrue(
                 compatibility
-                        .incompatibility(
+                        .findIncompatibility(
                                 new Command.MemberUpdate(0xa, socketUrls), Caller.ANONYMOUS)
                         .isPresent());
     }
 
     @Test
-    void onlyProposerExecutesTxnReadsBefore37() {
+    void onlyProposerExecutesTxnReadsBeforeVersion37() {
         var write = new Command.PutOp(putCommand("k", "v"));
         var read =
                 new Command.RangeOp(
@@ -212,12 +214,12 @@ final class MixedClusterApplyTest {
     }
 
     @Test
-    void grantReplacesTheFirstPermissionOfItsKeyOnly() {
+    void grantReplacesOnlyFirstPermissionWithSameKey() {
         apply(new AuthCommand.RoleAdd("r"));
-        apply(grant(Permission.READ, "a", "b"));
-        apply(grant(Permission.READ, "a", "c"));
-        apply(grant(Permission.READWRITE, "a", "b"));
-        apply(grant(Permission.READWRITE, "a", "c"));
+        apply(grantPermissionCommand(Permission.READ, "a", "b"));
+        apply(grantPermissionCommand(Permission.READ, "a", "c"));
+        apply(grantPermissionCommand(Permission.READWRITE, "a", "b"));
+        apply(grantPermissionCommand(Permission.READWRITE, "a", "c"));
 
         var role = (Result.Permissions) state.apply(new AuthCommand.RoleGet("r"), state.applied());
         assertEquals(
@@ -228,11 +230,11 @@ final class MixedClusterApplyTest {
     @Test
     void grantThatDependsOnGoSortOrderIsRejected() {
         apply(new AuthCommand.RoleAdd("r"));
-        for (int i = 0; i < 13; i++) apply(grant(Permission.READ, "a", "b" + i));
-        Command ambiguousGrant = grant(Permission.WRITE, "a", "b3");
+        for (int i = 0; i < 13; i++) apply(grantPermissionCommand(Permission.READ, "a", "b" + i));
+        Command ambiguousGrant = grantPermissionCommand(Permission.WRITE, "a", "b3");
 
-        assertTrue(compatibility.incompatibility(ambiguousGrant, Caller.ANONYMOUS).isPresent());
-        assertStopsBefore("revoke the permission", () -> apply(ambiguousGrant));
+        assertTrue(compatibility.findIncompatibility(ambiguousGrant, Caller.ANONYMOUS).isPresent());
+        assertStopsWithoutApplying("revoke the permission", () -> apply(ambiguousGrant));
     }
 
     @Test
@@ -246,7 +248,7 @@ final class MixedClusterApplyTest {
         apply(requestWithLatin1Name(InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER, ""));
 
         assertEquals(before, state.hash());
-        assertStopsBefore(
+        assertStopsWithoutApplying(
                 "whose name is not UTF-8",
                 () ->
                         apply(
@@ -256,7 +258,7 @@ final class MixedClusterApplyTest {
 
     @Test
     void unknownRequestStopsTheMember() {
-        assertStopsBefore(
+        assertStopsWithoutApplying(
                 "1400",
                 () ->
                         apply(
@@ -269,13 +271,13 @@ final class MixedClusterApplyTest {
 
     @Test
     void laterClusterVersionStopsTheMember() {
-        assertStopsBefore("3.8.0", () -> setClusterVersion("3.8.0"));
+        assertStopsWithoutApplying("3.8.0", () -> setClusterVersion("3.8.0"));
     }
 
     @Test
-    void plaintextPasswordFrom34StopsTheMember() {
+    void plaintextPasswordFromEtcd34StopsTheMember() {
         var user = AuthUserAddRequest.newBuilder().setName("u").setPassword("p");
-        assertStopsBefore(
+        assertStopsWithoutApplying(
                 "etcd 3.4", () -> apply(InternalRaftRequest.newBuilder().setAuthUserAdd(user)));
     }
 
@@ -306,7 +308,7 @@ final class MixedClusterApplyTest {
         assertEquals(Optional.of("3.5.0"), state.clusterVersion());
         assertTrue(
                 compatibility
-                        .incompatibility(
+                        .findIncompatibility(
                                 new Command.Downgrade(new DowngradeInfo(true, "3.4.0")),
                                 Caller.ANONYMOUS)
                         .isPresent());
@@ -320,7 +322,7 @@ final class MixedClusterApplyTest {
         StateMachine restarted = StateMachine.open(store);
 
         var modeSwitch = new CompatibilityModeSwitch(log, restarted, Optional.empty());
-        modeSwitch.drainOldMode();
+        modeSwitch.applyCommittedEntriesInOldMode();
         modeSwitch.enterNewMode();
 
         assertEquals(2, restarted.lease(7).orElseThrow().ttl());
@@ -342,11 +344,11 @@ final class MixedClusterApplyTest {
                 () -> CompletableFuture.completedFuture(lowestVersion.get()));
     }
 
-    private void assertStopsBefore(String reason, Runnable entry) {
+    private void assertStopsWithoutApplying(String expectedMessagePart, Runnable applyEntry) {
         LogPosition before = state.applied();
-        var exception = assertThrows(StorageException.CorruptionException.class, entry::run);
-        assertInstanceOf(UnknownEffectException.class, exception.getCause());
-        assertTrue(exception.getMessage().contains(reason), exception.getMessage());
+        var exception = assertThrows(StorageException.CorruptionException.class, applyEntry::run);
+        assertInstanceOf(UnsupportedEntryException.class, exception.getCause());
+        assertTrue(exception.getMessage().contains(expectedMessagePart), exception.getMessage());
         assertEquals(before, state.applied());
     }
 
@@ -355,7 +357,7 @@ final class MixedClusterApplyTest {
                 new Member(id, "", List.of("http://p" + id), List.of(), learner));
     }
 
-    private static Command grant(int type, String key, String end) {
+    private static Command grantPermissionCommand(int type, String key, String end) {
         return new AuthCommand.RoleGrantPermission(
                 "r", Optional.of(new Permission(type, bytes(key), bytes(end))));
     }

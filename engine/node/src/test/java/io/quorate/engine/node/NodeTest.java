@@ -281,7 +281,7 @@ class NodeTest {
     void logFailureStopsMember() {
         member.awaitReady();
         await(member.put("k", "v"));
-        log.failNextSync();
+        log.failSyncs();
         CompletableFuture<Result> write = member.put("k", "w");
         assertInstanceOf(StorageException.FatalException.class, await(member.failure));
         assertEquals(EtcdError.STOPPED, errorOf(write));
@@ -295,7 +295,7 @@ class NodeTest {
     void stateFailureStopsMember() {
         member.awaitReady();
         await(member.put("k", "v"));
-        store.failNextCommit(
+        store.failCommitsWith(
                 new StorageException.FatalException("the simulated disk failed", null));
         CompletableFuture<Result> write = member.put("k", "w");
         assertInstanceOf(StorageException.FatalException.class, await(member.failure));

@@ -74,7 +74,7 @@ final class PeerManagerTest {
                                 return transport;
                             });
             assertEquals(Optional.empty(), admissionResult.get(30, TimeUnit.SECONDS));
-            peerManager.update(
+            peerManager.updatePeers(
                     List.of(new Member(2, "b", List.of("http://member:2"), List.of(), false)));
             assertEquals(List.of(connectingPeer), transport.dialedPeers);
             peerManager.close();

@@ -52,7 +52,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Invalid content stays out of the log, and does not stop a member that already has it there. */
+/**
+ * Tests that invalid entries are kept out of the log, and do not stop a member whose log already
+ * contains them.
+ */
 @Timeout(120)
 final class PoisonEntryIT {
     private static final String LONG_NAME = "é".repeat(16_384) + "x";
@@ -134,8 +137,8 @@ final class PoisonEntryIT {
             entries.add(new Entry(0, 0, EntryType.CONF_CHANGE_V2, new byte[0]));
             entries.add(entry(TestMember.putCommand("valid", "v")));
 
-            forward(cluster, follower, leader, List.of());
-            forward(cluster, follower, leader, entries);
+            forwardProposal(cluster, follower, leader, List.of());
+            forwardProposal(cluster, follower, leader, entries);
 
             TestCluster.until(() -> leader.getLocally("valid") != null || leader.failure.isDone());
             assertFalse(leader.failure.isDone(), () -> leader.failure.join().toString());
@@ -147,17 +150,17 @@ final class PoisonEntryIT {
     @Test
     void malformedCommittedEntriesAreNoOps() {
         List<Entry> entries = new ArrayList<>(malformedEntries());
-        entries.add(entry(txn(new Command.PutOp(put("partial")), new Command.EmptyOp())));
+        entries.add(entry(txn(new Command.PutOp(putCommand("partial")), new Command.EmptyOp())));
         entries.add(entry(new Command.ClusterVersion("three")));
         entries.add(entry(new Command.Downgrade(new DowngradeInfo(true, "3.x"))));
         entries.add(entry(new Command.V2Write(new V2Command.Expire(Long.MAX_VALUE))));
         appendCommitted(entries);
 
-        try (RaftLog log = TestCluster.log(FILE_STORAGE, directory);
-                StateStore store = TestCluster.state(FILE_STORAGE, directory);
+        try (RaftLog log = TestCluster.openLog(FILE_STORAGE, directory);
+                StateStore store = TestCluster.openState(FILE_STORAGE, directory);
                 StateMachine state = StateMachine.open(store)) {
             var before = state.hash();
-            assertEquals(1, LogReplayer.finalMembers(log, state).size());
+            assertEquals(1, LogReplayer.membersAfterReplay(log, state).size());
             LogReplayer.replay(log, state, command -> true);
             assertEquals(log.lastIndex(), state.applied().index());
             assertEquals(before, state.hash());
@@ -171,7 +174,10 @@ final class PoisonEntryIT {
         }
     }
 
-    /** The second start finds the record in the state store instead of the log. */
+    /**
+     * On the second start, the invalid member record is loaded from the state store instead of the
+     * log.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"", "127.0.0.1:9", "http://127.0.0.1:9 ", "http://a b:9"})
     void memberStartsWithInvalidPeerUrlInItsLogAndRecordCanBeRepaired(String url) {
@@ -212,7 +218,8 @@ final class PoisonEntryIT {
             cluster.awaitReady();
             List.copyOf(cluster.replicas.values()).forEach(TestCluster.Replica::close);
             for (String name : List.of("a", "b")) {
-                try (StateStore store = TestCluster.state(FILE_STORAGE, directory.resolve(name));
+                try (StateStore store =
+                                TestCluster.openState(FILE_STORAGE, directory.resolve(name));
                         StateMachine state = StateMachine.open(store)) {
                     state.apply(new Command.MemberUpdate(id, List.of()), state.applied());
                     await(state.commit(StateStore.Durability.SYNC));
@@ -257,8 +264,8 @@ final class PoisonEntryIT {
         var largestBatchBytes = new AtomicLong();
         StateStore store =
                 withBatchSizeTracking(
-                        TestCluster.state(FILE_STORAGE, directory), largestBatchBytes);
-        RaftLog log = TestCluster.log(FILE_STORAGE, directory);
+                        TestCluster.openState(FILE_STORAGE, directory), largestBatchBytes);
+        RaftLog log = TestCluster.openLog(FILE_STORAGE, directory);
 
         if (offline) {
             try (log;
@@ -310,7 +317,7 @@ final class PoisonEntryIT {
     /** Appends committed entries to the log of a stopped single member, without validation. */
     private void appendCommitted(List<Entry> entries) {
         startCluster().close();
-        try (RaftLog log = TestCluster.log(FILE_STORAGE, directory)) {
+        try (RaftLog log = TestCluster.openLog(FILE_STORAGE, directory)) {
             HardState hardState = log.hardState();
             List<LogEntry> logEntries = new ArrayList<>();
             for (Entry entry : entries) {
@@ -336,7 +343,7 @@ final class PoisonEntryIT {
         return cluster;
     }
 
-    private static void forward(
+    private static void forwardProposal(
             TestCluster cluster,
             TestCluster.Replica from,
             TestCluster.Replica to,
@@ -382,7 +389,7 @@ final class PoisonEntryIT {
         return new Command.V2Write(new V2Command.Set(path, value, false, 0, false, 1));
     }
 
-    private static Command.Put put(String key) {
+    private static Command.Put putCommand(String key) {
         return TestMember.putCommand(key, "v");
     }
 
@@ -391,7 +398,7 @@ final class PoisonEntryIT {
     }
 
     private static Command.Txn nestedTxn(int depth) {
-        Command.Txn txn = txn(new Command.PutOp(put("nested")));
+        Command.Txn txn = txn(new Command.PutOp(putCommand("nested")));
         for (int level = 1; level < depth; level++) txn = txn(new Command.TxnOp(txn));
         return txn;
     }

@@ -32,14 +32,14 @@ class QuotaAndDowngradeTest {
     private TestMember member = start(QUOTA, log);
 
     private static TestMember start(long quota, SimulatedLog log) {
-        var maintenance =
+        var maintenanceConfig =
                 new MaintenanceConfig(
                         quota,
                         new AutoCompaction.Off(),
                         CorruptCheck.OFF,
                         CompactionThrottle.DEFAULT,
                         Duration.ofMillis(100));
-        var config = TestMember.CONFIG.with(maintenance);
+        var config = TestMember.CONFIG.with(maintenanceConfig);
         return new TestMember(config, log, new SimulatedStore()).awaitReady();
     }
 
@@ -69,7 +69,9 @@ class QuotaAndDowngradeTest {
         assertTrue(member.metricsText().contains(series + "1\n"));
 
         assertEquals(
-                EtcdError.NO_SPACE, errorOf(member.put("k", "w")), "until the alarm is disarmed");
+                EtcdError.NO_SPACE,
+                errorOf(member.put("k", "w")),
+                "writes must be rejected until the alarm is disarmed");
         await(
                 member.node.propose(
                         new Command.DeleteRange(TestMember.bytes("k"), new byte[0], false)));
@@ -85,11 +87,11 @@ class QuotaAndDowngradeTest {
     @Tag("SE-47")
     void putThatExceedsQuotaOnApplyIsStillApplied() {
         log.stall();
-        var first = member.put("a", "x".repeat((int) QUOTA / 2));
-        var second = member.put("b", "x".repeat((int) QUOTA / 2));
+        var firstPut = member.put("a", "x".repeat((int) QUOTA / 2));
+        var secondPut = member.put("b", "x".repeat((int) QUOTA / 2));
         log.release();
-        await(first);
-        assertEquals(EtcdError.NO_SPACE, errorOf(second));
+        await(firstPut);
+        assertEquals(EtcdError.NO_SPACE, errorOf(secondPut));
         assertEquals(List.of(localAlarm()), member.node.state().alarms());
         assertNotNull(member.get("b"));
     }

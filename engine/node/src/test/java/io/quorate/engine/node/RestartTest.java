@@ -46,19 +46,19 @@ class RestartTest {
     void replayRecoversUnflushedState() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        try (var first = new TestMember(log, store).awaitReady()) {
+        try (var originalMember = new TestMember(log, store).awaitReady()) {
             for (int i = 0; i < 20; i++) {
-                await(first.put("k" + i % 3, "v" + i));
+                await(originalMember.put("k" + i % 3, "v" + i));
             }
             log = log.crash(DURABLE_ONLY);
             store = store.crash(DURABLE_ONLY);
         }
         assertEquals(0, store.applied().index());
-        try (var second = new TestMember(log, store).awaitReady()) {
-            assertEquals("v19", text(second.get("k1").value()));
-            assertEquals(7, second.get("k1").version());
-            assertEquals(21, second.node.state().revision());
-            assertEquals(3, second.node.term(), "each start begins with an election");
+        try (var restartedMember = new TestMember(log, store).awaitReady()) {
+            assertEquals("v19", text(restartedMember.get("k1").value()));
+            assertEquals(7, restartedMember.get("k1").version());
+            assertEquals(21, restartedMember.node.state().revision());
+            assertEquals(3, restartedMember.node.term(), "each start begins with an election");
         }
     }
 
@@ -67,18 +67,18 @@ class RestartTest {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
         long appliedIndex;
-        try (var first = new TestMember(log, store).awaitReady()) {
-            await(first.put("k", "v"));
-            appliedIndex = first.node.appliedIndex();
+        try (var originalMember = new TestMember(log, store).awaitReady()) {
+            await(originalMember.put("k", "v"));
+            appliedIndex = originalMember.node.appliedIndex();
         }
-        var survivor = store.crash(DURABLE_ONLY);
-        assertEquals(appliedIndex, survivor.applied().index());
-        try (var second = new TestMember(log.crash(DURABLE_ONLY), survivor)) {
+        var survivingStore = store.crash(DURABLE_ONLY);
+        assertEquals(appliedIndex, survivingStore.applied().index());
+        try (var restartedMember = new TestMember(log.crash(DURABLE_ONLY), survivingStore)) {
             assertEquals(
                     "v",
-                    text(second.getLocally("k").value()),
+                    text(restartedMember.getLocally("k").value()),
                     "the key must be readable before any replay");
-            second.awaitReady();
+            restartedMember.awaitReady();
         }
     }
 
@@ -88,49 +88,49 @@ class RestartTest {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
         long id;
-        try (var first = new TestMember(log, store).awaitReady()) {
-            await(first.put("k", "v"));
-            id = first.node.memberId();
+        try (var originalMember = new TestMember(log, store).awaitReady()) {
+            await(originalMember.put("k", "v"));
+            id = originalMember.node.memberId();
         }
         NodeConfig otherConfig =
                 TestMember.memberConfig(
                         "renamed", Map.of("x", List.of("http://elsewhere:1")), "other");
-        try (var second =
+        try (var restartedMember =
                 new TestMember(otherConfig, log.crash(DURABLE_ONLY), store.crash(DURABLE_ONLY))
                         .awaitReady()) {
-            assertEquals(id, second.node.memberId());
-            assertEquals("renamed", second.node.status().members().getFirst().name());
-            assertEquals("v", text(second.get("k").value()));
+            assertEquals(id, restartedMember.node.memberId());
+            assertEquals("renamed", restartedMember.node.status().members().getFirst().name());
+            assertEquals("v", text(restartedMember.get("k").value()));
         }
     }
 
     @Test
     void rejectsStateOlderThanLog() {
         var log = new SimulatedLog();
-        try (var first =
-                new TestMember(TestMember.checkpointEvery(10, 0), log, new SimulatedStore())
+        try (var originalMember =
+                new TestMember(TestMember.configWithSnapshotCount(10, 0), log, new SimulatedStore())
                         .awaitReady()) {
             while (log.baseIndex() < 20) {
-                await(first.put("k", "v"));
+                await(originalMember.put("k", "v"));
             }
         }
-        var survivor = log.crash(DURABLE_ONLY);
+        var survivingLog = log.crash(DURABLE_ONLY);
         var emptyStore = new SimulatedStore();
         var exception =
                 assertThrows(
                         StorageException.CorruptionException.class,
-                        () -> new TestMember(survivor, emptyStore));
+                        () -> new TestMember(survivingLog, emptyStore));
         assertTrue(exception.getMessage().contains("restore log and state from the same backup"));
         assertTrue(
-                survivor.isClosed() && emptyStore.isClosed(),
+                survivingLog.isClosed() && emptyStore.isClosed(),
                 "a failed start must close the log and the store");
     }
 
     @Test
     void rejectsStateWithoutLog() {
         var store = new SimulatedStore();
-        try (var first = new TestMember(new SimulatedLog(), store).awaitReady()) {
-            await(first.put("k", "v"));
+        try (var originalMember = new TestMember(new SimulatedLog(), store).awaitReady()) {
+            await(originalMember.put("k", "v"));
         }
         var exception =
                 assertThrows(
@@ -145,12 +145,13 @@ class RestartTest {
         var store = new SimulatedStore();
         var log = new SimulatedLog();
         var otherLog = new SimulatedLog();
-        try (var first = new TestMember(log, store).awaitReady()) {
-            await(first.put("k", "v"));
+        try (var originalMember = new TestMember(log, store).awaitReady()) {
+            await(originalMember.put("k", "v"));
         }
         NodeConfig config = TestMember.memberConfig("x", Map.of("x", List.of("http://x:1")), "t");
-        try (var second = new TestMember(config, otherLog, new SimulatedStore()).awaitReady()) {
-            await(second.put("k", "v"));
+        try (var restartedMember =
+                new TestMember(config, otherLog, new SimulatedStore()).awaitReady()) {
+            await(restartedMember.put("k", "v"));
         }
         var exception =
                 assertThrows(
@@ -165,18 +166,18 @@ class RestartTest {
     void stateAheadOfLogResetsLog() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        try (var first = new TestMember(log, store).awaitReady()) {
-            await(first.put("k", "v"));
+        try (var originalMember = new TestMember(log, store).awaitReady()) {
+            await(originalMember.put("k", "v"));
         }
         // Simulates a crash after a snapshot at index 100 was installed, before the log was reset.
         var installedStore = store.crash(DURABLE_ONLY);
         installedStore.commit(new WriteBatch(), new LogPosition(100, 5), Durability.SYNC);
         var staleLog = log.crash(DURABLE_ONLY);
-        try (var second = new TestMember(staleLog, installedStore).awaitReady()) {
+        try (var restartedMember = new TestMember(staleLog, installedStore).awaitReady()) {
             assertEquals(100, staleLog.baseIndex());
-            assertEquals("v", text(second.get("k").value()));
-            await(second.put("k", "w"));
-            assertTrue(second.node.appliedIndex() > 100);
+            assertEquals("v", text(restartedMember.get("k").value()));
+            await(restartedMember.put("k", "w"));
+            assertTrue(restartedMember.node.appliedIndex() > 100);
         }
     }
 
@@ -184,8 +185,8 @@ class RestartTest {
     void logSupersededBySnapshotIsReset() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        try (var first = new TestMember(log, store).awaitReady()) {
-            await(first.put("k", "v"));
+        try (var originalMember = new TestMember(log, store).awaitReady()) {
+            await(originalMember.put("k", "v"));
         }
         // Uncommitted entries of term 7 cover the index at which a snapshot of term 8 ends.
         var staleLog = log.crash(DURABLE_ONLY);
@@ -199,10 +200,10 @@ class RestartTest {
                         new HardState(8, 0, 0)));
         var installedStore = store.crash(DURABLE_ONLY);
         installedStore.commit(new WriteBatch(), new LogPosition(snapshotIndex, 8), Durability.SYNC);
-        try (var second = new TestMember(staleLog, installedStore).awaitReady()) {
+        try (var restartedMember = new TestMember(staleLog, installedStore).awaitReady()) {
             assertEquals(snapshotIndex, staleLog.baseIndex());
             assertEquals(8, staleLog.baseTerm());
-            assertEquals("v", text(second.get("k").value()));
+            assertEquals("v", text(restartedMember.get("k").value()));
         }
     }
 
@@ -210,8 +211,8 @@ class RestartTest {
     void rejectsLogWithDifferentTermAtStateIndex() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        try (var first = new TestMember(log, store).awaitReady()) {
-            await(first.put("k", "v"));
+        try (var originalMember = new TestMember(log, store).awaitReady()) {
+            await(originalMember.put("k", "v"));
         }
         var otherLog = new SimulatedLog();
         otherLog.initialize(log.identity());
@@ -279,8 +280,8 @@ class RestartTest {
     void entryOfLaterReleaseStopsMember() {
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        try (var first = new TestMember(log, store).awaitReady()) {
-            await(first.put("k", "v"));
+        try (var originalMember = new TestMember(log, store).awaitReady()) {
+            await(originalMember.put("k", "v"));
         }
         // Field 2000 of InternalRaftRequest, as an empty message.
         byte[] unknownRequest = {(byte) 0x82, 0x7d, 0};
@@ -290,8 +291,8 @@ class RestartTest {
                 logWithUnknownEntry.append(
                         List.of(new LogEntry(nextIndex, 2, 0, unknownRequest)),
                         new HardState(2, 0, nextIndex)));
-        try (var second = new TestMember(logWithUnknownEntry, store.crash(DURABLE_ONLY))) {
-            Throwable cause = await(second.failure);
+        try (var restartedMember = new TestMember(logWithUnknownEntry, store.crash(DURABLE_ONLY))) {
+            Throwable cause = await(restartedMember.failure);
             assertTrue(
                     cause.getMessage().contains("start the release that wrote it"),
                     cause::toString);
@@ -303,7 +304,10 @@ class RestartTest {
         var log = new SimulatedLog();
         long maxLogEntries = 0;
         try (var member =
-                new TestMember(TestMember.checkpointEvery(200, 50), log, new SimulatedStore())
+                new TestMember(
+                                TestMember.configWithSnapshotCount(200, 50),
+                                log,
+                                new SimulatedStore())
                         .awaitReady()) {
             for (int round = 0; round < 200; round++) {
                 List<CompletableFuture<?>> writes = new ArrayList<>();
@@ -360,28 +364,31 @@ class RestartTest {
     @Test
     void noAcknowledgedWriteIsLostAndNoneAppliedTwice() throws Exception {
         long seed = Long.getLong("crash.seed", new Random().nextLong());
-        int runs = Integer.getInteger("crash.restarts", 40);
+        int restartCount = Integer.getInteger("crash.restarts", 40);
         var random = new Random(seed);
-        var acknowledged = new ConcurrentHashMap<String, Long>();
+        var acknowledgedRevisions = new ConcurrentHashMap<String, Long>();
         var log = new SimulatedLog();
         var store = new SimulatedStore();
-        NodeConfig config = TestMember.checkpointEvery(1 + random.nextInt(60), random.nextInt(20));
-        for (int run = 0; run < runs; run++) {
+        NodeConfig config =
+                TestMember.configWithSnapshotCount(1 + random.nextInt(60), random.nextInt(20));
+        for (int run = 0; run < restartCount; run++) {
             var member = new TestMember(config, log, store);
             List<Thread> clients = new ArrayList<>();
             for (int client = 0; client < 4; client++) {
                 String prefix = run + "/" + client + "/";
-                clients.add(Thread.startVirtualThread(() -> write(member, prefix, acknowledged)));
+                clients.add(
+                        Thread.startVirtualThread(
+                                () -> writeUntilStopped(member, prefix, acknowledgedRevisions)));
             }
             if (random.nextInt(5) > 0) {
                 member.awaitReady();
             }
-            int target = acknowledged.size() + random.nextInt(200);
-            while (acknowledged.size() < target) {
+            int targetWriteCount = acknowledgedRevisions.size() + random.nextInt(200);
+            while (acknowledgedRevisions.size() < targetWriteCount) {
                 Thread.onSpinWait();
             }
             // Writes acknowledged before the crash must survive it.
-            Map<String, Long> mustSurvive = new HashMap<>(acknowledged);
+            Map<String, Long> expectedRevisions = new HashMap<>(acknowledgedRevisions);
             var survivors = store.crash(log, random);
             member.close();
             for (Thread client : clients) {
@@ -389,21 +396,23 @@ class RestartTest {
             }
             log = survivors.log();
             store = survivors.store();
-            acknowledged.keySet().retainAll(mustSurvive.keySet());
+            acknowledgedRevisions.keySet().retainAll(expectedRevisions.keySet());
             assertRecovered(
                     new TestMember(config, log.crash(DURABLE_ONLY), store.crash(random)),
-                    mustSurvive,
+                    expectedRevisions,
                     seed);
         }
         assertTrue(
-                acknowledged.size() > 100, "seed " + seed + ": too few writes were acknowledged");
+                acknowledgedRevisions.size() > 100,
+                "seed " + seed + ": too few writes were acknowledged");
     }
 
-    private static void write(TestMember member, String prefix, Map<String, Long> acknowledged) {
+    private static void writeUntilStopped(
+            TestMember member, String prefix, Map<String, Long> acknowledgedRevisions) {
         try {
             for (int i = 0; ; i++) {
                 var result = await(member.put(prefix + i, "v" + i));
-                acknowledged.put(prefix + i, result.revision());
+                acknowledgedRevisions.put(prefix + i, result.revision());
             }
         } catch (EtcdException e) {
             // The member has stopped.
@@ -411,7 +420,7 @@ class RestartTest {
     }
 
     private static void assertRecovered(
-            TestMember member, Map<String, Long> mustSurvive, long seed) {
+            TestMember member, Map<String, Long> expectedRevisions, long seed) {
         try (member) {
             member.awaitReady();
             Map<String, Long> actualRevisions = new HashMap<>();
@@ -420,7 +429,7 @@ class RestartTest {
                 assertEquals(1, kv.version(), "seed " + seed + ": applied twice");
                 assertTrue(text(kv.key()).endsWith("/" + text(kv.value()).substring(1)));
             }
-            mustSurvive.forEach((key, revision) ->
+            expectedRevisions.forEach((key, revision) ->
                     assertEquals(
                             revision, actualRevisions.get(key), "seed " + seed + ": lost " + key));
             assertEquals(

@@ -25,14 +25,14 @@ public final class SimulatedLog implements RaftLog {
     private final Deque<PendingSync> pendingSyncs = new ArrayDeque<>();
     private final ExecutorService syncExecutor =
             Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
-    private int durableOps;
+    private int durableOpCount;
     private long durableIndex;
     private LogIdentity identity;
     private HardState hardState = HardState.EMPTY;
     private long baseIndex;
     private long baseTerm;
     private boolean stalled;
-    private boolean full;
+    private boolean diskFull;
     private boolean resetsFail;
     private int failedResets;
     private StorageException failure;
@@ -41,12 +41,12 @@ public final class SimulatedLog implements RaftLog {
     /** Returns a log that a crash at this moment could leave behind. */
     public synchronized SimulatedLog crash(RandomGenerator random) {
         SimulatedLog survivor = new SimulatedLog();
-        int survivingOps = durableOps + random.nextInt(ops.size() - durableOps + 1);
-        for (Op op : ops.subList(0, survivingOps)) {
+        int survivingOpCount = durableOpCount + random.nextInt(ops.size() - durableOpCount + 1);
+        for (Op op : ops.subList(0, survivingOpCount)) {
             survivor.execute(op);
         }
-        survivor.ops.addAll(ops.subList(0, survivingOps));
-        survivor.durableOps = survivingOps;
+        survivor.ops.addAll(ops.subList(0, survivingOpCount));
+        survivor.durableOpCount = survivingOpCount;
         survivor.durableIndex = survivor.lastIndex();
         return survivor;
     }
@@ -67,17 +67,17 @@ public final class SimulatedLog implements RaftLog {
     }
 
     /** Makes the next fsync and all later ones fail. */
-    synchronized void failNextSync() {
+    synchronized void failSyncs() {
         failure = new StorageException.FatalException("the simulated disk failed", null);
     }
 
     /** Makes all writes fail for lack of space until {@link #freeSpace}. */
-    public synchronized void fill() {
-        full = true;
+    public synchronized void fillDisk() {
+        diskFull = true;
     }
 
     public synchronized void freeSpace() {
-        full = false;
+        diskFull = false;
         resetsFail = false;
     }
 
@@ -93,7 +93,7 @@ public final class SimulatedLog implements RaftLog {
 
     /** Discards all batches that are not durable. */
     private void rollBack() {
-        List<Op> durableOperations = List.copyOf(ops.subList(0, durableOps));
+        List<Op> durableOperations = List.copyOf(ops.subList(0, durableOpCount));
         ops.clear();
         entries.clear();
         identity = null;
@@ -201,7 +201,7 @@ public final class SimulatedLog implements RaftLog {
 
     @Override
     public synchronized void reset(long index, long term) {
-        if (full || resetsFail) {
+        if (diskFull || resetsFail) {
             failedResets++;
             throw new StorageException.NoSpaceException("the simulated disk is full", null);
         }
@@ -230,17 +230,17 @@ public final class SimulatedLog implements RaftLog {
                 return;
             }
             thrown =
-                    full
+                    diskFull
                             ? new StorageException.NoSpaceException(
                                     "the simulated disk is full", null)
                             : failure;
             completedSyncs.addAll(pendingSyncs);
             pendingSyncs.clear();
-            if (full && !completedSyncs.isEmpty()) {
+            if (diskFull && !completedSyncs.isEmpty()) {
                 rollBack();
             }
             if (thrown == null && !completedSyncs.isEmpty()) {
-                durableOps = Math.max(durableOps, completedSyncs.getLast().ops);
+                durableOpCount = Math.max(durableOpCount, completedSyncs.getLast().opCount);
                 durableIndex = completedSyncs.getLast().lastIndex;
             }
         }
@@ -259,20 +259,20 @@ public final class SimulatedLog implements RaftLog {
     }
 
     private void markAllDurable() {
-        durableOps = ops.size();
+        durableOpCount = ops.size();
         durableIndex = lastIndex();
     }
 
     private void execute(Op op) {
         switch (op) {
             case Initialize(LogIdentity value) -> identity = value;
-            case Append(List<LogEntry> batch, HardState next) -> {
+            case Append(List<LogEntry> batch, HardState newHardState) -> {
                 if (!batch.isEmpty()) {
                     int from = slot(batch.getFirst().index());
                     entries.subList(from, entries.size()).clear();
                     entries.addAll(batch);
                 }
-                hardState = next == null ? hardState : next;
+                hardState = newHardState == null ? hardState : newHardState;
             }
             case Compact(long index) -> {
                 long term = term(index);
@@ -303,5 +303,5 @@ public final class SimulatedLog implements RaftLog {
 
     private record Reset(long index, long term) implements Op {}
 
-    private record PendingSync(int ops, long lastIndex, CompletableFuture<Void> durable) {}
+    private record PendingSync(int opCount, long lastIndex, CompletableFuture<Void> durable) {}
 }

@@ -23,15 +23,15 @@ import java.util.random.RandomGenerator;
  * to fail.
  */
 public final class SimulatedStore extends ForwardingStateStore {
-    private final StateStore memory;
+    private final StateStore memoryStore;
     private final List<Commit> commits = new ArrayList<>();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition released = lock.newCondition();
-    private int durableCommits;
+    private int durableCommitCount;
     private boolean commitsStalled;
     private boolean installsStalled;
     private boolean flushesStalled;
-    private final List<CompletableFuture<Void>> flushes = new ArrayList<>();
+    private final List<CompletableFuture<Void>> pendingFlushes = new ArrayList<>();
     private int commitsToFlush;
     private boolean installsFail;
     private StorageException failure;
@@ -43,9 +43,9 @@ public final class SimulatedStore extends ForwardingStateStore {
         this(new MemoryStorageProvider().openState(TestStorage.env(null)));
     }
 
-    private SimulatedStore(StateStore memory) {
-        super(memory);
-        this.memory = memory;
+    private SimulatedStore(StateStore memoryStore) {
+        super(memoryStore);
+        this.memoryStore = memoryStore;
     }
 
     /** Returns a store that a crash at this moment could leave behind. */
@@ -53,9 +53,9 @@ public final class SimulatedStore extends ForwardingStateStore {
         lock.lock();
         try {
             SimulatedStore survivor = new SimulatedStore();
-            int survivingCommits =
-                    durableCommits + random.nextInt(commits.size() - durableCommits + 1);
-            for (Commit commit : commits.subList(0, survivingCommits)) {
+            int survivingCommitCount =
+                    durableCommitCount + random.nextInt(commits.size() - durableCommitCount + 1);
+            for (Commit commit : commits.subList(0, survivingCommitCount)) {
                 survivor.commit(commit.batch, commit.position, Durability.SYNC);
             }
             return survivor;
@@ -65,18 +65,18 @@ public final class SimulatedStore extends ForwardingStateStore {
     }
 
     /** Crashes the log and the store at the same moment. */
-    public Survivors crash(SimulatedLog log, RandomGenerator random) {
+    public SurvivingStorage crash(SimulatedLog log, RandomGenerator random) {
         lock.lock();
         try {
             synchronized (log) {
-                return new Survivors(log.crash(random), crash(random));
+                return new SurvivingStorage(log.crash(random), crash(random));
             }
         } finally {
             lock.unlock();
         }
     }
 
-    public record Survivors(SimulatedLog log, SimulatedStore store) {}
+    public record SurvivingStorage(SimulatedLog log, SimulatedStore store) {}
 
     /** Blocks commits and snapshot installs until {@link #release}. */
     void stall() {
@@ -107,7 +107,7 @@ public final class SimulatedStore extends ForwardingStateStore {
     boolean isFlushing() {
         lock.lock();
         try {
-            return !flushes.isEmpty();
+            return !pendingFlushes.isEmpty();
         } finally {
             lock.unlock();
         }
@@ -127,9 +127,9 @@ public final class SimulatedStore extends ForwardingStateStore {
         installsStalled = false;
         flushesStalled = false;
         released.signalAll();
-        List<CompletableFuture<Void>> completedFlushes = List.copyOf(flushes);
-        flushes.clear();
-        durableCommits = Math.max(durableCommits, commitsToFlush);
+        List<CompletableFuture<Void>> completedFlushes = List.copyOf(pendingFlushes);
+        pendingFlushes.clear();
+        durableCommitCount = Math.max(durableCommitCount, commitsToFlush);
         lock.unlock();
         completedFlushes.forEach(flush -> flush.complete(null));
     }
@@ -152,7 +152,10 @@ public final class SimulatedStore extends ForwardingStateStore {
         }
     }
 
-    void failNextCommit(StorageException thrown) {
+    /**
+     * Makes all further commits throw the given exception. Pass null to let commits succeed again.
+     */
+    void failCommitsWith(StorageException thrown) {
         lock.lock();
         failure = thrown;
         lock.unlock();
@@ -200,15 +203,15 @@ public final class SimulatedStore extends ForwardingStateStore {
             // Batches are never reused, so this one can be replayed after a crash.
             commits.add(new Commit(batch, position));
             if (durability == Durability.SYNC && flushesStalled) {
-                var unused = memory.commit(batch, position, Durability.LAZY);
-                flushes.add(new CompletableFuture<>());
+                var unused = memoryStore.commit(batch, position, Durability.LAZY);
+                pendingFlushes.add(new CompletableFuture<>());
                 commitsToFlush = commits.size();
-                return flushes.getLast();
+                return pendingFlushes.getLast();
             }
             if (durability == Durability.SYNC) {
-                durableCommits = commits.size();
+                durableCommitCount = commits.size();
             }
-            return memory.commit(batch, position, durability);
+            return memoryStore.commit(batch, position, durability);
         } finally {
             lock.unlock();
         }
@@ -218,9 +221,9 @@ public final class SimulatedStore extends ForwardingStateStore {
     public LogPosition durableApplied() {
         lock.lock();
         try {
-            return durableCommits == 0
+            return durableCommitCount == 0
                     ? LogPosition.NONE
-                    : commits.get(durableCommits - 1).position;
+                    : commits.get(durableCommitCount - 1).position;
         } finally {
             lock.unlock();
         }
@@ -228,7 +231,7 @@ public final class SimulatedStore extends ForwardingStateStore {
 
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
-        SnapshotInstaller installer = memory.beginInstall(position);
+        SnapshotInstaller installer = memoryStore.beginInstall(position);
         WriteBatch installedRecords = new WriteBatch();
         return new SnapshotInstaller() {
             @Override
@@ -258,7 +261,7 @@ public final class SimulatedStore extends ForwardingStateStore {
                     installer.commit();
                     commits.clear();
                     commits.add(new Commit(installedRecords, position));
-                    durableCommits = 1;
+                    durableCommitCount = 1;
                 } finally {
                     lock.unlock();
                 }
@@ -276,7 +279,7 @@ public final class SimulatedStore extends ForwardingStateStore {
         lock.lock();
         closed = true;
         lock.unlock();
-        memory.close();
+        memoryStore.close();
     }
 
     private record Commit(WriteBatch batch, LogPosition position) {}

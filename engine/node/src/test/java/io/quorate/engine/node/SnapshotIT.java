@@ -56,15 +56,15 @@ final class SnapshotIT {
             Replica leader = cluster.leader();
             Replica isolatedFollower = cluster.followers().getFirst();
             cluster.network.isolate(isolatedFollower.id());
-            write(leader, "key", 4500);
+            putKeys(leader, "key", 4500);
             cluster.network.rejoin(isolatedFollower.id());
             assertEquals("value", isolatedFollower.get("key4499"));
-            assertEquals(0, cluster.network.snapshotsTo(isolatedFollower.id()));
+            assertEquals(0, cluster.network.snapshotCountTo(isolatedFollower.id()));
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             assertTrue(leader.log.lastIndex() - isolatedFollower.log.lastIndex() > 5000);
             cluster.network.rejoin(isolatedFollower.id());
             assertEquals("value", isolatedFollower.get("key299"));
-            until(() -> cluster.network.snapshotsTo(isolatedFollower.id()) > 0);
+            until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) > 0);
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -85,7 +85,7 @@ final class SnapshotIT {
             int writeCount = writer.join();
             assertEquals("value", isolatedFollower.get("more" + (writeCount - 1)));
             assertEquals("value", isolatedFollower.get("key0"));
-            assertTrue(cluster.network.snapshotsTo(isolatedFollower.id()) > 0);
+            assertTrue(cluster.network.snapshotCountTo(isolatedFollower.id()) > 0);
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -104,7 +104,7 @@ final class SnapshotIT {
                 cluster.network.rejoin(isolatedFollower.id());
                 leader.node.propose(new Command.Compact(leader.revision() - 5, false));
                 until(() -> isolatedFollower.log.baseIndex() > previousIndex);
-                assertTrue(cluster.network.snapshotsTo(isolatedFollower.id()) >= round);
+                assertTrue(cluster.network.snapshotCountTo(isolatedFollower.id()) >= round);
             }
             assertEquals("value", isolatedFollower.get("key299"));
             assertTrue(cluster.hashesMatch());
@@ -124,14 +124,14 @@ final class SnapshotIT {
             TestCluster cluster, Replica leader, Replica isolatedFollower) {
         cluster.network.isolate(isolatedFollower.id());
         long previousIndex = isolatedFollower.log.lastIndex();
-        write(leader, "key", 300);
+        putKeys(leader, "key", 300);
         int extraBatches = 0;
         while (leader.log.baseIndex() <= previousIndex) {
-            write(leader, "extra" + extraBatches++, 20);
+            putKeys(leader, "extra" + extraBatches++, 20);
         }
     }
 
-    private static void write(Replica replica, String prefix, int count) {
+    private static void putKeys(Replica replica, String prefix, int count) {
         List<CompletableFuture<Result>> writes = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             writes.add(replica.put(prefix + i, "value"));
@@ -162,12 +162,12 @@ final class SnapshotIT {
                 Replica leader = makeLeader(cluster, sender);
                 await(leader.node.propose(new Command.LeaseGrant(sender.charAt(0), 1000)));
                 for (Replica follower : cluster.followers()) {
-                    int snapshotsBefore = cluster.network.snapshotsTo(follower.id());
+                    int snapshotsBefore = cluster.network.snapshotCountTo(follower.id());
                     isolateUntilLogCompacted(cluster, leader, follower);
                     await(leader.node.propose(new Command.Compact(leader.revision() - 5, true)));
                     cluster.network.rejoin(follower.id());
                     assertTrue(cluster.hashesMatch());
-                    assertTrue(cluster.network.snapshotsTo(follower.id()) > snapshotsBefore);
+                    assertTrue(cluster.network.snapshotCountTo(follower.id()) > snapshotsBefore);
                 }
             }
             // The persistent backends have the same data after a restart.
@@ -176,11 +176,12 @@ final class SnapshotIT {
                 String name = String.valueOf((char) ('a' + i));
                 cluster.replicas.get(name).close();
                 StorageProvider plugin = plugins.get(i);
-                Replica restarted = cluster.start(name, plugin, directory.resolve(plugin.name()));
-                await(restarted.node.ready());
+                Replica restartedReplica =
+                        cluster.start(name, plugin, directory.resolve(plugin.name()));
+                await(restartedReplica.node.ready());
                 assertTrue(cluster.hashesMatch());
-                assertEquals(hash, restarted.node.state().hashKv(0).hash());
-                assertEquals(3, restarted.node.leases().size());
+                assertEquals(hash, restartedReplica.node.state().hashKv(0).hash());
+                assertEquals(3, restartedReplica.node.leaseIds().size());
             }
         }
     }
@@ -199,23 +200,24 @@ final class SnapshotIT {
     void recoversFromCrashBetweenInstallAndLogReset() {
         var storageProvider = new FileStorageProvider();
         try (TestCluster cluster = TestCluster.unstarted(3, SNAPSHOT_COUNT)) {
-            cluster.start("a", TestCluster.memory(), null);
-            cluster.start("b", TestCluster.memory(), null);
-            var log = new FailOnResetLog(TestCluster.log(storageProvider, directory));
-            Replica victim = cluster.start("c", log, TestCluster.state(storageProvider, directory));
+            cluster.start("a", TestCluster.memoryProvider(), null);
+            cluster.start("b", TestCluster.memoryProvider(), null);
+            var log = new FailOnResetLog(TestCluster.openLog(storageProvider, directory));
+            Replica crashingReplica =
+                    cluster.start("c", log, TestCluster.openState(storageProvider, directory));
             cluster.awaitReady();
             Replica leader = makeLeader(cluster, "a");
-            isolateUntilLogCompacted(cluster, leader, victim);
-            cluster.network.rejoin(victim.id());
-            assertInstanceOf(StorageException.FatalException.class, await(victim.failure));
-            long logEnd = log.lastIndex();
-            victim.close();
-            Replica restarted = cluster.start("c", storageProvider, directory);
+            isolateUntilLogCompacted(cluster, leader, crashingReplica);
+            cluster.network.rejoin(crashingReplica.id());
+            assertInstanceOf(StorageException.FatalException.class, await(crashingReplica.failure));
+            long lastIndexBeforeCrash = log.lastIndex();
+            crashingReplica.close();
+            Replica restartedReplica = cluster.start("c", storageProvider, directory);
             assertTrue(
-                    restarted.log.baseIndex() > logEnd,
+                    restartedReplica.log.baseIndex() > lastIndexBeforeCrash,
                     "the log must have been reset to the snapshot");
-            await(restarted.node.ready());
-            assertEquals("value", restarted.get("key299"));
+            await(restartedReplica.node.ready());
+            assertEquals("value", restartedReplica.get("key299"));
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -230,10 +232,10 @@ final class SnapshotIT {
             cluster.network.failSnapshots(isolatedFollower.id(), 2);
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
-            until(() -> cluster.network.snapshotsTo(isolatedFollower.id()) >= 2);
+            until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) >= 2);
             assertEquals("value", isolatedFollower.getLocally("old"));
             until(() -> isolatedFollower.getLocally("key299") != null);
-            assertEquals(3, cluster.network.snapshotsTo(isolatedFollower.id()));
+            assertEquals(3, cluster.network.snapshotCountTo(isolatedFollower.id()));
             assertFalse(isolatedFollower.failure.isDone());
             assertTrue(cluster.hashesMatch());
         }
@@ -245,23 +247,23 @@ final class SnapshotIT {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
             Replica isolatedFollower = cluster.followers().getFirst();
-            CountDownLatch latch = new CountDownLatch(1);
-            cluster.network.holdSnapshots(isolatedFollower.id(), latch);
+            CountDownLatch snapshotLatch = new CountDownLatch(1);
+            cluster.network.holdSnapshots(isolatedFollower.id(), snapshotLatch);
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
-            until(() -> cluster.network.snapshotsTo(isolatedFollower.id()) == 1);
+            until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) == 1);
             long baseIndex = leader.log.baseIndex();
-            write(leader, "later", 300);
+            putKeys(leader, "later", 300);
             assertEquals(baseIndex, leader.log.baseIndex());
-            latch.countDown();
+            snapshotLatch.countDown();
             assertEquals("value", isolatedFollower.get("later299"));
             assertEquals(
                     1,
-                    cluster.network.snapshotsTo(isolatedFollower.id()),
+                    cluster.network.snapshotCountTo(isolatedFollower.id()),
                     "the follower must catch up from the log");
             int extraBatches = 0;
             while (leader.log.baseIndex() == baseIndex) {
-                write(leader, "extra" + extraBatches++, 20);
+                putKeys(leader, "extra" + extraBatches++, 20);
             }
             assertTrue(cluster.hashesMatch());
         }
@@ -275,10 +277,11 @@ final class SnapshotIT {
     void senderAndReceiverUpdateSnapshotMetrics() {
         try (TestCluster cluster = TestCluster.unstarted(3, SNAPSHOT_COUNT)) {
             SimulatedStore state = new SimulatedStore();
-            cluster.start("a", TestCluster.memory(), null);
-            cluster.start("b", TestCluster.memory(), null);
+            cluster.start("a", TestCluster.memoryProvider(), null);
+            cluster.start("b", TestCluster.memoryProvider(), null);
             Replica isolatedFollower =
-                    cluster.start("c", TestCluster.log(TestCluster.memory(), null), state);
+                    cluster.start(
+                            "c", TestCluster.openLog(TestCluster.memoryProvider(), null), state);
             cluster.awaitReady();
             Replica leader = makeLeader(cluster, "a");
             String toLabel = "{To=\"" + Long.toHexString(isolatedFollower.id()) + "\"}";
@@ -340,14 +343,14 @@ final class SnapshotIT {
             Replica leader = cluster.leader();
             Replica isolatedFollower = cluster.followers().getFirst();
             Replica transferee = cluster.followers().getLast();
-            CountDownLatch latch = new CountDownLatch(1);
-            cluster.network.holdSnapshots(isolatedFollower.id(), latch);
+            CountDownLatch snapshotLatch = new CountDownLatch(1);
+            cluster.network.holdSnapshots(isolatedFollower.id(), snapshotLatch);
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
-            until(() -> cluster.network.snapshotsTo(isolatedFollower.id()) == 1);
+            until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) == 1);
             await(leader.node.moveLeader(transferee.id()));
-            write(transferee, "later", 300);
-            latch.countDown();
+            putKeys(transferee, "later", 300);
+            snapshotLatch.countDown();
             assertEquals("value", isolatedFollower.get("later299"));
             assertTrue(cluster.hashesMatch());
         }
@@ -357,21 +360,21 @@ final class SnapshotIT {
     void pendingConfChangeDoesNotOverrideSnapshotMembership() {
         try (TestCluster cluster = TestCluster.unstarted(3, SNAPSHOT_COUNT)) {
             SimulatedStore store = new SimulatedStore();
-            cluster.start("a", TestCluster.memory(), null);
-            cluster.start("b", TestCluster.memory(), null);
+            cluster.start("a", TestCluster.memoryProvider(), null);
+            cluster.start("b", TestCluster.memoryProvider(), null);
             Replica slowFollower = cluster.start("c", new SimulatedLog(), store);
             cluster.awaitReady();
             Replica leader = makeLeader(cluster, "a");
             assertTrue(cluster.hashesMatch());
             store.stall();
-            Member learner = leader.add("http://member:200", true);
+            Member learner = leader.addMember("http://member:200", true);
             // The slow follower knows that the change is committed, but cannot finish applying it.
             until(() ->
                     await(slowFollower.node.raftStatus()).hardState().commit()
                             >= leader.node.committedIndex());
             isolateUntilLogCompacted(cluster, leader, slowFollower);
             await(leader.node.reconfigure(new Command.MemberRemove(learner.id())));
-            write(leader, "later", 100);
+            putKeys(leader, "later", 100);
             cluster.network.rejoin(slowFollower.id());
             until(() ->
                     await(slowFollower.node.raftStatus()).hardState().commit()
@@ -389,7 +392,7 @@ final class SnapshotIT {
     @Test
     @Tag("T6")
     @Tag("WA-34")
-    void watchesOfAFollowerMissNothingAcrossASnapshot() {
+    void followerWatchesMissNoEventsAcrossSnapshot() {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
             Replica isolatedFollower = cluster.followers().getFirst();
@@ -406,7 +409,7 @@ final class SnapshotIT {
                 for (long id = 1; id <= 2; id++) {
                     stream.requestProgress(id);
                 }
-                List<Long> expectedRevisions = revisions(leader, "key", "kez");
+                List<Long> expectedRevisions = sortedModRevisions(leader, "key", "kez");
                 assertEquals(302, expectedRevisions.size());
                 assertEquals(
                         List.of(expectedRevisions, expectedRevisions),
@@ -429,26 +432,26 @@ final class SnapshotIT {
                 isolateUntilLogCompacted(cluster, leader, isolatedFollower);
                 long compactRevision = leader.revision();
                 await(leader.node.propose(new Command.Compact(compactRevision, true)));
-                write(leader, "later", 100);
+                putKeys(leader, "later", 100);
                 cluster.network.rejoin(isolatedFollower.id());
-                WatchMessage last = null;
-                while (!(last instanceof WatchMessage.Compacted)) {
-                    last = stream.next();
-                    if (last == null) {
+                WatchMessage lastMessage = null;
+                while (!(lastMessage instanceof WatchMessage.Compacted)) {
+                    lastMessage = stream.next();
+                    if (lastMessage == null) {
                         notifications.acquire();
                     }
                 }
-                assertEquals(new WatchMessage.Compacted(1, compactRevision), last);
+                assertEquals(new WatchMessage.Compacted(1, compactRevision), lastMessage);
             }
         }
     }
 
-    /** Returns the revisions that each of two watches delivers, up to {@code last}. */
+    /** Returns the revisions that each of two watches delivers, up to {@code lastRevision}. */
     private static List<List<Long>> receivedRevisions(
-            WatchStream stream, Semaphore notifications, long last) {
+            WatchStream stream, Semaphore notifications, long lastRevision) {
         List<List<Long>> revisionsByWatch = List.of(new ArrayList<>(), new ArrayList<>());
         while (revisionsByWatch.stream()
-                .anyMatch(revisions -> revisions.isEmpty() || revisions.getLast() < last)) {
+                .anyMatch(revisions -> revisions.isEmpty() || revisions.getLast() < lastRevision)) {
             WatchMessage message = stream.next();
             if (message == null) {
                 notifications.acquireUninterruptibly();
@@ -461,13 +464,13 @@ final class SnapshotIT {
         return revisionsByWatch;
     }
 
-    private static List<Long> revisions(Replica replica, String from, String to) {
+    private static List<Long> sortedModRevisions(Replica replica, String from, String to) {
         return replica.range(from, to).stream().map(kv -> kv.modRevision()).sorted().toList();
     }
 
     @Test
     @Tag("LE-05")
-    void leasesFromSnapshotExpireWhenReceiverLeads() {
+    void leasesFromSnapshotExpireWhenReceiverBecomesLeader() {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
             Replica isolatedFollower = cluster.followers().getFirst();
@@ -487,7 +490,7 @@ final class SnapshotIT {
             assertTrue(await(isolatedFollower.node.leaseTimeToLive(78)).isPresent());
             until(() -> isolatedFollower.getLocally("short") == null);
             assertEquals("x", isolatedFollower.get("long"));
-            assertEquals(List.of(78L), isolatedFollower.node.leases());
+            assertEquals(List.of(78L), isolatedFollower.node.leaseIds());
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -496,18 +499,21 @@ final class SnapshotIT {
     void newLearnerReceivesSnapshotAndIsPromoted() {
         try (TestCluster cluster = TestCluster.of(1, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
-            write(leader, "key", 300);
-            Member added = leader.add("http://member:200", true);
-            Replica joined =
+            putKeys(leader, "key", 300);
+            Member addedMember = leader.addMember("http://member:200", true);
+            Replica joinedReplica =
                     cluster.join(
-                            added, "z", new FileStorageProvider(), directory.resolve("joined"));
-            await(joined.node.ready());
-            assertEquals("value", joined.get("key299"));
-            assertTrue(cluster.network.snapshotsTo(joined.id()) > 0);
-            await(leader.node.reconfigure(new Command.MemberPromote(added.id())));
-            until(() -> !joined.node.status().learner());
-            await(leader.node.moveLeader(joined.id()));
-            await(joined.put("last", "value"));
+                            addedMember,
+                            "z",
+                            new FileStorageProvider(),
+                            directory.resolve("joined"));
+            await(joinedReplica.node.ready());
+            assertEquals("value", joinedReplica.get("key299"));
+            assertTrue(cluster.network.snapshotCountTo(joinedReplica.id()) > 0);
+            await(leader.node.reconfigure(new Command.MemberPromote(addedMember.id())));
+            until(() -> !joinedReplica.node.status().learner());
+            await(leader.node.moveLeader(joinedReplica.id()));
+            await(joinedReplica.put("last", "value"));
             assertTrue(cluster.hashesMatch());
         }
     }

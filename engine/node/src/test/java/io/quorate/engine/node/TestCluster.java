@@ -54,8 +54,9 @@ public final class TestCluster implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(20);
 
     /**
-     * The nominal tick of members on real files. They tick as often as the others, but get longer
-     * request timeouts, which tolerate disk stalls.
+     * The configured tick interval of members with on-disk storage. They are ticked as often as the
+     * others, but the longer interval gives them longer request timeouts, which tolerate disk
+     * stalls.
      */
     private static final Duration TICK_WITH_FILES = Duration.ofSeconds(1);
 
@@ -110,10 +111,10 @@ public final class TestCluster implements AutoCloseable {
      * Waits for an operation on each ticking member, and ignores failures of members that stop
      * meanwhile.
      */
-    private void awaitEach(Function<Replica, CompletableFuture<?>> step) {
+    private void awaitEach(Function<Replica, CompletableFuture<?>> operation) {
         tickCallbacks.keySet().stream()
                 .filter(replica -> replica.node != null)
-                .map(step)
+                .map(operation)
                 .toList()
                 .forEach(future ->
                         future.handle((done, stopped) -> null)
@@ -150,7 +151,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     private void startInMemory() {
-        initialCluster.keySet().forEach(name -> start(name, memory(), null));
+        initialCluster.keySet().forEach(name -> start(name, memoryProvider(), null));
         awaitReady();
     }
 
@@ -186,7 +187,7 @@ public final class TestCluster implements AutoCloseable {
         replicas.values().forEach(r -> TestMember.await(r.node.ready()));
     }
 
-    static StorageProvider memory() {
+    static StorageProvider memoryProvider() {
         return new MemoryStorageProvider();
     }
 
@@ -195,8 +196,8 @@ public final class TestCluster implements AutoCloseable {
         return start(
                 name,
                 initialCluster.get(name),
-                log(storage, directory),
-                state(storage, directory),
+                openLog(storage, directory),
+                openState(storage, directory),
                 Optional.empty(),
                 directory == null ? TICK : TICK_WITH_FILES);
     }
@@ -232,18 +233,18 @@ public final class TestCluster implements AutoCloseable {
      * @param existingCluster empty for a restart
      */
     Replica startAdded(
-            Member added,
+            Member addedMember,
             RaftLog log,
             StateStore state,
             Optional<ExistingCluster> existingCluster) {
-        return start("added", added.peerUrls(), log, state, existingCluster, TICK);
+        return start("added", addedMember.peerUrls(), log, state, existingCluster, TICK);
     }
 
-    public static RaftLog log(StorageProvider storage, Path directory) {
+    public static RaftLog openLog(StorageProvider storage, Path directory) {
         return storage.openLog(TestStorage.env(subdirectory(directory, "log")));
     }
 
-    public static StateStore state(StorageProvider storage, Path directory) {
+    public static StateStore openState(StorageProvider storage, Path directory) {
         return storage.openState(TestStorage.env(subdirectory(directory, "state")));
     }
 
@@ -259,14 +260,14 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** Starts a member that was added at run time. */
-    Replica join(Member added, String name, StorageProvider storage, Path directory) {
+    Replica join(Member addedMember, String name, StorageProvider storage, Path directory) {
         ExistingCluster existingCluster =
                 new ExistingCluster(leader().node.clusterId(), leader().node.state().members());
         return start(
                 name,
-                added.peerUrls(),
-                log(storage, directory),
-                state(storage, directory),
+                addedMember.peerUrls(),
+                openLog(storage, directory),
+                openState(storage, directory),
                 Optional.of(existingCluster),
                 directory == null ? TICK : TICK_WITH_FILES);
     }
@@ -288,7 +289,7 @@ public final class TestCluster implements AutoCloseable {
         List<Replica> leaders = new ArrayList<>();
         until(() -> {
             leaders.clear();
-            replicas.values().stream().filter(this::leadsMajority).forEach(leaders::add);
+            replicas.values().stream().filter(this::isFollowedByMajority).forEach(leaders::add);
             return leaders.size() == 1;
         });
         return leaders.getFirst();
@@ -300,14 +301,15 @@ public final class TestCluster implements AutoCloseable {
         return leader();
     }
 
-    private boolean leadsMajority(Replica candidate) {
-        long followers =
+    private boolean isFollowedByMajority(Replica candidate) {
+        long followerCount =
                 replicas.values().stream()
                         .filter(r -> r.node.leader() == candidate.id())
                         .filter(r -> r.node.term() == candidate.node.term())
                         .count();
-        long voters = candidate.node.state().members().stream().filter(m -> !m.learner()).count();
-        return candidate.node.leader() == candidate.id() && followers > voters / 2;
+        long voterCount =
+                candidate.node.state().members().stream().filter(m -> !m.learner()).count();
+        return candidate.node.leader() == candidate.id() && followerCount > voterCount / 2;
     }
 
     /** Returns all members except the leader. */
@@ -497,7 +499,7 @@ public final class TestCluster implements AutoCloseable {
             return node.state().revision();
         }
 
-        Member add(String url, boolean learner) {
+        Member addMember(String url, boolean learner) {
             Member member =
                     new Member(
                             MemberIds.joiningMemberId(List.of(url), System.nanoTime()),

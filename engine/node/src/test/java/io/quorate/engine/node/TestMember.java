@@ -34,7 +34,7 @@ import java.util.random.RandomGenerator;
 /** A standalone member with a manual clock and manual ticks. */
 public final class TestMember implements AutoCloseable {
     public static final NodeConfig CONFIG =
-            NodeConfig.single(
+            NodeConfig.singleMember(
                     "default",
                     List.of("http://localhost:2379"),
                     List.of("http://localhost:2380"),
@@ -83,7 +83,7 @@ public final class TestMember implements AutoCloseable {
                                 workers));
     }
 
-    public static NodeConfig checkpointEvery(long snapshotCount, long catchUpEntries) {
+    public static NodeConfig configWithSnapshotCount(long snapshotCount, long catchUpEntries) {
         return new NodeConfig(
                 CONFIG.name(),
                 CONFIG.clientUrls(),
@@ -124,14 +124,14 @@ public final class TestMember implements AutoCloseable {
         return this;
     }
 
-    void advanceClock(Duration time) {
-        nanos.addAndGet(time.toNanos());
+    void advanceClock(Duration duration) {
+        nanos.addAndGet(duration.toNanos());
         tickCallback.run();
     }
 
-    /** Simulates elapsed work: each read of the clock advances it by the given time. */
-    public void advanceClockOnEachRead(Duration time) {
-        nanosPerClockRead = time.toNanos();
+    /** Simulates elapsed time: each read of the clock advances the clock by the given duration. */
+    public void advanceClockOnEachRead(Duration duration) {
+        nanosPerClockRead = duration.toNanos();
     }
 
     void tick() {
@@ -146,15 +146,15 @@ public final class TestMember implements AutoCloseable {
         return new Command.Put(bytes(key), bytes(value), 0, false, false, false);
     }
 
-    /** Returns the key from a linearizable read, or null. */
+    /** Returns the key-value pair from a linearizable read, or null if the key does not exist. */
     public KeyValue get(String key) {
         await(node.readBarrier());
         return getLocally(key);
     }
 
     public KeyValue getLocally(String key) {
-        List<KeyValue> found = range(bytes(key), new byte[0]).kvs();
-        return found.isEmpty() ? null : found.getFirst();
+        List<KeyValue> keyValues = range(bytes(key), new byte[0]).kvs();
+        return keyValues.isEmpty() ? null : keyValues.getFirst();
     }
 
     public RangeResult getAll() {
@@ -162,12 +162,12 @@ public final class TestMember implements AutoCloseable {
         return range(new byte[] {0}, new byte[] {0});
     }
 
-    private RangeResult range(byte[] from, byte[] to) {
+    private RangeResult range(byte[] key, byte[] rangeEnd) {
         return node.state()
                 .range(
                         new RangeQuery(
-                                from,
-                                to,
+                                key,
+                                rangeEnd,
                                 0,
                                 0,
                                 RangeQuery.Order.NONE,

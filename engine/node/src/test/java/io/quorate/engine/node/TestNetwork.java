@@ -38,10 +38,10 @@ public final class TestNetwork implements AutoCloseable {
     private final Map<Long, CountDownLatch> snapshotLatches = new ConcurrentHashMap<>();
     private final Map<Long, AtomicInteger> snapshotFailures = new ConcurrentHashMap<>();
     private final Map<Long, AtomicInteger> snapshotCounts = new ConcurrentHashMap<>();
-    private final Set<Long> isolated = ConcurrentHashMap.newKeySet();
-    private final Set<Long> blackholed = ConcurrentHashMap.newKeySet();
+    private final Set<Long> isolatedMembers = ConcurrentHashMap.newKeySet();
+    private final Set<Long> blackholedMembers = ConcurrentHashMap.newKeySet();
     private final Map<Long, Integer> maxMessageBytes = new ConcurrentHashMap<>();
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
     /** Returns the transport factory for a member. */
     TransportFactory transportFactory() {
@@ -59,11 +59,11 @@ public final class TestNetwork implements AutoCloseable {
 
     /** Drops all messages to and from a member until {@link #rejoin}. */
     void isolate(long memberId) {
-        isolated.add(memberId);
+        isolatedMembers.add(memberId);
     }
 
     void rejoin(long memberId) {
-        isolated.remove(memberId);
+        isolatedMembers.remove(memberId);
     }
 
     /** Waits until a member has received all messages sent to it so far. */
@@ -95,13 +95,13 @@ public final class TestNetwork implements AutoCloseable {
                 });
     }
 
-    /** Silently drops messages to a member until {@link #restore}. */
+    /** Silently drops messages to a member until {@link #removeBlackhole}. */
     void blackhole(long memberId) {
-        blackholed.add(memberId);
+        blackholedMembers.add(memberId);
     }
 
-    void restore(long memberId) {
-        blackholed.remove(memberId);
+    void removeBlackhole(long memberId) {
+        blackholedMembers.remove(memberId);
     }
 
     /** Returns the size of the largest message sent to a member. */
@@ -120,7 +120,7 @@ public final class TestNetwork implements AutoCloseable {
     }
 
     /** Returns the number of snapshot transfers to a member that have started. */
-    int snapshotsTo(long memberId) {
+    int snapshotCountTo(long memberId) {
         return snapshotCounts.getOrDefault(memberId, new AtomicInteger()).get();
     }
 
@@ -128,21 +128,21 @@ public final class TestNetwork implements AutoCloseable {
         snapshotCounts.computeIfAbsent(to, id -> new AtomicInteger()).incrementAndGet();
         CountDownLatch latch = snapshotLatches.get(to);
         AtomicInteger failures = snapshotFailures.get(to);
-        boolean failing = failures != null && failures.getAndDecrement() > 0;
+        boolean shouldFail = failures != null && failures.getAndDecrement() > 0;
         return new FilterInputStream(in) {
             private long remaining = INTERRUPT_AFTER_BYTES;
 
             @Override
             public int read() throws IOException {
-                byte[] single = new byte[1];
-                return read(single, 0, 1) < 0 ? -1 : single[0] & 0xff;
+                byte[] singleByte = new byte[1];
+                return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
             }
 
             @Override
             public int read(byte[] target, int from, int length) throws IOException {
                 int read = super.read(target, from, (int) Math.min(length, Math.max(1, remaining)));
                 remaining -= read;
-                if (remaining <= 0 && failing) {
+                if (remaining <= 0 && shouldFail) {
                     throw new IOException("injected snapshot failure");
                 }
                 if (remaining <= 0 && latch != null) {
@@ -162,18 +162,20 @@ public final class TestNetwork implements AutoCloseable {
     }
 
     private boolean isReachable(long from, long to) {
-        return endpoints.containsKey(to) && !isolated.contains(from) && !isolated.contains(to);
+        return endpoints.containsKey(to)
+                && !isolatedMembers.contains(from)
+                && !isolatedMembers.contains(to);
     }
 
     @Override
     public void close() {
-        threads.shutdownNow();
+        executor.shutdownNow();
     }
 
     private final class Endpoint implements Transport {
         private final long id;
         private final TransportHandler handler;
-        private final Map<Long, Long> peers = new ConcurrentHashMap<>();
+        private final Map<Long, Long> connectedSinceByPeer = new ConcurrentHashMap<>();
         private final ExecutorService inbox =
                 Executors.newSingleThreadExecutor(Thread.ofVirtual().factory());
 
@@ -184,25 +186,25 @@ public final class TestNetwork implements AutoCloseable {
 
         @Override
         public void putPeer(Peer peer) {
-            peers.put(peer.memberId(), System.nanoTime());
+            connectedSinceByPeer.put(peer.memberId(), System.nanoTime());
         }
 
         @Override
         public void removePeer(long memberId) {
-            peers.remove(memberId);
+            connectedSinceByPeer.remove(memberId);
         }
 
         @Override
         public void send(long to, byte[] message) {
             Endpoint target = endpoints.get(to);
-            if (!peers.containsKey(to)) {
+            if (!connectedSinceByPeer.containsKey(to)) {
                 return;
             }
             if (!isReachable(id, to)) {
                 handler.onUnreachable(to);
                 return;
             }
-            if (blackholed.contains(to)) {
+            if (blackholedMembers.contains(to)) {
                 return;
             }
             maxMessageBytes.merge(to, message.length, Math::max);
@@ -227,25 +229,25 @@ public final class TestNetwork implements AutoCloseable {
 
         @Override
         public CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body) {
-            CompletableFuture<Void> sent = new CompletableFuture<>();
-            threads.execute(() -> {
+            CompletableFuture<Void> sendFuture = new CompletableFuture<>();
+            executor.execute(() -> {
                 try (body;
                         PipedOutputStream out = new PipedOutputStream();
                         PipedInputStream in = new PipedInputStream(out, 1 << 16)) {
                     if (!isReachable(id, to)) {
                         throw new IOException("the peer is partitioned");
                     }
-                    CompletableFuture<Void> writing =
-                            CompletableFuture.runAsync(() -> write(body, out), threads);
+                    CompletableFuture<Void> writeFuture =
+                            CompletableFuture.runAsync(() -> write(body, out), executor);
                     endpoints.get(to).handler.onSnapshot(id, header, withFaults(to, in));
-                    writing.join();
-                    sent.complete(null);
+                    writeFuture.join();
+                    sendFuture.complete(null);
                 } catch (IOException | RuntimeException e) {
-                    sent.completeExceptionally(
+                    sendFuture.completeExceptionally(
                             new TransportException("failed to send snapshot", e));
                 }
             });
-            return sent;
+            return sendFuture;
         }
 
         private static void write(SnapshotBody body, PipedOutputStream out) {
@@ -258,7 +260,7 @@ public final class TestNetwork implements AutoCloseable {
 
         @Override
         public OptionalLong connectedSince(long memberId) {
-            Long since = peers.get(memberId);
+            Long since = connectedSinceByPeer.get(memberId);
             return since == null || !isReachable(id, memberId)
                     ? OptionalLong.empty()
                     : OptionalLong.of(since);

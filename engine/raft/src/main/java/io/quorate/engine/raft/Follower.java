@@ -51,8 +51,8 @@ final class Follower implements RoleHandler {
                 // Skip the pre-vote: the leader requested this election, so it disrupts nothing.
                 raft.hup(Raft.Campaign.TRANSFER);
             }
-            case TRANSFER_LEADER -> forwardTransfer(m);
-            case READ_INDEX -> forwardRead(m);
+            case TRANSFER_LEADER -> forwardLeaderTransfer(m);
+            case READ_INDEX -> forwardReadIndex(m);
             case READ_INDEX_RESP -> handleReadIndexResponse(m);
             case FORGET_LEADER -> forgetLeader();
             case HUP,
@@ -87,14 +87,15 @@ final class Follower implements RoleHandler {
     static void handleAppend(Raft raft, Message m) {
         var log = raft.log;
         if (m.index() < log.committed()) {
-            // Committed entries always match.
+            // Committed entries always match the leader's log, so acknowledge up to the commit
+            // index.
             acknowledge(raft, m, log.committed());
             return;
         }
-        long matched =
+        long matchIndex =
                 log.maybeAppend(new EntryId(m.logTerm(), m.index()), m.entries(), m.commit());
-        if (matched >= 0) {
-            acknowledge(raft, m, matched);
+        if (matchIndex >= 0) {
+            acknowledge(raft, m, matchIndex);
             return;
         }
         raft.logger.debug(
@@ -106,9 +107,9 @@ final class Follower implements RoleHandler {
         raft.send(MessageFactory.appendRejected(m.from(), raft.id, raft.term, m.index(), hint));
     }
 
-    private static void acknowledge(Raft raft, Message append, long matched) {
+    private static void acknowledge(Raft raft, Message append, long matchIndex) {
         if (append.isCommitNotice()) return;
-        raft.send(MessageFactory.appendAccepted(append.from(), raft.id, raft.term, matched));
+        raft.send(MessageFactory.appendAccepted(append.from(), raft.id, raft.term, matchIndex));
     }
 
     static void handleHeartbeat(Raft raft, Message m) {
@@ -127,8 +128,8 @@ final class Follower implements RoleHandler {
                 restored ? "restored" : "ignored",
                 snapshot.index(),
                 snapshot.term());
-        long matched = restored ? raft.log.lastIndex() : raft.log.committed();
-        raft.send(MessageFactory.appendAccepted(m.from(), raft.id, raft.term, matched));
+        long matchIndex = restored ? raft.log.lastIndex() : raft.log.committed();
+        raft.send(MessageFactory.appendAccepted(m.from(), raft.id, raft.term, matchIndex));
     }
 
     private static boolean restore(Raft raft, Snapshot snapshot) {
@@ -141,7 +142,7 @@ final class Follower implements RoleHandler {
                     raft.id, snapshot.conf());
             return false;
         }
-        var last = log.lastEntryId();
+        var lastEntryId = log.lastEntryId();
         if (log.matches(new EntryId(snapshot.term(), snapshot.index()))) {
             // The log already contains the snapshot's entries, so only advance the commit index.
             raft.logger.info(
@@ -149,8 +150,8 @@ final class Follower implements RoleHandler {
                             + " [index: %d, term: %d]",
                     raft.id,
                     log.committed(),
-                    last.index(),
-                    last.term(),
+                    lastEntryId.index(),
+                    lastEntryId.term(),
                     snapshot.index(),
                     snapshot.term());
             log.commitTo(snapshot.index());
@@ -183,10 +184,10 @@ final class Follower implements RoleHandler {
                     raft.id, raft.leader, raft.term);
             throw new ProposalDroppedException();
         }
-        raft.send(MessageFactory.propose(raft.leader, sender(m), m.entries()));
+        raft.send(MessageFactory.propose(raft.leader, originalSender(m), m.entries()));
     }
 
-    private void forwardTransfer(Message m) {
+    private void forwardLeaderTransfer(Message m) {
         if (raft.leader == Raft.NONE) {
             raft.logger.info(
                     "%x no leader at term %d; dropping leader transfer msg", raft.id, raft.term);
@@ -194,22 +195,24 @@ final class Follower implements RoleHandler {
         }
         // Keep the sender field, which names the transferee.
         raft.send(
-                MessageFactory.plain(
+                MessageFactory.withoutPayload(
                         MessageType.TRANSFER_LEADER, raft.leader, m.from(), raft.term));
     }
 
-    private void forwardRead(Message m) {
+    private void forwardReadIndex(Message m) {
         if (raft.leader == Raft.NONE) {
             raft.logger.info(
                     "%x no leader at term %d; dropping index reading msg", raft.id, raft.term);
             return;
         }
         // Include the term only in this member's own requests, not in those that it relays.
-        long senderTerm = raft.config.reduceMessages() && sender(m) == raft.id ? raft.term : 0;
-        raft.send(MessageFactory.readIndex(raft.leader, sender(m), senderTerm, m.entries()));
+        long senderTerm =
+                raft.config.reduceMessages() && originalSender(m) == raft.id ? raft.term : 0;
+        raft.send(
+                MessageFactory.readIndex(raft.leader, originalSender(m), senderTerm, m.entries()));
     }
 
-    private long sender(Message m) {
+    private long originalSender(Message m) {
         return m.from() == Raft.NONE ? raft.id : m.from();
     }
 
@@ -226,7 +229,8 @@ final class Follower implements RoleHandler {
 
     private void forgetLeader() {
         if (raft.config.readMode() == RaftConfig.ReadMode.LEASE_BASED) {
-            // Otherwise this member could vote, which would break the leader's lease.
+            // Forgetting the leader would let this member vote, which would break the leader's
+            // lease.
             raft.logger.error("ignoring MsgForgetLeader due to ReadOnlyLeaseBased");
         } else if (raft.leader != Raft.NONE) {
             raft.logger.info("%x forgetting leader %x at term %d", raft.id, raft.leader, raft.term);

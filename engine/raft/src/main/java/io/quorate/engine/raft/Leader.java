@@ -63,9 +63,9 @@ final class Leader implements RoleHandler {
 
     /** Appends an empty entry, whose commit also commits all earlier entries (Raft §5.4.2, §8). */
     void start() {
-        var self = requireNonNull(raft.tracker.get(raft.id));
-        self.becomeReplicate();
-        self.setRecentlyActive(true);
+        var selfProgress = requireNonNull(raft.tracker.get(raft.id));
+        selfProgress.becomeReplicate();
+        selfProgress.setRecentlyActive(true);
         // Assume that any existing entry may be a configuration change; scanning the log could be
         // slow.
         pendingConfIndex = log.lastIndex();
@@ -118,17 +118,17 @@ final class Leader implements RoleHandler {
                     STORAGE_APPEND_RESP,
                     STORAGE_APPLY,
                     STORAGE_APPLY_RESP -> {
-                var member = raft.tracker.get(m.from());
-                if (member == null) {
+                var progress = raft.tracker.get(m.from());
+                if (progress == null) {
                     logger.debug("%x no progress available for %x", raft.id, m.from());
                 } else {
-                    stepFromMember(m, member);
+                    stepFromMember(m, progress);
                 }
             }
         }
     }
 
-    private void stepFromMember(Message m, Progress member) {
+    private void stepFromMember(Message m, Progress progress) {
         switch (m.type()) {
             case APP_RESP -> {
                 if (m.index() > log.lastIndex()) {
@@ -137,14 +137,14 @@ final class Leader implements RoleHandler {
                             raft.id, m.from());
                     return;
                 }
-                member.setRecentlyActive(true);
-                if (m.reject()) handleAppendRejected(m, member);
-                else handleAppendAccepted(m, member);
+                progress.setRecentlyActive(true);
+                if (m.reject()) handleAppendRejected(m, progress);
+                else handleAppendAccepted(m, progress);
             }
-            case HEARTBEAT_RESP -> handleHeartbeatResponse(m, member);
-            case UNREACHABLE -> handleUnreachable(m, member);
-            case SNAP_STATUS -> handleSnapshotStatus(m, member);
-            case TRANSFER_LEADER -> handleTransferLeader(member);
+            case HEARTBEAT_RESP -> handleHeartbeatResponse(m, progress);
+            case UNREACHABLE -> handleUnreachable(m, progress);
+            case SNAP_STATUS -> handleSnapshotStatus(m, progress);
+            case TRANSFER_LEADER -> handleTransferLeader(progress);
             case HUP,
                     BEAT,
                     PROP,
@@ -214,11 +214,11 @@ final class Leader implements RoleHandler {
             logger.warn("%x ignoring conf change: %s", raft.id, e.getMessage());
             return false;
         }
-        var rejection = rejectionReason(change);
-        if (rejection.isEmpty() || raft.config.disableConfChangeValidation()) return true;
+        var reason = rejectionReason(change);
+        if (reason.isEmpty() || raft.config.disableConfChangeValidation()) return true;
         logger.info(
                 "%x ignoring conf change %s at config %s: %s",
-                raft.id, change.describe(), raft.tracker.membership(), rejection);
+                raft.id, change.describe(), raft.tracker.membership(), reason);
         return false;
     }
 
@@ -263,9 +263,9 @@ final class Leader implements RoleHandler {
             var entry = proposedEntries.get(i);
             entries.add(new Entry(raft.term, ++index, entry.type(), entry.data()));
         }
-        long last = log.append(entries);
+        long lastIndex = log.append(entries);
         // The leader acknowledges its own entries only once they are stable.
-        raft.send(MessageFactory.appendAccepted(raft.id, raft.id, raft.term, last));
+        raft.send(MessageFactory.appendAccepted(raft.id, raft.id, raft.term, lastIndex));
         return true;
     }
 
@@ -279,32 +279,32 @@ final class Leader implements RoleHandler {
 
     /** Sends each member its missing entries, or at least the commit index. */
     void broadcastAppend() {
-        for (var member : raft.tracker.members()) {
-            if (member.id != raft.id) sendAppend(member, true);
+        for (var progress : raft.tracker.members()) {
+            if (progress.id != raft.id) sendAppend(progress, true);
         }
     }
 
     private void broadcastCommit() {
-        for (var member : raft.tracker.members()) {
-            if (member.id != raft.id) sendCommit(member);
+        for (var progress : raft.tracker.members()) {
+            if (progress.id != raft.id) sendCommit(progress);
         }
     }
 
     /**
      * Sends the commit index. A member that has been sent all entries need not respond, because it
-     * acknowledges those. If that response is lost, {@link #handleHeartbeatResponse} sends another
-     * append.
+     * already acknowledges the appends that carried them. If that acknowledgement is lost, {@link
+     * #handleHeartbeatResponse} sends another append.
      */
-    private void sendCommit(Progress member) {
-        boolean sentAll =
-                member.state() == Progress.State.REPLICATE && member.next() > log.lastIndex();
-        if (raft.config.reduceMessages() && sentAll && !member.isPaused()) {
+    private void sendCommit(Progress progress) {
+        boolean allEntriesSent =
+                progress.state() == Progress.State.REPLICATE && progress.next() > log.lastIndex();
+        if (raft.config.reduceMessages() && allEntriesSent && !progress.isPaused()) {
             raft.send(
                     MessageFactory.commitNotice(
-                            member.id, raft.id, raft.term, log.lastEntryId(), log.committed()));
-            member.sentCommit(log.committed());
+                            progress.id, raft.id, raft.term, log.lastEntryId(), log.committed()));
+            progress.sentCommit(log.committed());
         } else {
-            sendAppend(member, true);
+            sendAppend(progress, true);
         }
     }
 
@@ -312,39 +312,39 @@ final class Leader implements RoleHandler {
      * Sends one append, or a snapshot if the entries are compacted. Returns false if nothing was
      * sent.
      */
-    private boolean sendAppend(Progress member, boolean evenIfEmpty) {
-        if (member.isPaused()) return false;
-        long previous = member.next() - 1;
-        long previousTerm = log.term(previous);
-        if (previousTerm == RaftLogView.UNKNOWN_TERM) return sendSnapshot(member);
+    private boolean sendAppend(Progress progress, boolean sendIfEmpty) {
+        if (progress.isPaused()) return false;
+        long previousIndex = progress.next() - 1;
+        long previousTerm = log.term(previousIndex);
+        if (previousTerm == RaftLogView.UNKNOWN_TERM) return sendSnapshot(progress);
         List<Entry> entries = List.of();
         // With a full window, send only an empty append. Its response reveals whether the messages
         // in flight were lost.
-        if (member.state() != Progress.State.REPLICATE || !member.inflights().isFull()) {
+        if (progress.state() != Progress.State.REPLICATE || !progress.inflights().isFull()) {
             try {
-                entries = log.entries(member.next(), raft.config.maxMessageBytes());
+                entries = log.entries(progress.next(), raft.config.maxMessageBytes());
             } catch (LogStorage.CompactedException e) {
-                return sendSnapshot(member);
+                return sendSnapshot(progress);
             }
         }
-        if (entries.isEmpty() && !evenIfEmpty) return false;
+        if (entries.isEmpty() && !sendIfEmpty) return false;
         raft.send(
                 MessageFactory.append(
-                        member.id,
+                        progress.id,
                         raft.id,
                         raft.term,
-                        new EntryId(previousTerm, previous),
+                        new EntryId(previousTerm, previousIndex),
                         entries,
                         log.committed()));
-        member.sentEntries(entries.size(), Entry.dataBytes(entries));
-        member.sentCommit(log.committed());
+        progress.sentEntries(entries.size(), Entry.dataBytes(entries));
+        progress.sentCommit(log.committed());
         return true;
     }
 
-    private boolean sendSnapshot(Progress member) {
-        if (!member.isRecentlyActive()) {
+    private boolean sendSnapshot(Progress progress) {
+        if (!progress.isRecentlyActive()) {
             logger.debug(
-                    "ignore sending snapshot to %x since it is not recently active", member.id);
+                    "ignore sending snapshot to %x since it is not recently active", progress.id);
             return false;
         }
         Snapshot snapshot;
@@ -353,7 +353,7 @@ final class Leader implements RoleHandler {
         } catch (LogStorage.SnapshotPendingException e) {
             logger.debug(
                     "%x failed to send snapshot to %x because snapshot is temporarily unavailable",
-                    raft.id, member.id);
+                    raft.id, progress.id);
             return false;
         }
         if (snapshot.isEmpty()) {
@@ -366,16 +366,17 @@ final class Leader implements RoleHandler {
                 log.committed(),
                 snapshot.index(),
                 snapshot.term(),
-                member.id,
-                member);
-        member.becomeSnapshot(snapshot.index());
+                progress.id,
+                progress);
+        progress.becomeSnapshot(snapshot.index());
         logger.debug(
-                "%x paused sending replication messages to %x [%s]", raft.id, member.id, member);
-        raft.send(MessageFactory.snapshot(member.id, raft.id, raft.term, snapshot));
+                "%x paused sending replication messages to %x [%s]",
+                raft.id, progress.id, progress);
+        raft.send(MessageFactory.snapshot(progress.id, raft.id, raft.term, snapshot));
         return true;
     }
 
-    private void handleAppendRejected(Message m, Progress member) {
+    private void handleAppendRejected(Message m, Progress progress) {
         logger.debug(
                 "%x received MsgAppResp(rejected, hint: (index %d, term %d)) from %x for index %d",
                 raft.id, m.rejectHint(), m.logTerm(), m.from(), m.index());
@@ -386,47 +387,47 @@ final class Leader implements RoleHandler {
             // term.
             nextProbe = log.findConflictByTerm(m.rejectHint(), m.logTerm()).index();
         }
-        if (!member.maybeDecrementTo(m.index(), nextProbe)) return;
-        logger.debug("%x decreased progress of %x to [%s]", raft.id, m.from(), member);
-        if (member.state() == Progress.State.REPLICATE) member.becomeProbe();
-        sendAppend(member, true);
+        if (!progress.maybeDecrementTo(m.index(), nextProbe)) return;
+        logger.debug("%x decreased progress of %x to [%s]", raft.id, m.from(), progress);
+        if (progress.state() == Progress.State.REPLICATE) progress.becomeProbe();
+        sendAppend(progress, true);
     }
 
-    private void handleAppendAccepted(Message m, Progress member) {
-        boolean advanced = member.maybeUpdate(m.index());
+    private void handleAppendAccepted(Message m, Progress progress) {
+        boolean advanced = progress.maybeUpdate(m.index());
         // A response that repeats the known match index still ends probing.
         boolean probeSucceeded =
-                member.match() == m.index() && member.state() == Progress.State.PROBE;
+                progress.match() == m.index() && progress.state() == Progress.State.PROBE;
         if (!advanced && !probeSucceeded) return;
-        switch (member.state()) {
-            case PROBE -> member.becomeReplicate();
-            case REPLICATE -> member.inflights().freeUpTo(m.index());
+        switch (progress.state()) {
+            case PROBE -> progress.becomeReplicate();
+            case REPLICATE -> progress.inflights().freeUpTo(m.index());
             case SNAPSHOT -> {
                 // The origin and index of the snapshot do not matter, provided that our log
                 // continues from it.
-                if (member.match() + 1 >= log.firstIndex()) {
+                if (progress.match() + 1 >= log.firstIndex()) {
                     logger.debug(
                             "%x recovered from needing snapshot, resumed sending replication"
                                     + " messages to %x [%s]",
-                            raft.id, m.from(), member);
-                    member.becomeProbe();
-                    member.becomeReplicate();
+                            raft.id, m.from(), progress);
+                    progress.becomeProbe();
+                    progress.becomeReplicate();
                 }
             }
         }
-        boolean isRemote = member.id != raft.id;
+        boolean isRemote = progress.id != raft.id;
         if (maybeCommit()) {
             releasePendingReads();
             broadcastCommit();
-        } else if (isRemote && member.canBumpCommit(log.committed())) {
-            sendCommit(member);
+        } else if (isRemote && progress.canBumpCommit(log.committed())) {
+            sendCommit(progress);
         }
         if (!isRemote) return;
         // The response may have freed room in the window for several messages.
-        while (sendAppend(member, false)) {}
-        if (member.id == transferee && member.match() == log.lastIndex()) {
+        while (sendAppend(progress, false)) {}
+        if (progress.id == transferee && progress.match() == log.lastIndex()) {
             logger.info(
-                    "%x sent MsgTimeoutNow to %x after received MsgAppResp", raft.id, member.id);
+                    "%x sent MsgTimeoutNow to %x after received MsgAppResp", raft.id, progress.id);
             sendTimeoutNow();
         }
     }
@@ -439,45 +440,47 @@ final class Leader implements RoleHandler {
         return log.maybeCommit(new EntryId(raft.term, raft.tracker.committedIndex()));
     }
 
-    private void handleUnreachable(Message m, Progress member) {
+    private void handleUnreachable(Message m, Progress progress) {
         // The messages in flight are probably lost.
-        if (member.state() == Progress.State.REPLICATE) member.becomeProbe();
+        if (progress.state() == Progress.State.REPLICATE) progress.becomeProbe();
         logger.debug(
                 "%x failed to send message to %x because it is unreachable [%s]",
-                raft.id, m.from(), member);
+                raft.id, m.from(), progress);
     }
 
-    private void handleSnapshotStatus(Message m, Progress member) {
-        if (member.state() != Progress.State.SNAPSHOT) return;
-        if (m.reject()) member.snapshotFailed();
-        else member.becomeProbe();
+    private void handleSnapshotStatus(Message m, Progress progress) {
+        if (progress.state() != Progress.State.SNAPSHOT) return;
+        if (m.reject()) progress.snapshotFailed();
+        else progress.becomeProbe();
         logger.debug(
                 "%x snapshot %s, resumed sending replication messages to %x [%s]",
-                raft.id, m.reject() ? "failed" : "succeeded", m.from(), member);
+                raft.id, m.reject() ? "failed" : "succeeded", m.from(), progress);
         // Wait for the follower's response after a success, and for the next heartbeat after a
         // failure.
-        member.pauseAppends();
+        progress.pauseAppends();
     }
 
     // ---- heartbeats and check-quorum
 
     private void broadcastHeartbeat() {
-        var round = readOnly.heartbeatContext();
-        for (var member : raft.tracker.members()) {
-            if (member.id == raft.id) continue;
+        var heartbeatContext = readOnly.heartbeatContext();
+        for (var progress : raft.tracker.members()) {
+            if (progress.id == raft.id) continue;
             // Never exceed the match index, or the follower could commit a conflicting entry.
-            long commit = Math.min(member.match(), log.committed());
-            raft.send(MessageFactory.heartbeat(member.id, raft.id, raft.term, commit, round));
-            member.sentCommit(commit);
+            long commit = Math.min(progress.match(), log.committed());
+            raft.send(
+                    MessageFactory.heartbeat(
+                            progress.id, raft.id, raft.term, commit, heartbeatContext));
+            progress.sentCommit(commit);
         }
     }
 
-    private void handleHeartbeatResponse(Message m, Progress member) {
-        member.setRecentlyActive(true);
-        member.resumeAppends();
+    private void handleHeartbeatResponse(Message m, Progress progress) {
+        progress.setRecentlyActive(true);
+        progress.resumeAppends();
         // Also send to an up-to-date member in state PROBE, whose response ends the probing.
-        if (member.match() < log.lastIndex() || member.state() == Progress.State.PROBE) {
-            sendAppend(member, true);
+        if (progress.match() < log.lastIndex() || progress.state() == Progress.State.PROBE) {
+            sendAppend(progress, true);
         }
         if (m.context().length == 0) return;
         readOnly.acknowledge(m.from(), m.context());
@@ -491,8 +494,8 @@ final class Leader implements RoleHandler {
             logger.warn("%x stepped down to follower since quorum is not active", raft.id);
             raft.becomeFollower(raft.term, Raft.NONE);
         }
-        for (var member : members) {
-            if (member.id != raft.id) member.setRecentlyActive(false);
+        for (var progress : members) {
+            if (progress.id != raft.id) progress.setRecentlyActive(false);
         }
     }
 
@@ -565,17 +568,17 @@ final class Leader implements RoleHandler {
 
     // ---- leadership transfer (dissertation §3.10)
 
-    private void handleTransferLeader(Progress member) {
-        if (member.isLearner()) {
+    private void handleTransferLeader(Progress progress) {
+        if (progress.isLearner()) {
             logger.debug("%x is learner. Ignored transferring leadership", raft.id);
             return;
         }
         if (transferee != Raft.NONE) {
-            if (transferee == member.id) {
+            if (transferee == progress.id) {
                 logger.info(
                         "%x [term %d] transfer leadership to %x is in progress, ignores request to"
                                 + " same node %x",
-                        raft.id, raft.term, member.id, member.id);
+                        raft.id, raft.term, progress.id, progress.id);
                 return;
             }
             logger.info(
@@ -583,22 +586,23 @@ final class Leader implements RoleHandler {
                     raft.id, raft.term, transferee);
             transferee = Raft.NONE;
         }
-        if (member.id == raft.id) {
+        if (progress.id == raft.id) {
             logger.debug("%x is already leader. Ignored transferring leadership to self", raft.id);
             return;
         }
         logger.info(
-                "%x [term %d] starts to transfer leadership to %x", raft.id, raft.term, member.id);
+                "%x [term %d] starts to transfer leadership to %x",
+                raft.id, raft.term, progress.id);
         // The transfer must finish within one election timeout.
         raft.electionElapsed = 0;
-        transferee = member.id;
-        if (member.match() == log.lastIndex()) {
+        transferee = progress.id;
+        if (progress.match() == log.lastIndex()) {
             sendTimeoutNow();
             logger.info(
                     "%x sends MsgTimeoutNow to %x immediately as %x already has up-to-date log",
-                    raft.id, member.id, member.id);
+                    raft.id, progress.id, progress.id);
         } else {
-            sendAppend(member, true);
+            sendAppend(progress, true);
         }
     }
 
@@ -611,15 +615,21 @@ final class Leader implements RoleHandler {
     }
 
     private void sendTimeoutNow() {
-        raft.send(MessageFactory.plain(MessageType.TIMEOUT_NOW, transferee, raft.id, raft.term));
+        raft.send(
+                MessageFactory.withoutPayload(
+                        MessageType.TIMEOUT_NOW, transferee, raft.id, raft.term));
     }
 
     // ---- configuration changes (Raft §6)
 
-    /** Reacts to a new configuration. */
+    /**
+     * Handles a newly applied configuration: steps down if this member is no longer a voter and
+     * {@code stepDownOnRemoval} is set. A leader that is still a voter re-evaluates commits and
+     * pending reads against the new quorum.
+     */
     void membershipChanged() {
-        var self = raft.tracker.get(raft.id);
-        if (self == null || self.isLearner()) {
+        var selfProgress = raft.tracker.get(raft.id);
+        if (selfProgress == null || selfProgress.isLearner()) {
             if (raft.config.stepDownOnRemoval()) raft.becomeFollower(raft.term, Raft.NONE);
             return;
         }
@@ -629,8 +639,8 @@ final class Leader implements RoleHandler {
             broadcastAppend();
         } else {
             // Probe new members without waiting for the next heartbeat.
-            for (var member : raft.tracker.members()) {
-                if (member.id != raft.id) sendAppend(member, false);
+            for (var progress : raft.tracker.members()) {
+                if (progress.id != raft.id) sendAppend(progress, false);
             }
         }
         respondToConfirmedReads();
@@ -652,8 +662,8 @@ final class Leader implements RoleHandler {
                     "initiating automatic transition out of joint configuration %s",
                     raft.tracker.membership());
         } catch (ProposalDroppedException e) {
-            // A transfer is in progress. The next leader will propose it, or this one if the
-            // transfer fails.
+            // A leadership transfer is in progress. The next leader will propose to leave the joint
+            // configuration, or this leader will if the transfer fails.
             logger.debug(
                     "not initiating automatic transition out of joint configuration %s: %s",
                     raft.tracker.membership(), e.getMessage());

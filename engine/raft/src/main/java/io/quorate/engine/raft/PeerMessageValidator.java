@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  */
 public final class PeerMessageValidator {
     /** Terms and indexes are below this, so that signed arithmetic on them cannot overflow. */
-    private static final long NUMBER_LIMIT = 1L << 62;
+    private static final long TERM_AND_INDEX_LIMIT = 1L << 62;
 
     /**
      * Limits the size of a snapshot's configuration, because the time to restore it grows more than
@@ -33,16 +33,16 @@ public final class PeerMessageValidator {
     /**
      * Checks a message that a peer sent.
      *
-     * @param withSnapshot whether a snapshot body came with it, which is true for SNAP only
+     * @param hasSnapshotBody whether a snapshot body came with it, which is true for SNAP only
      * @throws IllegalArgumentException if the message must be dropped
      */
-    public static void validate(Message m, boolean withSnapshot) {
+    public static void validate(Message m, boolean hasSnapshotBody) {
         MessageType type = m.type();
         require(!type.isLocal() && type != MessageType.FORGET_LEADER, m, "is a local message");
         require(
-                withSnapshot == (type == MessageType.SNAP),
+                hasSnapshotBody == (type == MessageType.SNAP),
                 m,
-                withSnapshot ? "has a snapshot body" : "has no snapshot body");
+                hasSnapshotBody ? "has a snapshot body" : "has no snapshot body");
         require(isMemberId(m.from()), m, "has a reserved sender ID");
         // These message types keep their original sender when they are forwarded, so a member may
         // receive its own message.
@@ -117,8 +117,8 @@ public final class PeerMessageValidator {
     /**
      * Checks the bitwise OR of several numbers, which is in range if and only if each of them is.
      */
-    private static boolean inRange(long numbers) {
-        return numbers >= 0 && numbers < NUMBER_LIMIT;
+    private static boolean inRange(long combinedBits) {
+        return combinedBits >= 0 && combinedBits < TERM_AND_INDEX_LIMIT;
     }
 
     private static void require(boolean valid, Message m, String problem) {

@@ -200,17 +200,17 @@ final class Raft {
      * §5.1). Returns false if the message must be ignored.
      */
     private boolean stepHigherTerm(Message m) {
-        boolean voteRequest = m.type() == MessageType.VOTE || m.type() == MessageType.PRE_VOTE;
-        if (voteRequest && !Arrays.equals(m.context(), TRANSFER) && inLeaderLease()) {
+        boolean isVoteRequest = m.type() == MessageType.VOTE || m.type() == MessageType.PRE_VOTE;
+        if (isVoteRequest && !Arrays.equals(m.context(), TRANSFER) && inLeaderLease()) {
             // A partitioned or removed member must not depose a healthy leader (Raft §6).
-            var last = log.lastEntryId();
+            var lastEntryId = log.lastEntryId();
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] ignored %s from %x"
                             + " [logterm: %d, index: %d] at term %d:"
                             + " lease is not expired (remaining ticks: %d)",
                     id,
-                    last.term(),
-                    last.index(),
+                    lastEntryId.term(),
+                    lastEntryId.index(),
                     vote,
                     m.type().wireName(),
                     m.from(),
@@ -242,12 +242,12 @@ final class Raft {
         boolean fromLeader = m.type() == MessageType.HEARTBEAT || m.type() == MessageType.APP;
         if (fromLeader && (config.checkQuorum() || config.preVote())) {
             // This member may be stuck at a higher term: with check-quorum its vote requests are
-            // ignored, and with pre-vote its term is not adopted. The response tells the old leader
-            // the term.
+            // ignored, and with pre-vote its term is not adopted. The response carries the higher
+            // term, which makes the stale leader step down.
             send(MessageFactory.appendAccepted(m.from(), id, term, 0));
         } else if (m.type() == MessageType.PRE_VOTE) {
-            // Without a response, a candidate with a lower term but a better log could wait
-            // forever.
+            // Without a response, a candidate with a lower term but a more up-to-date log could
+            // wait forever.
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] rejected %s from %x"
                             + " [logterm: %d, index: %d] at term %d",
@@ -342,8 +342,10 @@ final class Raft {
         randomizedElectionTicks =
                 config.electionTicks() + config.random().nextInt(config.electionTicks());
         tracker.resetVotes();
-        long last = log.lastIndex();
-        for (var member : tracker.members()) member.reset(last + 1, member.id == id ? last : 0);
+        long lastIndex = log.lastIndex();
+        for (var progress : tracker.members()) {
+            progress.reset(lastIndex + 1, progress.id == id ? lastIndex : 0);
+        }
     }
 
     void becomeFollower(long newTerm, long newLeader) {
@@ -414,8 +416,10 @@ final class Raft {
      * snapshot.
      */
     boolean isPromotable() {
-        var self = tracker.get(id);
-        return self != null && !self.isLearner() && log.unstable().snapshot() == null;
+        var selfProgress = tracker.get(id);
+        return selfProgress != null
+                && !selfProgress.isLearner()
+                && log.unstable().snapshot() == null;
     }
 
     /**
@@ -447,7 +451,7 @@ final class Raft {
         else becomeCandidate();
         // A pre-vote is for the term that the real election would have.
         long electionTerm = preVote ? term + 1 : term;
-        var request = preVote ? MessageType.PRE_VOTE : MessageType.VOTE;
+        var requestType = preVote ? MessageType.PRE_VOTE : MessageType.VOTE;
         var context = kind == Campaign.TRANSFER ? TRANSFER : NO_CONTEXT;
         var voters = tracker.membership().voters().ids();
         for (int i = 0; i < voters.size(); i++) {
@@ -456,21 +460,23 @@ final class Raft {
                 // The member's own vote counts only once it is stable, like any other.
                 send(
                         MessageFactory.voteResponse(
-                                responseType(request), id, id, electionTerm, false));
+                                responseType(requestType), id, id, electionTerm, false));
                 continue;
             }
-            var last = log.lastEntryId();
+            var lastEntryId = log.lastEntryId();
             logger.info(
                     "%x [logterm: %d, index: %d] sent %s request to %x at term %d",
-                    id, last.term(), last.index(), request.wireName(), to, term);
-            send(MessageFactory.voteRequest(request, to, id, electionTerm, last, context));
+                    id, lastEntryId.term(), lastEntryId.index(), requestType.wireName(), to, term);
+            send(
+                    MessageFactory.voteRequest(
+                            requestType, to, id, electionTerm, lastEntryId, context));
         }
     }
 
     private void handleVoteRequest(Message m) {
         boolean preVote = m.type() == MessageType.PRE_VOTE;
-        var response = responseType(m.type());
-        var last = log.lastEntryId();
+        var responseType = responseType(m.type());
+        var lastEntryId = log.lastEntryId();
         // Grant one vote per term (Raft §5.2), and none if a leader of this term is known. A
         // pre-vote for a later term commits this member to nothing.
         boolean canVote =
@@ -483,9 +489,9 @@ final class Raft {
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] cast %s for %x"
                             + " [logterm: %d, index: %d] at term %d",
-                    voteLogArguments(m, last));
+                    voteLogArguments(m, lastEntryId));
             // Respond with the term of the request; a pre-candidate would ignore a lower one.
-            send(MessageFactory.voteResponse(response, m.from(), id, m.term(), false));
+            send(MessageFactory.voteResponse(responseType, m.from(), id, m.term(), false));
             if (!preVote) {
                 electionElapsed = 0;
                 vote = m.from();
@@ -494,16 +500,16 @@ final class Raft {
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] rejected %s from %x"
                             + " [logterm: %d, index: %d] at term %d",
-                    voteLogArguments(m, last));
-            send(MessageFactory.voteResponse(response, m.from(), id, term, true));
+                    voteLogArguments(m, lastEntryId));
+            send(MessageFactory.voteResponse(responseType, m.from(), id, term, true));
         }
     }
 
-    private Object[] voteLogArguments(Message m, EntryId last) {
+    private Object[] voteLogArguments(Message m, EntryId lastEntryId) {
         return new Object[] {
             id,
-            last.term(),
-            last.index(),
+            lastEntryId.term(),
+            lastEntryId.index(),
             vote,
             m.type().wireName(),
             m.from(),
@@ -521,15 +527,16 @@ final class Raft {
 
     /** Applies a committed configuration change. */
     ConfState applyConfChange(ConfChange change) {
-        var target = preSnapshotTracker != null ? preSnapshotTracker : tracker;
+        var targetTracker = preSnapshotTracker != null ? preSnapshotTracker : tracker;
         try {
-            target.switchTo(ConfChanger.apply(target, log.lastIndex(), change));
-            if (target == tracker) membershipChanged();
-            return target.membership().toConfState();
+            targetTracker.switchTo(ConfChanger.apply(targetTracker, log.lastIndex(), change));
+            if (targetTracker == tracker) membershipChanged();
+            return targetTracker.membership().toConfState();
         } catch (ConfChanger.InvalidChangeException e) {
             throw new IllegalArgumentException(
                     "membership change %s cannot be applied to %s: %s"
-                            .formatted(change.describe(), target.membership(), e.getMessage()),
+                            .formatted(
+                                    change.describe(), targetTracker.membership(), e.getMessage()),
                     e);
         }
     }
@@ -548,10 +555,10 @@ final class Raft {
             throw new IllegalStateException("unable to restore " + conf + ": " + e.getMessage(), e);
         }
         membershipChanged();
-        var restored = tracker.membership().toConfState();
-        if (!restored.equals(conf)) {
+        var restoredConf = tracker.membership().toConfState();
+        if (!restoredConf.equals(conf)) {
             throw new IllegalStateException(
-                    "configuration " + conf + " was restored as " + restored);
+                    "configuration " + conf + " was restored as " + restoredConf);
         }
     }
 

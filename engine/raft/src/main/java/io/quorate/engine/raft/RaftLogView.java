@@ -133,13 +133,13 @@ final class RaftLogView {
     }
 
     /**
-     * Returns whether a log that ends with this entry is at least as up to date as this one (Raft
-     * §5.4.1).
+     * Returns whether a log that ends with the given entry is at least as up to date as the local
+     * log (Raft §5.4.1).
      */
-    boolean isUpToDate(EntryId last) {
+    boolean isUpToDate(EntryId otherLast) {
         var localLast = lastEntryId();
-        return last.term() > localLast.term()
-                || last.term() == localLast.term() && last.index() >= localLast.index();
+        return otherLast.term() > localLast.term()
+                || otherLast.term() == localLast.term() && otherLast.index() >= localLast.index();
     }
 
     /**
@@ -151,11 +151,11 @@ final class RaftLogView {
      */
     long maybeAppend(EntryId previous, List<Entry> entries, long leaderCommit) {
         if (!matches(previous)) return -1;
-        long lastNew = previous.index() + entries.size();
+        long lastNewIndex = previous.index() + entries.size();
         int from = findFirstNew(entries);
         if (from < entries.size()) append(entries.subList(from, entries.size()));
-        commitTo(Math.min(leaderCommit, lastNew));
-        return lastNew;
+        commitTo(Math.min(leaderCommit, lastNewIndex));
+        return lastNewIndex;
     }
 
     /**
@@ -179,11 +179,11 @@ final class RaftLogView {
     /** Appends entries, truncating the log at the first of them, and returns the last index. */
     long append(List<Entry> entries) {
         if (entries.isEmpty()) return lastIndex();
-        long after = entries.getFirst().index() - 1;
-        if (after < committed) {
+        long previousIndex = entries.getFirst().index() - 1;
+        if (previousIndex < committed) {
             throw new IllegalStateException(
                     "entry %d would replace a committed entry [committed(%d)]"
-                            .formatted(after + 1, committed));
+                            .formatted(previousIndex + 1, committed));
         }
         unstable.truncateAndAppend(entries);
         return lastIndex();
@@ -312,18 +312,20 @@ final class RaftLogView {
         if (low >= unstable.offset()) return Entry.limit(unstable.slice(low, high), maxBytes);
 
         long stableEnd = Math.min(high, unstable.offset());
-        var stable = readStable(low, stableEnd, maxBytes);
-        if (stableEnd == high || stable.size() < stableEnd - low) return stable;
-        long bytes = Entry.encodedBytes(stable);
-        if (bytes >= maxBytes) return stable;
+        var stableEntries = readStable(low, stableEnd, maxBytes);
+        if (stableEnd == high || stableEntries.size() < stableEnd - low) return stableEntries;
+        long bytes = Entry.encodedBytes(stableEntries);
+        if (bytes >= maxBytes) return stableEntries;
         var unstableEntries = Entry.limit(unstable.slice(stableEnd, high), maxBytes - bytes);
         // The result already has an entry, so omit one that exceeds the limit.
         if (unstableEntries.size() == 1
-                && bytes + unstableEntries.getFirst().encodedBytes() > maxBytes) return stable;
-        var all = new ArrayList<Entry>(stable.size() + unstableEntries.size());
-        all.addAll(stable);
-        all.addAll(unstableEntries);
-        return all;
+                && bytes + unstableEntries.getFirst().encodedBytes() > maxBytes) {
+            return stableEntries;
+        }
+        var combinedEntries = new ArrayList<Entry>(stableEntries.size() + unstableEntries.size());
+        combinedEntries.addAll(stableEntries);
+        combinedEntries.addAll(unstableEntries);
+        return combinedEntries;
     }
 
     private List<Entry> readStable(long low, long high, long maxBytes)

@@ -54,7 +54,7 @@ public final class RawNode {
     public static final long APPLY_THREAD = Message.APPLY_THREAD;
 
     final Raft raft;
-    private final boolean async;
+    private final boolean asyncStorageWrites;
     private SoftState lastSoftState;
     private HardState lastHardState;
     // With synchronous writes: the storage responses to step in advance().
@@ -67,7 +67,7 @@ public final class RawNode {
      */
     public RawNode(RaftConfig config) {
         raft = new Raft(config);
-        async = config.asyncStorageWrites();
+        asyncStorageWrites = config.asyncStorageWrites();
         lastSoftState = raft.softState();
         lastHardState = raft.hardState();
     }
@@ -114,7 +114,7 @@ public final class RawNode {
 
     /** Starts an election immediately. */
     public void campaign() {
-        stepLocal(MessageFactory.plain(MessageType.HUP, Raft.NONE, raft.id, 0));
+        stepLocal(MessageFactory.withoutPayload(MessageType.HUP, Raft.NONE, raft.id, 0));
     }
 
     /**
@@ -206,7 +206,9 @@ public final class RawNode {
 
     /** Requests a leadership transfer to {@code transferee}. */
     public void transferLeader(long transferee) {
-        stepLocal(MessageFactory.plain(MessageType.TRANSFER_LEADER, Raft.NONE, transferee, 0));
+        stepLocal(
+                MessageFactory.withoutPayload(
+                        MessageType.TRANSFER_LEADER, Raft.NONE, transferee, 0));
     }
 
     /**
@@ -214,12 +216,13 @@ public final class RawNode {
      * lease to expire. Has no effect on the leader or with lease-based reads.
      */
     public void forgetLeader() {
-        stepLocal(MessageFactory.plain(MessageType.FORGET_LEADER, Raft.NONE, Raft.NONE, 0));
+        stepLocal(
+                MessageFactory.withoutPayload(MessageType.FORGET_LEADER, Raft.NONE, Raft.NONE, 0));
     }
 
     /** Reports that a message to a member could not be delivered. */
     public void reportUnreachable(long id) {
-        stepLocal(MessageFactory.plain(MessageType.UNREACHABLE, Raft.NONE, id, 0));
+        stepLocal(MessageFactory.withoutPayload(MessageType.UNREACHABLE, Raft.NONE, id, 0));
     }
 
     /** Reports whether a snapshot reached a member. */
@@ -252,16 +255,16 @@ public final class RawNode {
         var hardState = changedHardState();
         var entries = log.unstable().nextEntries();
         var snapshot = log.unstable().nextSnapshot();
-        var committed = log.nextCommitted();
+        var committedEntries = log.nextCommitted();
         var messages = raft.messages;
         boolean mustSync =
                 !entries.isEmpty()
                         || raft.term != lastHardState.term()
                         || raft.vote != lastHardState.vote();
-        if (async) {
-            addStorageMessages(messages, hardState, entries, snapshot, committed);
+        if (asyncStorageWrites) {
+            addStorageMessages(messages, hardState, entries, snapshot, committedEntries);
         } else {
-            routeResponses(messages, snapshot, committed);
+            routeResponses(messages, snapshot, committedEntries);
         }
         var ready =
                 new Ready(
@@ -270,7 +273,7 @@ public final class RawNode {
                         unmodifiable(raft.readStates),
                         entries,
                         snapshot,
-                        committed,
+                        committedEntries,
                         unmodifiable(messages),
                         mustSync);
         accept(ready);
@@ -309,14 +312,14 @@ public final class RawNode {
             @Nullable HardState hardState,
             List<Entry> entries,
             @Nullable Snapshot snapshot,
-            List<Entry> committed) {
+            List<Entry> committedEntries) {
         var responses = raft.messagesAfterAppend;
         boolean hasWrites = !entries.isEmpty() || hardState != null || snapshot != null;
         // Responses need a STORAGE_APPEND even without new data, because they may depend on a write
         // in flight.
         if (hasWrites || !responses.isEmpty()) {
-            // The member's own acknowledgements come first. They look up terms, which is cheaper
-            // while the entries are still unstable.
+            // The member's own acknowledgements precede the storage response. Processing them looks
+            // up terms, which is cheaper while the entries are still unstable.
             if (needsStorageAppendResponse(snapshot)) {
                 responses.add(storageAppendResponse(snapshot));
             }
@@ -328,9 +331,10 @@ public final class RawNode {
                             snapshot,
                             unmodifiable(responses)));
         }
-        if (!committed.isEmpty()) {
-            var applied = MessageFactory.storageApplyResponse(raft.id, committed);
-            messages.add(MessageFactory.storageApply(raft.id, committed, List.of(applied)));
+        if (!committedEntries.isEmpty()) {
+            var applyResponse = MessageFactory.storageApplyResponse(raft.id, committedEntries);
+            messages.add(
+                    MessageFactory.storageApply(raft.id, committedEntries, List.of(applyResponse)));
         }
     }
 
@@ -339,7 +343,7 @@ public final class RawNode {
      * for this member until {@link #advance}.
      */
     private void routeResponses(
-            List<Message> messages, @Nullable Snapshot snapshot, List<Entry> committed) {
+            List<Message> messages, @Nullable Snapshot snapshot, List<Entry> committedEntries) {
         for (var response : raft.messagesAfterAppend) {
             if (response.to() == raft.id) stepsOnAdvance.add(response);
             else messages.add(response);
@@ -347,14 +351,14 @@ public final class RawNode {
         if (needsStorageAppendResponse(snapshot)) {
             stepsOnAdvance.add(storageAppendResponse(snapshot));
         }
-        if (!committed.isEmpty()) {
-            stepsOnAdvance.add(MessageFactory.storageApplyResponse(raft.id, committed));
+        if (!committedEntries.isEmpty()) {
+            stepsOnAdvance.add(MessageFactory.storageApplyResponse(raft.id, committedEntries));
         }
     }
 
     /**
-     * Wraps a list whose ownership passes to the caller. An empty list is reused here, so it must
-     * not escape.
+     * Wraps a list whose ownership passes to the caller. Empty lists are not replaced after a Ready
+     * and remain in use, so they must not escape.
      */
     private static <T> List<T> unmodifiable(List<T> list) {
         return list.isEmpty() ? List.of() : Collections.unmodifiableList(list);
@@ -388,12 +392,12 @@ public final class RawNode {
      * @throws IllegalStateException if asynchronous storage writes are enabled
      */
     public void advance(Ready ready) {
-        if (async) {
+        if (asyncStorageWrites) {
             throw new IllegalStateException("advance() must not be called with asyncStorageWrites");
         }
-        var steps = List.copyOf(stepsOnAdvance);
+        var responses = List.copyOf(stepsOnAdvance);
         stepsOnAdvance.clear();
-        steps.forEach(this::stepLocal);
+        responses.forEach(this::stepLocal);
     }
 
     /** Returns whether this member is the leader of the given term. */
@@ -415,21 +419,21 @@ public final class RawNode {
     }
 
     private Map<Long, RaftStatus.ProgressStatus> progress() {
-        var all = new LinkedHashMap<Long, RaftStatus.ProgressStatus>();
-        for (var member : raft.tracker.members()) {
-            all.put(
-                    member.id,
+        var progressById = new LinkedHashMap<Long, RaftStatus.ProgressStatus>();
+        for (var progress : raft.tracker.members()) {
+            progressById.put(
+                    progress.id,
                     new RaftStatus.ProgressStatus(
-                            member.match(),
-                            member.next(),
-                            member.state().toString(),
-                            member.isRecentlyActive(),
-                            member.isLearner(),
-                            member.isPaused(),
-                            member.pendingSnapshot(),
-                            member.inflights().count(),
-                            member.inflights().isFull()));
+                            progress.match(),
+                            progress.next(),
+                            progress.state().toString(),
+                            progress.isRecentlyActive(),
+                            progress.isLearner(),
+                            progress.isPaused(),
+                            progress.pendingSnapshot(),
+                            progress.inflights().count(),
+                            progress.inflights().isFull()));
         }
-        return Collections.unmodifiableMap(all);
+        return Collections.unmodifiableMap(progressById);
     }
 }

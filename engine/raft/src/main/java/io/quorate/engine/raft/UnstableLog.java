@@ -99,7 +99,7 @@ final class UnstableLog {
                             .formatted(low, high, offset, offset + size()));
         }
         int from = start + (int) (low - offset);
-        return new View(array, from, (int) (high - low));
+        return new ArraySlice(array, from, (int) (high - low));
     }
 
     /** Marks all entries and the snapshot as being written. */
@@ -168,10 +168,10 @@ final class UnstableLog {
             append(entries);
         } else {
             logger.info("truncate the unstable entries before index %d", from);
-            int keep = (int) (from - offset);
-            array = Arrays.copyOfRange(array, start, start + keep + entries.size());
+            int retainedCount = (int) (from - offset);
+            array = Arrays.copyOfRange(array, start, start + retainedCount + entries.size());
             start = 0;
-            end = keep;
+            end = retainedCount;
             // Only the retained entries can still be in progress.
             offsetInProgress = Math.min(offsetInProgress, from);
             append(entries);
@@ -181,12 +181,12 @@ final class UnstableLog {
     private void append(List<Entry> entries) {
         int count = entries.size();
         if (end + count > array.length) {
-            int live = size();
-            int capacity = Math.max(live + count, Math.max(8, live * 2));
+            int liveCount = size();
+            int capacity = Math.max(liveCount + count, Math.max(8, liveCount * 2));
             array = Arrays.copyOfRange(array, start, start + capacity);
-            Arrays.fill(array, live, array.length, null);
+            Arrays.fill(array, liveCount, array.length, null);
             start = 0;
-            end = live;
+            end = liveCount;
         }
         for (int i = 0; i < count; i++) array[end++] = entries.get(i);
     }
@@ -198,12 +198,12 @@ final class UnstableLog {
     }
 
     /** A view of an array range that is never modified. */
-    private static final class View extends AbstractList<Entry> implements RandomAccess {
+    private static final class ArraySlice extends AbstractList<Entry> implements RandomAccess {
         private final Entry[] array;
         private final int from;
         private final int size;
 
-        View(Entry[] array, int from, int size) {
+        ArraySlice(Entry[] array, int from, int size) {
             this.array = array;
             this.from = from;
             this.size = size;
@@ -223,7 +223,7 @@ final class UnstableLog {
         @Override
         public List<Entry> subList(int low, int high) {
             if (low < 0 || low > high || high > size) throw new IndexOutOfBoundsException(high);
-            return new View(array, from + low, high - low);
+            return new ArraySlice(array, from + low, high - low);
         }
     }
 }

@@ -23,9 +23,9 @@ import java.util.Random;
 /** Tests a follower with asynchronous log and state machine storage across leader changes. */
 class AsyncStorageTest {
     private final MemoryLogStorage storage = new MemoryLogStorage();
-    private final RawNode node = follower();
+    private final RawNode node = newFollower();
 
-    private RawNode follower() {
+    private RawNode newFollower() {
         var conf = ConfState.ofVoters(List.of(1L, 2L, 3L));
         storage.applySnapshot(new Snapshot(1, 1, conf, new byte[0]));
         storage.setHardState(new HardState(1, 0, 1));
@@ -81,28 +81,28 @@ class AsyncStorageTest {
 
     @Test
     void earlierConfChangeAppliesToPreSnapshotConfiguration() throws Exception {
-        var apply = pendingConfChange();
+        var applyMessage = pendingConfChange();
         node.step(MessageFactory.snapshot(3, 1, 2, snapshotAt(50, List.of())));
-        var install = nextMessage(MessageType.STORAGE_APPEND);
+        var installMessage = nextMessage(MessageType.STORAGE_APPEND);
 
         // Learner 4 was added by entry 2 and removed before entry 50.
-        var change = ConfChangeCodec.decode(apply.entries().getFirst());
+        var change = ConfChangeCodec.decode(applyMessage.entries().getFirst());
         assertEquals(List.of(4L), node.applyConfChange(change).learners());
         assertEquals(List.of(), node.status().conf().learners());
-        node.step(apply.responses().getFirst());
+        node.step(applyMessage.responses().getFirst());
         assertEquals(2, node.status().applied());
 
-        store(install);
+        store(installMessage);
         assertEquals(50, node.status().applied());
         assertEquals(List.of(), node.status().conf().learners());
     }
 
     @Test
     void earlierApplyMayCompleteAfterSnapshotInstall() throws Exception {
-        var apply = pendingConfChange();
+        var applyMessage = pendingConfChange();
         node.step(MessageFactory.snapshot(3, 1, 2, snapshotAt(50, List.of(4L))));
         store(nextMessage(MessageType.STORAGE_APPEND));
-        node.step(apply.responses().getFirst());
+        node.step(applyMessage.responses().getFirst());
         assertEquals(50, node.status().applied());
         assertEquals(List.of(4L), node.status().conf().learners());
     }
@@ -111,13 +111,13 @@ class AsyncStorageTest {
     @Tag("T17")
     void secondSnapshotReplacesFirst() throws Exception {
         node.step(MessageFactory.snapshot(3, 1, 2, snapshotAt(50, List.of())));
-        var first = nextMessage(MessageType.STORAGE_APPEND);
+        var firstWrite = nextMessage(MessageType.STORAGE_APPEND);
         node.step(MessageFactory.snapshot(3, 1, 2, snapshotAt(80, List.of(4L))));
-        var second = nextMessage(MessageType.STORAGE_APPEND);
-        store(first);
+        var secondWrite = nextMessage(MessageType.STORAGE_APPEND);
+        store(firstWrite);
         assertEquals(50, node.status().applied());
         assertTrue(node.raft.log.unstable().snapshot() != null);
-        store(second);
+        store(secondWrite);
         assertEquals(80, node.status().applied());
         assertEquals(81, node.raft.log.firstIndex());
         assertEquals(List.of(4L), node.status().conf().learners());
@@ -140,27 +140,27 @@ class AsyncStorageTest {
         var originalEntries = List.of(new Entry(2, 2, EntryType.NORMAL, new byte[] {1}));
         var conflictingEntries = List.of(new Entry(3, 2, EntryType.NORMAL, new byte[] {2}));
         node.step(MessageFactory.append(3, 1, 2, previous, originalEntries, 1));
-        var first = nextMessage(MessageType.STORAGE_APPEND);
+        var firstWrite = nextMessage(MessageType.STORAGE_APPEND);
         node.step(MessageFactory.append(3, 2, 3, previous, conflictingEntries, 1));
-        var second = nextMessage(MessageType.STORAGE_APPEND);
+        var secondWrite = nextMessage(MessageType.STORAGE_APPEND);
         // The leader of term 2 is re-elected in term 4 and commits its original entry.
         node.step(MessageFactory.append(3, 1, 4, previous, originalEntries, 2));
-        var third = nextMessage(MessageType.STORAGE_APPEND);
+        var thirdWrite = nextMessage(MessageType.STORAGE_APPEND);
 
-        store(first);
+        store(firstWrite);
         // The entry is the same, but the conflicting write is still pending.
         assertEquals(1, node.raft.log.unstable().size());
-        store(second);
+        store(secondWrite);
         assertEquals(1, node.raft.log.unstable().size());
-        store(third);
+        store(thirdWrite);
         assertEquals(0, node.raft.log.unstable().size());
         assertEquals(originalEntries, nextMessage(MessageType.STORAGE_APPLY).entries());
     }
 
     @Test
     void appendResponseWaitsForStorage() throws Exception {
-        var entry = List.of(new Entry(2, 2, EntryType.NORMAL, new byte[] {1}));
-        node.step(MessageFactory.append(3, 1, 2, new EntryId(1, 1), entry, 1));
+        var entries = List.of(new Entry(2, 2, EntryType.NORMAL, new byte[] {1}));
+        node.step(MessageFactory.append(3, 1, 2, new EntryId(1, 1), entries, 1));
         var messages = node.ready().messages();
         assertEquals(1, messages.size());
         var response = messages.getFirst().responses().getFirst();

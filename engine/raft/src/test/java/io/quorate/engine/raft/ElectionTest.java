@@ -24,11 +24,11 @@ import java.util.Set;
  * (§6.2) and pre-vote (§9.6).
  */
 class ElectionTest {
-    private static TestGroup withPreVote(int voters) {
+    private static TestGroup groupWithPreVote(int voters) {
         return new TestGroup(voters, config -> TestGroup.withOptions(config, true, true, false));
     }
 
-    private static TestGroup withCheckQuorum(int voters) {
+    private static TestGroup groupWithCheckQuorum(int voters) {
         return new TestGroup(voters, config -> TestGroup.withOptions(config, true, false, false));
     }
 
@@ -85,10 +85,11 @@ class ElectionTest {
         assertEquals(RaftRole.CANDIDATE, group.get(2).role());
         group.heal();
         // Member 3 votes for the first requester, and for no other in this term.
-        var last = new EntryId(1, 1);
+        var lastEntryId = new EntryId(1, 1);
         for (long id : List.of(2L, 1L, 2L)) {
             group.deliver(
-                    MessageFactory.voteRequest(MessageType.VOTE, 3, id, 2, last, new byte[0]));
+                    MessageFactory.voteRequest(
+                            MessageType.VOTE, 3, id, 2, lastEntryId, new byte[0]));
         }
         group.stabilize();
         assertEquals(RaftRole.LEADER, group.get(2).role());
@@ -99,14 +100,16 @@ class ElectionTest {
     void voteSurvivesRestart() {
         var group = new TestGroup(3);
         group.isolate(1);
-        var last = new EntryId(1, 1);
-        group.deliver(MessageFactory.voteRequest(MessageType.VOTE, 3, 2, 2, last, new byte[0]));
+        var lastEntryId = new EntryId(1, 1);
+        group.deliver(
+                MessageFactory.voteRequest(MessageType.VOTE, 3, 2, 2, lastEntryId, new byte[0]));
         group.get(3).processReady();
         group.get(3).restart();
         assertEquals(new HardState(2, 2, 1), group.get(3).status().hardState());
         group.heal();
         group.network.clear();
-        group.deliver(MessageFactory.voteRequest(MessageType.VOTE, 3, 1, 2, last, new byte[0]));
+        group.deliver(
+                MessageFactory.voteRequest(MessageType.VOTE, 3, 1, 2, lastEntryId, new byte[0]));
         var response = group.get(3).processReady().messages().getFirst();
         assertTrue(response.reject());
     }
@@ -169,8 +172,8 @@ class ElectionTest {
         var group = new TestGroup(3);
         group.elect(1);
         group.elect(2);
-        var old = MessageFactory.append(3, 1, 1, new EntryId(1, 1), List.of(), 1);
-        group.deliver(old);
+        var staleAppend = MessageFactory.append(3, 1, 1, new EntryId(1, 1), List.of(), 1);
+        group.deliver(staleAppend);
         assertTrue(group.get(3).hasLogged("ignored a MsgApp message with lower term from 1"));
         assertEquals(2, group.get(3).leader());
     }
@@ -180,7 +183,7 @@ class ElectionTest {
     @Test
     @Tag("RA-02")
     void isolatedPreCandidateKeepsItsTerm() {
-        var group = withPreVote(3);
+        var group = groupWithPreVote(3);
         group.elect(1);
         group.isolate(3);
         for (int i = 0; i < 10; i++) {
@@ -199,9 +202,11 @@ class ElectionTest {
     @Test
     @Tag("RA-02")
     void preVoteChangesNeitherTermNorVote() {
-        var group = withPreVote(3);
-        var last = new EntryId(1, 1);
-        group.deliver(MessageFactory.voteRequest(MessageType.PRE_VOTE, 3, 2, 2, last, new byte[0]));
+        var group = groupWithPreVote(3);
+        var lastEntryId = new EntryId(1, 1);
+        group.deliver(
+                MessageFactory.voteRequest(
+                        MessageType.PRE_VOTE, 3, 2, 2, lastEntryId, new byte[0]));
         var ready = group.get(3).processReady();
         assertEquals(new HardState(1, 0, 1), group.get(3).status().hardState());
         assertEquals(2, ready.messages().getFirst().term());
@@ -211,7 +216,7 @@ class ElectionTest {
     @Test
     @Tag("RA-02")
     void winningPreVoteStartsElection() {
-        var group = withPreVote(3);
+        var group = groupWithPreVote(3);
         group.elect(1);
         assertEquals(2, group.get(1).term());
         assertTrue(group.get(1).hasLogged("became pre-candidate at term 1"));
@@ -223,7 +228,7 @@ class ElectionTest {
     @Test
     @Tag("RA-03")
     void leaderStepsDownWithoutActiveQuorum() {
-        var group = withCheckQuorum(3);
+        var group = groupWithCheckQuorum(3);
         group.elect(1);
         group.isolate(1);
         group.get(1).tick(2 * TestGroup.ELECTION_TICKS);
@@ -233,8 +238,8 @@ class ElectionTest {
     }
 
     @Test
-    void leaderStaysWithActiveQuorum() {
-        var group = withCheckQuorum(3);
+    void leaderKeepsLeadershipWithActiveQuorum() {
+        var group = groupWithCheckQuorum(3);
         group.elect(1);
         group.isolate(3);
         for (int i = 0; i < 5 * TestGroup.ELECTION_TICKS; i++) {
@@ -246,7 +251,7 @@ class ElectionTest {
 
     @Test
     void followerIgnoresVoteRequestWithinLeaderLease() {
-        var group = withCheckQuorum(3);
+        var group = groupWithCheckQuorum(3);
         group.elect(1);
         group.get(3).node.campaign();
         group.stabilize();
@@ -261,7 +266,7 @@ class ElectionTest {
 
     @Test
     void forgetLeaderAllowsImmediateVote() {
-        var group = withCheckQuorum(3);
+        var group = groupWithCheckQuorum(3);
         group.elect(1);
         group.isolate(1);
         group.get(2).node.forgetLeader();
@@ -274,7 +279,7 @@ class ElectionTest {
 
     @Test
     void transfersLeadershipToUpToDateMember() {
-        var group = withCheckQuorum(3);
+        var group = groupWithCheckQuorum(3);
         group.elect(1);
         group.get(1).node.transferLeader(2);
         group.stabilize();
@@ -326,8 +331,9 @@ class ElectionTest {
         group.get(2).expireElectionTimeout();
         group.get(2).node.campaign();
         assertEquals(RaftRole.FOLLOWER, group.get(2).role());
-        var last = new EntryId(1, 1);
-        group.deliver(MessageFactory.voteRequest(MessageType.VOTE, 2, 1, 2, last, new byte[0]));
+        var lastEntryId = new EntryId(1, 1);
+        group.deliver(
+                MessageFactory.voteRequest(MessageType.VOTE, 2, 1, 2, lastEntryId, new byte[0]));
         assertFalse(group.get(2).processReady().messages().getFirst().reject());
     }
 }

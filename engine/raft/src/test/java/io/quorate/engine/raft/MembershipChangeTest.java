@@ -35,12 +35,12 @@ class MembershipChangeTest {
     }
 
     @Test
-    void learnerCatchesUpThenVotes() throws Exception {
+    void learnerCatchesUpAndIsPromotedToVoter() throws Exception {
         var group = new TestGroup(1);
         group.elect(1);
         group.get(1).propose("before");
         group.stabilize();
-        group.addEmpty(2);
+        group.addEmptyMember(2);
         proposeAndStabilize(group, 1, "l2");
         assertEquals(conf(List.of(1L), List.of(2L)), group.get(2).status().conf());
         assertEquals(List.of("before"), group.get(2).applied);
@@ -61,7 +61,7 @@ class MembershipChangeTest {
     void newVoterCountsOnceChangeIsApplied() throws Exception {
         var group = new TestGroup(1);
         group.elect(1);
-        group.addEmpty(2);
+        group.addEmptyMember(2);
         group.isolate(2);
         group.get(1).node.proposeConfChange(TestGroup.parseChange("v2"));
         group.stabilize();
@@ -106,8 +106,8 @@ class MembershipChangeTest {
     void jointChangeReplacesTwoVotersAndAutoLeaves() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
-        group.addEmpty(4);
-        group.addEmpty(5);
+        group.addEmptyMember(4);
+        group.addEmptyMember(5);
         proposeAndStabilize(group, 1, "v4 v5 r2 r3");
         stabilizeWithHeartbeats(group, 1);
         for (long id : List.of(1L, 4L, 5L)) {
@@ -138,8 +138,8 @@ class MembershipChangeTest {
     void explicitJointConfigNeedsBothMajoritiesUntilLeft() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
-        group.addEmpty(4);
-        group.addEmpty(5);
+        group.addEmptyMember(4);
+        group.addEmptyMember(5);
         var explicitJointChange =
                 TestGroup.parseChange(ConfChange.Transition.JOINT_EXPLICIT, "v4 v5 r2 r3");
         group.get(1).node.proposeConfChange(explicitJointChange);
@@ -208,7 +208,7 @@ class MembershipChangeTest {
         group.get(1).propose("x");
         group.stabilize();
         group.get(1).compact();
-        group.addEmpty(2);
+        group.addEmptyMember(2);
         proposeAndStabilize(group, 1, "l2");
         assertEquals(List.of("x"), group.get(2).applied);
         assertEquals(conf(List.of(1L), List.of(2L)), group.get(2).status().conf());

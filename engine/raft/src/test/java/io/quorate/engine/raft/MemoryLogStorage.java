@@ -115,8 +115,8 @@ final class MemoryLogStorage implements LogStorage {
 
     /** Persists the content of a STORAGE_APPEND message. */
     void store(Message append) {
-        var stored = new HardState(append.term(), append.vote(), append.commit());
-        if (!stored.isEmpty()) hardState = stored;
+        var newHardState = new HardState(append.term(), append.vote(), append.commit());
+        if (!newHardState.isEmpty()) hardState = newHardState;
         if (append.snapshot() != null) applySnapshot(append.snapshot());
         append(append.entries());
     }

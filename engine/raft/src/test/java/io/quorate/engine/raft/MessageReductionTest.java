@@ -19,22 +19,27 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Tests which messages are omitted, and where they must not be (ADR 28). */
+/**
+ * Tests which messages {@code reduceMessages} omits, and the cases in which they must still be sent
+ * (ADR 28).
+ */
 class MessageReductionTest {
-    private static final byte[] READ = {7};
+    private static final byte[] READ_CONTEXT = {7};
 
-    private static List<MessageType> stabilizeAndRecord(TestGroup group) {
-        List<MessageType> sent = new ArrayList<>();
-        group.dropIf(message -> !sent.add(message.type()));
+    private static List<MessageType> stabilizeAndRecordMessageTypes(TestGroup group) {
+        List<MessageType> sentTypes = new ArrayList<>();
+        group.dropIf(message -> !sentTypes.add(message.type()));
         group.stabilize();
-        return sent;
+        return sentTypes;
     }
 
     @Test
     void commitNoticeGetsNoResponse() throws Exception {
         var group = new TestGroup(3);
         group.elect(1).propose("x");
-        assertEquals(List.of(APP, APP, APP_RESP, APP_RESP, APP, APP), stabilizeAndRecord(group));
+        assertEquals(
+                List.of(APP, APP, APP_RESP, APP_RESP, APP, APP),
+                stabilizeAndRecordMessageTypes(group));
         assertEquals(List.of("x"), group.get(3).applied);
     }
 
@@ -66,8 +71,8 @@ class MessageReductionTest {
     void followerReadTakesOneRoundTripWithThreeVoters() {
         var group = new TestGroup(3);
         var leader = group.elect(1);
-        group.get(2).node.readIndex(READ);
-        assertEquals(List.of(READ_INDEX, READ_INDEX_RESP), stabilizeAndRecord(group));
+        group.get(2).node.readIndex(READ_CONTEXT);
+        assertEquals(List.of(READ_INDEX, READ_INDEX_RESP), stabilizeAndRecordMessageTypes(group));
         assertEquals(leader.commit(), group.get(2).reads.getFirst().index());
     }
 
@@ -84,17 +89,17 @@ class MessageReductionTest {
         assertReadNeedsHeartbeats(new TestGroup(4), "l4", 4);
     }
 
-    private static void assertReadNeedsHeartbeats(TestGroup group, String change, long reader) {
+    private static void assertReadNeedsHeartbeats(TestGroup group, String change, long readerId) {
         var leader = group.elect(1);
         if (!change.isEmpty()) leader.node.applyConfChange(TestGroup.parseChange(change));
-        group.isolate(1, reader);
-        group.get(reader).node.readIndex(READ);
+        group.isolate(1, readerId);
+        group.get(readerId).node.readIndex(READ_CONTEXT);
         group.stabilize();
-        assertEquals(List.of(), group.get(reader).reads);
+        assertEquals(List.of(), group.get(readerId).reads);
         group.heal();
         leader.tick(1);
         group.stabilize();
-        assertEquals(1, group.get(reader).reads.size());
+        assertEquals(1, group.get(readerId).reads.size());
     }
 
     @Test
@@ -103,7 +108,7 @@ class MessageReductionTest {
         var group = new TestGroup(3);
         long term = group.elect(1).term();
         group.dropIf(message -> message.type() == HEARTBEAT);
-        var context = List.of(new Entry(0, 0, EntryType.NORMAL, READ));
+        var context = List.of(new Entry(0, 0, EntryType.NORMAL, READ_CONTEXT));
         for (long senderTerm : new long[] {0, term - 1, term + 1}) {
             group.deliver(MessageFactory.readIndex(1, 2, senderTerm, context));
         }

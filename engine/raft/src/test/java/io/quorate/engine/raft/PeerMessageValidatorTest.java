@@ -23,38 +23,43 @@ import java.util.List;
  * is stale.
  */
 class PeerMessageValidatorTest {
-    private static final byte[] NONE = {};
+    private static final byte[] NO_DATA = {};
     private static final ConfState VOTERS = ConfState.ofVoters(List.of(1L, 2L));
 
-    private static void assertRejected(String reason, Message message, boolean withSnapshot) {
+    private static void assertRejected(String reason, Message message, boolean hasSnapshotBody) {
         var e =
                 assertThrows(
                         IllegalArgumentException.class,
-                        () -> PeerMessageValidator.validate(message, withSnapshot));
+                        () -> PeerMessageValidator.validate(message, hasSnapshotBody));
         assertTrue(e.getMessage().contains(reason), e.getMessage());
     }
 
     private static Message append(long entryTerm, long entryIndex) {
-        var entry = new Entry(entryTerm, entryIndex, EntryType.NORMAL, NONE);
+        var entry = new Entry(entryTerm, entryIndex, EntryType.NORMAL, NO_DATA);
         return MessageFactory.append(1, 2, 1, new EntryId(1, 1), List.of(entry), 1);
     }
 
     private static Message snapshot(long term, ConfState conf) {
-        return MessageFactory.snapshot(1, 2, 1, new Snapshot(1, term, conf, NONE));
+        return MessageFactory.snapshot(1, 2, 1, new Snapshot(1, term, conf, NO_DATA));
     }
 
     @Test
     void rejectsLocalTypesAndReservedSenders() {
-        assertRejected("local", MessageFactory.plain(MessageType.BEAT, 1, 2, 1), false);
+        assertRejected("local", MessageFactory.withoutPayload(MessageType.BEAT, 1, 2, 1), false);
         for (long from : new long[] {0, 1, RawNode.APPEND_THREAD, RawNode.APPLY_THREAD}) {
             assertRejected(
-                    "sender", MessageFactory.plain(MessageType.VOTE_RESP, 1, from, 1), false);
+                    "sender",
+                    MessageFactory.withoutPayload(MessageType.VOTE_RESP, 1, from, 1),
+                    false);
         }
     }
 
     @Test
     void rejectsMissingTermAndNumbersOutOfRange() {
-        assertRejected("no term", MessageFactory.plain(MessageType.HEARTBEAT_RESP, 1, 2, 0), false);
+        assertRejected(
+                "no term",
+                MessageFactory.withoutPayload(MessageType.HEARTBEAT_RESP, 1, 2, 0),
+                false);
         assertRejected("out of range", MessageFactory.appendAccepted(1, 2, 1, -1), false);
         assertRejected(
                 "out of range", MessageFactory.appendAccepted(1, 2, 1, Long.MAX_VALUE), false);
@@ -62,8 +67,9 @@ class PeerMessageValidatorTest {
 
     @Test
     void rejectsWrongNumberOfEntries() {
-        assertRejected("entries", MessageFactory.plain(MessageType.PROP, 1, 2, 1), false);
-        assertRejected("entry", MessageFactory.plain(MessageType.READ_INDEX, 1, 2, 1), false);
+        assertRejected("entries", MessageFactory.withoutPayload(MessageType.PROP, 1, 2, 1), false);
+        assertRejected(
+                "entry", MessageFactory.withoutPayload(MessageType.READ_INDEX, 1, 2, 1), false);
     }
 
     @Test
@@ -85,11 +91,11 @@ class PeerMessageValidatorTest {
 
     @Test
     void acceptsForwardedRequestsThatReturnToTheirSender() {
-        List<Entry> singleEntry = List.of(new Entry(0, 0, EntryType.NORMAL, NONE));
+        List<Entry> singleEntry = List.of(new Entry(0, 0, EntryType.NORMAL, NO_DATA));
         PeerMessageValidator.validate(MessageFactory.propose(1, 1, singleEntry), false);
         PeerMessageValidator.validate(MessageFactory.readIndex(1, 1, 0, singleEntry), false);
         PeerMessageValidator.validate(
-                MessageFactory.plain(MessageType.TRANSFER_LEADER, 1, 1, 1), false);
+                MessageFactory.withoutPayload(MessageType.TRANSFER_LEADER, 1, 1, 1), false);
     }
 
     @Test
@@ -107,7 +113,7 @@ class PeerMessageValidatorTest {
         byte[] data = {1 << 3 | 2, 0};
         leader.node.propose(List.of(new Entry(0, 0, EntryType.CONF_CHANGE_V2, data)));
         group.stabilize();
-        Entry last = leader.storage.entries(3, 4, RaftLogView.NO_LIMIT).getFirst();
-        assertEquals(EntryType.NORMAL, last.type());
+        Entry lastEntry = leader.storage.entries(3, 4, RaftLogView.NO_LIMIT).getFirst();
+        assertEquals(EntryType.NORMAL, lastEntry.type());
     }
 }

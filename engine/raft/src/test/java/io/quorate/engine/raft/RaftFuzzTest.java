@@ -26,11 +26,13 @@ import java.util.stream.LongStream;
 /** Fuzz targets for what the Raft core receives from peers. */
 class RaftFuzzTest {
     private static final MessageType[] TYPES = MessageType.values();
-    private static final long[] EXTREMES = {-1, -2, Long.MIN_VALUE, Long.MAX_VALUE, 1L << 61};
+    private static final long[] BOUNDARY_VALUES = {
+        -1, -2, Long.MIN_VALUE, Long.MAX_VALUE, 1L << 61
+    };
     private static final int TICK = 30;
     private static final int CAMPAIGN = 31;
 
-    @FuzzTarget(rejects = IllegalArgumentException.class, saveGenerated = false)
+    @FuzzTarget(allowedExceptions = IllegalArgumentException.class, saveGeneratedInputs = false)
     void confChange(byte[] input) {
         if (input.length == 0) return;
         EntryType type = input[0] == 0 ? EntryType.CONF_CHANGE : EntryType.CONF_CHANGE_V2;
@@ -52,10 +54,10 @@ class RaftFuzzTest {
      * Steps arbitrary messages into one member of three; the first byte selects the member and the
      * settings. Each further part is a message, an election timeout or a campaign.
      */
-    @FuzzTarget(maxLength = 256, saveGenerated = false)
+    @FuzzTarget(maxLength = 256, saveGeneratedInputs = false)
     void peerMessages(byte[] input) throws ProposalDroppedException {
         List<byte[]> parts = FuzzInputs.split(input);
-        int options = new FieldReader(parts.getFirst()).next();
+        int options = new FieldReader(parts.getFirst()).readByte();
         var group =
                 new TestGroup(
                         3,
@@ -68,10 +70,12 @@ class RaftFuzzTest {
         if ((options & 8) != 0) member.compact();
         for (byte[] part : parts.subList(1, parts.size())) {
             var fields = new FieldReader(part);
-            int kind = fields.next() % 32;
+            int kind = fields.readByte() % 32;
             if (kind == TICK) member.expireElectionTimeout();
             if (kind == CAMPAIGN) member.node.campaign();
-            if (kind < TYPES.length) step(member, fields.message(TYPES[kind], member.id));
+            if (kind < TYPES.length) {
+                validateAndStep(member, fields.readMessage(TYPES[kind], member.id));
+            }
             while (member.node.hasReady()) handleReady(member);
         }
     }
@@ -89,7 +93,7 @@ class RaftFuzzTest {
                 FuzzInputs.join(List.of(new byte[] {1}, new byte[] {CAMPAIGN}, vote)));
     }
 
-    private static void step(TestGroup.Member member, Message message) {
+    private static void validateAndStep(TestGroup.Member member, Message message) {
         // Raft deliberately throws if a heartbeat shows that this member lost acknowledged entries.
         boolean logLost = message.commit() > member.node.raft.log.lastIndex();
         if (message.type() == MessageType.HEARTBEAT && logLost) return;
@@ -135,49 +139,66 @@ class RaftFuzzTest {
             in = ByteBuffer.wrap(part);
         }
 
-        int next() {
+        int readByte() {
             return in.hasRemaining() ? in.get() & 0xff : 0;
         }
 
-        long number() {
-            int value = next();
-            return value < 0xe0 ? value % 16 : EXTREMES[value % EXTREMES.length];
+        long readNumber() {
+            int value = readByte();
+            return value < 0xe0 ? value % 16 : BOUNDARY_VALUES[value % BOUNDARY_VALUES.length];
         }
 
-        byte[] bytes() {
-            byte[] bytes = new byte[Math.min(next() % 16, in.remaining())];
+        byte[] readBytes() {
+            byte[] bytes = new byte[Math.min(readByte() % 16, in.remaining())];
             in.get(bytes);
             return bytes;
         }
 
-        List<Long> ids() {
-            int mask = next();
+        List<Long> readIds() {
+            int mask = readByte();
             return LongStream.range(0, 6).filter(id -> (mask >> id & 1) != 0).boxed().toList();
         }
 
-        Message message(MessageType type, long to) {
-            long from = number();
-            long term = number();
-            long logTerm = number();
-            long index = number();
-            long commit = number();
-            boolean reject = next() % 2 != 0;
-            long hint = number();
-            Snapshot snapshot = next() % 2 == 0 ? null : snapshot();
+        Message readMessage(MessageType type, long to) {
+            long from = readNumber();
+            long term = readNumber();
+            long logTerm = readNumber();
+            long index = readNumber();
+            long commit = readNumber();
+            boolean reject = readByte() % 2 != 0;
+            long hint = readNumber();
+            Snapshot snapshot = readByte() % 2 == 0 ? null : readSnapshot();
             List<Entry> entries = new ArrayList<>();
-            for (int count = next() % 4; count > 0; count--) {
-                entries.add(new Entry(number(), number(), EntryType.values()[next() % 3], bytes()));
+            for (int count = readByte() % 4; count > 0; count--) {
+                entries.add(
+                        new Entry(
+                                readNumber(),
+                                readNumber(),
+                                EntryType.values()[readByte() % 3],
+                                readBytes()));
             }
             return new Message(
-                    type, to, from, term, logTerm, index, entries, commit, 0, snapshot, reject,
-                    hint, bytes(), List.of());
+                    type,
+                    to,
+                    from,
+                    term,
+                    logTerm,
+                    index,
+                    entries,
+                    commit,
+                    0,
+                    snapshot,
+                    reject,
+                    hint,
+                    readBytes(),
+                    List.of());
         }
 
-        private Snapshot snapshot() {
+        private Snapshot readSnapshot() {
             return new Snapshot(
-                    number(),
-                    number(),
-                    new ConfState(ids(), ids(), ids(), ids(), next() % 2 != 0),
+                    readNumber(),
+                    readNumber(),
+                    new ConfState(readIds(), readIds(), readIds(), readIds(), readByte() % 2 != 0),
                     new byte[0]);
         }
     }

@@ -32,20 +32,20 @@ import java.util.stream.LongStream;
  * observed by a global invariant checker.
  */
 final class RandomGroup {
-    private static final int MEMBERS = 6;
+    private static final int MEMBER_COUNT = 6;
 
     /** Records the global history of the group and checks the safety properties against it. */
     private static final class InvariantChecker {
-        private final Map<Long, Long> leaders = new HashMap<>();
-        private final Map<EntryId, String> entries = new HashMap<>();
-        private final NavigableMap<Long, String> applied = new TreeMap<>();
+        private final Map<Long, Long> leaderByTerm = new HashMap<>();
+        private final Map<EntryId, String> contentByEntryId = new HashMap<>();
+        private final NavigableMap<Long, String> appliedContentByIndex = new TreeMap<>();
         // The highest entry committed by the leader of each term.
-        private final NavigableMap<Long, EntryId> committed = new TreeMap<>();
+        private final NavigableMap<Long, EntryId> lastCommittedByTerm = new TreeMap<>();
         private long highestCommit;
 
         /** Election safety: at most one leader per term. */
         void checkElectionSafety(long id, long term) {
-            assertEquals(id, leaders.computeIfAbsent(term, t -> id), "leader of term " + term);
+            assertEquals(id, leaderByTerm.computeIfAbsent(term, t -> id), "leader of term " + term);
         }
 
         /**
@@ -54,8 +54,10 @@ final class RandomGroup {
          */
         void checkLogMatching(Entry entry, long previousTerm) {
             var content = contentOf(entry) + " after term " + previousTerm;
-            var first = entries.putIfAbsent(EntryId.of(entry), content);
-            if (first != null) assertEquals(first, content, "entry " + EntryId.of(entry));
+            var recordedContent = contentByEntryId.putIfAbsent(EntryId.of(entry), content);
+            if (recordedContent != null) {
+                assertEquals(recordedContent, content, "entry " + EntryId.of(entry));
+            }
         }
 
         /**
@@ -64,13 +66,15 @@ final class RandomGroup {
          */
         void checkStateMachineSafety(Entry entry, ConfState conf) {
             var content = entry.term() + " " + contentOf(entry) + " " + conf;
-            var first = applied.putIfAbsent(entry.index(), content);
-            if (first != null) assertEquals(first, content, "applied at " + entry.index());
+            var recordedContent = appliedContentByIndex.putIfAbsent(entry.index(), content);
+            if (recordedContent != null) {
+                assertEquals(recordedContent, content, "applied at " + entry.index());
+            }
         }
 
         /** Leader completeness: a leader has all entries committed in earlier terms. */
         void checkLeaderCompleteness(RawNode node, long term) {
-            for (var entry : committed.headMap(term).values()) {
+            for (var entry : lastCommittedByTerm.headMap(term).values()) {
                 long localTerm = node.raft.log.term(entry.index());
                 boolean compacted = entry.index() < node.raft.log.firstIndex() - 1;
                 assertTrue(
@@ -80,7 +84,7 @@ final class RandomGroup {
         }
 
         void recordCommit(long leaderTerm, EntryId entry) {
-            committed.merge(leaderTerm, entry, (a, b) -> a.index() > b.index() ? a : b);
+            lastCommittedByTerm.merge(leaderTerm, entry, (a, b) -> a.index() > b.index() ? a : b);
             highestCommit = Math.max(highestCommit, entry.index());
         }
 
@@ -93,8 +97,8 @@ final class RandomGroup {
     private final class Member implements LogStorage {
         final long id;
         final MemoryLogStorage disk = new MemoryLogStorage();
-        final ArrayDeque<Message> appends = new ArrayDeque<>();
-        final ArrayDeque<Message> applies = new ArrayDeque<>();
+        final ArrayDeque<Message> pendingAppends = new ArrayDeque<>();
+        final ArrayDeque<Message> pendingApplies = new ArrayDeque<>();
         // The state at each applied index since the last compaction. A crash may revert to any of
         // them.
         final NavigableMap<Long, ConfState> confByAppliedIndex = new TreeMap<>();
@@ -126,7 +130,7 @@ final class RandomGroup {
             wasLeader = false;
         }
 
-        long applied() {
+        long appliedIndex() {
             return confByAppliedIndex.lastKey();
         }
 
@@ -159,12 +163,12 @@ final class RandomGroup {
         @Override
         public Snapshot snapshot() throws SnapshotPendingException {
             if (random.nextInt(4) == 0) throw new SnapshotPendingException();
-            var newest = confByAppliedIndex.lastEntry();
+            var latestState = confByAppliedIndex.lastEntry();
             try {
                 return new Snapshot(
-                        newest.getKey(),
-                        disk.term(newest.getKey()),
-                        newest.getValue(),
+                        latestState.getKey(),
+                        disk.term(latestState.getKey()),
+                        latestState.getValue(),
                         new byte[0]);
             } catch (CompactedException | UnavailableException e) {
                 throw new AssertionError(e);
@@ -178,13 +182,13 @@ final class RandomGroup {
     private final List<Message> network = new ArrayList<>();
     private final ArrayDeque<String> history = new ArrayDeque<>();
     // For each read context, the highest commit index on any member when the read was requested.
-    private final Map<Long, Long> reads = new HashMap<>();
-    private long nextRead;
-    private long nextProposal;
+    private final Map<Long, Long> minReadIndexByContext = new HashMap<>();
+    private long lastReadId;
+    private long lastProposalId;
     private IdSet partitionedMembers = IdSet.EMPTY;
     final java.util.Map<String, Integer> counts = new java.util.TreeMap<>();
     // Whether a partition delays messages instead of dropping them.
-    private final boolean partitionsDelay;
+    private final boolean partitionDelaysMessages;
     private int lossPercent;
     private final boolean checkQuorum;
     private final boolean preVote;
@@ -194,16 +198,16 @@ final class RandomGroup {
 
     RandomGroup(Random random) {
         this.random = random;
-        eventWeights = drawWeights();
+        eventWeights = randomWeights();
         checkQuorum = random.nextBoolean();
         preVote = random.nextBoolean();
         maxInflight = 1 + random.nextInt(8);
         maxMessageBytes = random.nextInt(200);
-        partitionsDelay = random.nextBoolean();
+        partitionDelaysMessages = random.nextBoolean();
         lossPercent = random.nextInt(30);
         long voters = 1 + random.nextInt(5);
         var conf = ConfState.ofVoters(LongStream.rangeClosed(1, voters).boxed().toList());
-        for (long id = 1; id <= MEMBERS; id++) {
+        for (long id = 1; id <= MEMBER_COUNT; id++) {
             members.add(new Member(id, id <= voters ? conf : ConfState.EMPTY));
         }
     }
@@ -214,7 +218,7 @@ final class RandomGroup {
                 10,
                 1 + random.nextInt(2),
                 member,
-                member.applied(),
+                member.appliedIndex(),
                 member.async,
                 maxMessageBytes,
                 1 + random.nextInt(300),
@@ -230,8 +234,8 @@ final class RandomGroup {
     }
 
     /** Returns the number of indexes that any member has applied. */
-    int applied() {
-        return checker.applied.size();
+    int appliedCount() {
+        return checker.appliedContentByIndex.size();
     }
 
     /** Returns the number of indexes that the slowest voter has applied, after {@link #heal}. */
@@ -240,17 +244,17 @@ final class RandomGroup {
         long minApplied = Long.MAX_VALUE;
         for (var member : members) {
             if (conf.voters().contains(member.id)) {
-                minApplied = Math.min(minApplied, member.applied());
+                minApplied = Math.min(minApplied, member.appliedIndex());
             }
         }
-        return checker.applied.headMap(minApplied, true).size();
+        return checker.appliedContentByIndex.headMap(minApplied, true).size();
     }
 
     String history() {
         return String.join("\n", history);
     }
 
-    private void record(String event) {
+    private void recordEvent(String event) {
         history.add(event);
         if (history.size() > 60) history.poll();
     }
@@ -287,21 +291,21 @@ final class RandomGroup {
      * Randomizes the weights, so that an event that is rare in one run is frequent or absent in
      * another.
      */
-    private int[] drawWeights() {
-        var drawn = new int[Event.values().length];
+    private int[] randomWeights() {
+        var weights = new int[Event.values().length];
         for (var event : Event.values()) {
             boolean common = event.weight >= 60;
             int factor = common ? 2 + random.nextInt(5) : (1 << 2 * random.nextInt(5)) / 4;
-            drawn[event.ordinal()] = event.weight * factor;
+            weights[event.ordinal()] = event.weight * factor;
         }
-        return drawn;
+        return weights;
     }
 
-    private Event drawEvent() {
-        int roll = random.nextInt(Arrays.stream(eventWeights).sum());
+    private Event randomEvent() {
+        int remainingWeight = random.nextInt(Arrays.stream(eventWeights).sum());
         for (var event : Event.values()) {
-            roll -= eventWeights[event.ordinal()];
-            if (roll < 0) return event;
+            remainingWeight -= eventWeights[event.ordinal()];
+            if (remainingWeight < 0) return event;
         }
         throw new AssertionError("weights do not add up");
     }
@@ -309,34 +313,35 @@ final class RandomGroup {
     /** Runs one random event on a random member. */
     void runEvent() {
         var member = members.get(random.nextInt(members.size()));
-        switch (drawEvent()) {
-            case DELIVER -> deliverOne();
+        switch (randomEvent()) {
+            case DELIVER -> deliverRandomMessage();
             case PROCESS_READY -> processReady(member);
-            case STORE -> store(member);
-            case APPLY -> apply(member);
+            case STORE -> processNextAppend(member);
+            case APPLY -> processNextApply(member);
             case TICK -> member.node.tick();
-            case PROPOSE -> propose(random.nextBoolean() ? member : leaderOr(member));
-            case READ -> read(member);
-            case CHANGE_MEMBERSHIP -> changeMembership(leaderOr(member));
+            case PROPOSE -> propose(random.nextBoolean() ? member : leaderOrElse(member));
+            case READ -> requestReadIndex(member);
+            case CHANGE_MEMBERSHIP -> changeMembership(leaderOrElse(member));
             case COMPACT -> compact(member);
             case CRASH -> crash(member);
             case PARTITION -> partition();
-            case TRANSFER -> leaderOr(member).node.transferLeader(1 + random.nextInt(MEMBERS));
-            case UNREACHABLE -> member.node.reportUnreachable(1 + random.nextInt(MEMBERS));
+            case TRANSFER ->
+                    leaderOrElse(member).node.transferLeader(1 + random.nextInt(MEMBER_COUNT));
+            case UNREACHABLE -> member.node.reportUnreachable(1 + random.nextInt(MEMBER_COUNT));
             case FORGET_LEADER -> member.node.forgetLeader();
             case CHANGE_LOSS -> lossPercent = random.nextInt(4) * random.nextInt(10);
             case CAMPAIGN -> member.node.campaign();
         }
-        check(member);
+        checkInvariants(member);
     }
 
-    private void deliverOne() {
+    private void deliverRandomMessage() {
         if (network.isEmpty()) return;
         var message = network.remove(random.nextInt(network.size()));
         boolean crossesPartition =
                 partitionedMembers.contains(message.to())
                         != partitionedMembers.contains(message.from());
-        if (crossesPartition && partitionsDelay && network.size() < 300) {
+        if (crossesPartition && partitionDelaysMessages && network.size() < 300) {
             network.add(message);
             return;
         }
@@ -358,13 +363,13 @@ final class RandomGroup {
     }
 
     private void deliver(Message message) {
-        record("deliver " + TranscriptFormatter.message(message));
+        recordEvent("deliver " + TranscriptFormatter.formatMessage(message));
         // The validator must accept everything that correct members send.
         PeerMessageValidator.validate(message, message.type() == MessageType.SNAP);
         var to = member(message.to());
         step(to, message);
         if (message.type() == MessageType.SNAP) reportSnapshot(message, true);
-        check(to);
+        checkInvariants(to);
     }
 
     private Member member(long id) {
@@ -375,7 +380,7 @@ final class RandomGroup {
         try {
             member.node.step(message);
         } catch (ProposalDroppedException e) {
-            record("dropped at " + member.id);
+            recordEvent("dropped at " + member.id);
         }
     }
 
@@ -385,16 +390,16 @@ final class RandomGroup {
     private void processReady(Member member) {
         if (!member.node.hasReady()) return;
         var ready = member.node.ready();
-        record(
+        recordEvent(
                 "ready "
                         + member.id
                         + " "
-                        + TranscriptFormatter.ready(ready).strip().replace("\n", "; "));
+                        + TranscriptFormatter.formatReady(ready).strip().replace("\n", "; "));
         for (var state : ready.readStates()) checkReadIndex(state);
         if (member.async) {
             for (var message : ready.messages()) {
-                if (message.to() == RawNode.APPEND_THREAD) member.appends.add(message);
-                else if (message.to() == RawNode.APPLY_THREAD) member.applies.add(message);
+                if (message.to() == RawNode.APPEND_THREAD) member.pendingAppends.add(message);
+                else if (message.to() == RawNode.APPLY_THREAD) member.pendingApplies.add(message);
                 else network.add(message);
             }
             return;
@@ -411,10 +416,10 @@ final class RandomGroup {
         member.node.advance(ready);
     }
 
-    private void store(Member member) {
-        var append = member.appends.poll();
+    private void processNextAppend(Member member) {
+        var append = member.pendingAppends.poll();
         if (append == null) return;
-        record("store " + TranscriptFormatter.message(append));
+        recordEvent("store " + TranscriptFormatter.formatMessage(append));
         var hardState = new HardState(append.term(), append.vote(), append.commit());
         // A write without responses need not be synced.
         write(
@@ -452,18 +457,18 @@ final class RandomGroup {
         }
     }
 
-    private void apply(Member member) {
-        var work = member.applies.poll();
-        if (work == null) return;
-        applyEntries(member, work.entries());
-        for (var response : work.responses()) step(member, response);
+    private void processNextApply(Member member) {
+        var applyMessage = member.pendingApplies.poll();
+        if (applyMessage == null) return;
+        applyEntries(member, applyMessage.entries());
+        for (var response : applyMessage.responses()) step(member, response);
     }
 
     private void applyEntries(Member member, List<Entry> entries) {
         for (var entry : entries) {
             // A snapshot has already covered this entry.
-            if (entry.index() <= member.applied()) continue;
-            assertEquals(member.applied() + 1, entry.index(), "next to apply at " + member.id);
+            if (entry.index() <= member.appliedIndex()) continue;
+            assertEquals(member.appliedIndex() + 1, entry.index(), "next to apply at " + member.id);
             assertEquals(entry.term(), stableTerm(member, entry.index()), "applied but not stable");
             var conf = member.confByAppliedIndex.lastEntry().getValue();
             if (entry.type() != EntryType.NORMAL) {
@@ -483,17 +488,17 @@ final class RandomGroup {
     }
 
     private void propose(Member member) {
-        var data = ByteBuffer.allocate(8 + random.nextInt(40)).putLong(0, ++nextProposal).array();
+        var data = ByteBuffer.allocate(8 + random.nextInt(40)).putLong(0, ++lastProposalId).array();
         try {
             member.node.propose(data);
         } catch (ProposalDroppedException e) {
-            record("proposal dropped at " + member.id);
+            recordEvent("proposal dropped at " + member.id);
         }
     }
 
-    private void read(Member member) {
-        reads.put(++nextRead, checker.highestCommit);
-        member.node.readIndex(ByteBuffer.allocate(8).putLong(0, nextRead).array());
+    private void requestReadIndex(Member member) {
+        minReadIndexByContext.put(++lastReadId, checker.highestCommit);
+        member.node.readIndex(ByteBuffer.allocate(8).putLong(0, lastReadId).array());
     }
 
     /**
@@ -501,7 +506,8 @@ final class RandomGroup {
      * requested.
      */
     private void checkReadIndex(ReadState state) {
-        long commitAtRequest = reads.get(ByteBuffer.wrap(state.context()).getLong());
+        long commitAtRequest =
+                minReadIndexByContext.get(ByteBuffer.wrap(state.context()).getLong());
         assertTrue(
                 state.index() >= commitAtRequest,
                 () -> "stale read: " + state.index() + " < " + commitAtRequest);
@@ -513,11 +519,11 @@ final class RandomGroup {
         var change =
                 conf.votersOutgoing().isEmpty() ? randomChange(conf) : leaveJointIfExplicit(conf);
         if (change == null) return;
-        record("propose " + change.steps() + " at " + member.id);
+        recordEvent("propose " + change.steps() + " at " + member.id);
         try {
             member.node.proposeConfChange(change);
         } catch (ProposalDroppedException e) {
-            record("change dropped at " + member.id);
+            recordEvent("change dropped at " + member.id);
         }
     }
 
@@ -531,7 +537,7 @@ final class RandomGroup {
         int count = transition == ConfChange.Transition.AUTO ? 1 : 1 + random.nextInt(3);
         int voters = conf.voters().size();
         for (int i = 0; i < count; i++) {
-            long id = 1 + random.nextInt(MEMBERS);
+            long id = 1 + random.nextInt(MEMBER_COUNT);
             var kind = ConfChange.Kind.values()[random.nextInt(4)];
             boolean removesVoter =
                     kind == ConfChange.Kind.REMOVE_NODE || kind == ConfChange.Kind.ADD_LEARNER_NODE;
@@ -543,13 +549,14 @@ final class RandomGroup {
     }
 
     private void compact(Member member) {
-        long upTo = member.applied() - random.nextInt(5);
-        if (upTo < member.disk.firstIndex() || upTo > member.node.status().applied()) return;
-        record("compact " + member.id + " to " + upTo);
-        var conf = member.confByAppliedIndex.floorEntry(upTo).getValue();
-        member.disk.createSnapshot(upTo, conf, new byte[0]);
-        member.disk.compact(upTo);
-        member.confByAppliedIndex.headMap(upTo, false).clear();
+        long compactIndex = member.appliedIndex() - random.nextInt(5);
+        if (compactIndex < member.disk.firstIndex()
+                || compactIndex > member.node.status().applied()) return;
+        recordEvent("compact " + member.id + " to " + compactIndex);
+        var conf = member.confByAppliedIndex.floorEntry(compactIndex).getValue();
+        member.disk.createSnapshot(compactIndex, conf, new byte[0]);
+        member.disk.compact(compactIndex);
+        member.confByAppliedIndex.headMap(compactIndex, false).clear();
     }
 
     /**
@@ -565,9 +572,9 @@ final class RandomGroup {
     }
 
     private void restart(Member member) {
-        record("restart " + member.id + " from " + member.applied());
-        member.appends.clear();
-        member.applies.clear();
+        recordEvent("restart " + member.id + " from " + member.appliedIndex());
+        member.pendingAppends.clear();
+        member.pendingApplies.clear();
         member.start();
     }
 
@@ -575,17 +582,17 @@ final class RandomGroup {
         partitionedMembers = IdSet.EMPTY;
         if (random.nextInt(3) != 0) return;
         if (random.nextBoolean()) {
-            partitionedMembers = partitionedMembers.with(leaderOr(members.getFirst()).id);
+            partitionedMembers = partitionedMembers.with(leaderOrElse(members.getFirst()).id);
         }
         for (int i = random.nextInt(3); i > 0; i--) {
-            partitionedMembers = partitionedMembers.with(1 + random.nextInt(MEMBERS));
+            partitionedMembers = partitionedMembers.with(1 + random.nextInt(MEMBER_COUNT));
         }
-        record("partition " + partitionedMembers);
+        recordEvent("partition " + partitionedMembers);
     }
 
     // ---- checks
 
-    private void check(Member member) {
+    private void checkInvariants(Member member) {
         var raft = member.node.raft;
         long commit = raft.log.committed();
         assertTrue(commit >= member.lastCommit, "commit index decreased on member " + member.id);
@@ -610,7 +617,7 @@ final class RandomGroup {
     void heal() {
         partitionedMembers = IdSet.EMPTY;
         lossPercent = 0;
-        long proposalsBeforeHeal = nextProposal;
+        long proposalsBeforeHeal = lastProposalId;
         for (int round = 0; round < 2_000; round++) {
             for (var member : members) {
                 // Restart a removed leader that has not stepped down, as an operator would.
@@ -621,7 +628,7 @@ final class RandomGroup {
                 stabilize();
             }
             if (isCaughtUp()) {
-                if (nextProposal > proposalsBeforeHeal) return;
+                if (lastProposalId > proposalsBeforeHeal) return;
                 propose(leader());
                 stabilize();
             }
@@ -637,24 +644,26 @@ final class RandomGroup {
         if (!conf.votersOutgoing().isEmpty()) return false;
         for (var member : members) {
             if (!conf.voters().contains(member.id)) continue;
-            if (member.applied() < leader.disk.lastIndex()) return false;
+            if (member.appliedIndex() < leader.disk.lastIndex()) return false;
         }
         return leader.node.raft.log.committed() == leader.disk.lastIndex();
     }
 
-    private Member leaderOr(Member other) {
+    private Member leaderOrElse(Member fallback) {
         var leader = leader();
-        return leader == null ? other : leader;
+        return leader == null ? fallback : leader;
     }
 
     private Member leader() {
-        Member newest = null;
+        Member latestLeader = null;
         for (var member : members) {
             if (member.node.raft.role() != RaftRole.LEADER) continue;
             if (!member.node.raft.tracker.membership().voters().contains(member.id)) continue;
-            if (newest == null || member.node.raft.term > newest.node.raft.term) newest = member;
+            if (latestLeader == null || member.node.raft.term > latestLeader.node.raft.term) {
+                latestLeader = member;
+            }
         }
-        return newest;
+        return latestLeader;
     }
 
     private void stabilize() {
@@ -666,11 +675,11 @@ final class RandomGroup {
             }
             for (var member : members) {
                 idle &= !member.node.hasReady();
-                idle &= member.appends.isEmpty() && member.applies.isEmpty();
+                idle &= member.pendingAppends.isEmpty() && member.pendingApplies.isEmpty();
                 processReady(member);
-                while (!member.appends.isEmpty()) store(member);
-                while (!member.applies.isEmpty()) apply(member);
-                check(member);
+                while (!member.pendingAppends.isEmpty()) processNextAppend(member);
+                while (!member.pendingApplies.isEmpty()) processNextApply(member);
+                checkInvariants(member);
             }
             if (idle) return;
         }

@@ -30,16 +30,16 @@ class RandomGroupTest {
                         ? LongStream.of(fixedSeed)
                         : LongStream.rangeClosed(1, Integer.getInteger("quorate.raft.runs", 60));
         return seeds.mapToObj(
-                seed -> DynamicTest.dynamicTest("seed " + seed, () -> run(seed, EVENTS)));
+                seed -> DynamicTest.dynamicTest("seed " + seed, () -> runSimulation(seed, EVENTS)));
     }
 
-    private static void run(long seed, int events) {
+    private static void runSimulation(long seed, int events) {
         var simulation = new RandomGroup(new Random(seed));
         int event = 0;
         try {
             for (; event < events; event++) simulation.runEvent();
             simulation.heal();
-            assertEquals(simulation.appliedCountOfSlowestVoter(), simulation.applied());
+            assertEquals(simulation.appliedCountOfSlowestVoter(), simulation.appliedCount());
         } catch (RuntimeException | AssertionError e) {
             throw new AssertionError(
                     "seed %d, event %d: %s\nreplay with -Dquorate.raft.seed=%d\nlast events:\n%s"

@@ -15,11 +15,11 @@ import java.util.List;
 
 /** Tests linearizable reads with ReadIndex (dissertation §6.4). */
 class ReadIndexTest {
-    private static void read(TestGroup.Member member, String context) {
+    private static void requestReadIndex(TestGroup.Member member, String context) {
         member.node.readIndex(context.getBytes(UTF_8));
     }
 
-    private static List<String> contexts(TestGroup.Member member) {
+    private static List<String> confirmedReadContexts(TestGroup.Member member) {
         return member.reads.stream().map(read -> new String(read.context(), UTF_8)).toList();
     }
 
@@ -31,9 +31,9 @@ class ReadIndexTest {
         group.get(1).propose("x");
         group.stabilize();
         group.isolate(3);
-        read(group.get(1), "r");
+        requestReadIndex(group.get(1), "r");
         group.stabilize();
-        assertEquals(List.of("r"), contexts(group.get(1)));
+        assertEquals(List.of("r"), confirmedReadContexts(group.get(1)));
         assertEquals(group.get(1).commit(), group.get(1).reads.getFirst().index());
     }
 
@@ -45,15 +45,15 @@ class ReadIndexTest {
         group.isolate(1);
         group.elect(2);
         group.get(2).propose("newer");
-        read(group.get(1), "stale");
+        requestReadIndex(group.get(1), "stale");
         group.stabilize();
-        assertEquals(List.of(), contexts(group.get(1)));
+        assertEquals(List.of(), confirmedReadContexts(group.get(1)));
         group.heal();
         group.get(1).tick(1);
         group.get(2).tick(1);
         group.stabilize();
         assertEquals(RaftRole.FOLLOWER, group.get(1).role());
-        assertEquals(List.of(), contexts(group.get(1)));
+        assertEquals(List.of(), confirmedReadContexts(group.get(1)));
     }
 
     @Test
@@ -62,7 +62,7 @@ class ReadIndexTest {
     void responseToOlderRoundDoesNotConfirmNewRead() {
         var group = new TestGroup(3);
         group.elect(1);
-        read(group.get(1), "same");
+        requestReadIndex(group.get(1), "same");
         group.get(1).processReady();
         var firstRound = List.copyOf(group.network);
         group.network.clear();
@@ -72,12 +72,12 @@ class ReadIndexTest {
         group.get(3).processReady();
         var responses = List.copyOf(group.network);
         group.network.clear();
-        read(group.get(1), "same");
+        requestReadIndex(group.get(1), "same");
         responses.forEach(group::deliver);
         group.get(1).processReady();
-        assertEquals(List.of("same"), contexts(group.get(1)));
+        assertEquals(List.of("same"), confirmedReadContexts(group.get(1)));
         group.stabilize();
-        assertEquals(List.of("same", "same"), contexts(group.get(1)));
+        assertEquals(List.of("same", "same"), confirmedReadContexts(group.get(1)));
     }
 
     @Test
@@ -85,33 +85,33 @@ class ReadIndexTest {
         var group = new TestGroup(3);
         group.elect(1);
         group.dropIf(message -> message.type() == MessageType.HEARTBEAT);
-        for (var context : List.of("a", "b", "c")) read(group.get(1), context);
+        for (var context : List.of("a", "b", "c")) requestReadIndex(group.get(1), context);
         group.stabilize();
-        assertEquals(List.of(), contexts(group.get(1)));
+        assertEquals(List.of(), confirmedReadContexts(group.get(1)));
         group.heal();
         group.get(1).tick(1);
         group.stabilize();
-        assertEquals(List.of("a", "b", "c"), contexts(group.get(1)));
+        assertEquals(List.of("a", "b", "c"), confirmedReadContexts(group.get(1)));
     }
 
     @Test
     void followerForwardsReadToLeader() {
         var group = new TestGroup(3);
         group.elect(1);
-        read(group.get(3), "f");
+        requestReadIndex(group.get(3), "f");
         group.stabilize();
-        assertEquals(List.of("f"), contexts(group.get(3)));
+        assertEquals(List.of("f"), confirmedReadContexts(group.get(3)));
         assertEquals(group.get(1).commit(), group.get(3).reads.getFirst().index());
-        assertEquals(List.of(), contexts(group.get(1)));
+        assertEquals(List.of(), confirmedReadContexts(group.get(1)));
     }
 
     @Test
     void readWithoutLeaderIsDropped() {
         var group = new TestGroup(3);
-        read(group.get(3), "f");
+        requestReadIndex(group.get(3), "f");
         group.stabilize();
         group.elect(1);
-        assertEquals(List.of(), contexts(group.get(3)));
+        assertEquals(List.of(), confirmedReadContexts(group.get(3)));
     }
 
     @Test
@@ -124,13 +124,13 @@ class ReadIndexTest {
         // Member 2 becomes leader, but its first entry is not replicated.
         group.dropIf(m -> m.type() == MessageType.APP || m.type() == MessageType.HEARTBEAT);
         group.elect(2);
-        read(group.get(2), "early");
+        requestReadIndex(group.get(2), "early");
         group.stabilize();
-        assertEquals(List.of(), contexts(group.get(2)));
+        assertEquals(List.of(), confirmedReadContexts(group.get(2)));
         group.heal();
         group.get(2).tick(1);
         group.stabilize();
-        assertEquals(List.of("early"), contexts(group.get(2)));
+        assertEquals(List.of("early"), confirmedReadContexts(group.get(2)));
         assertTrue(group.get(2).reads.getFirst().index() > acknowledgedIndex);
     }
 
@@ -149,7 +149,7 @@ class ReadIndexTest {
                                         false,
                                         RaftConfig.ReadMode.LEASE_BASED));
         group.elect(1);
-        read(group.get(1), "r");
+        requestReadIndex(group.get(1), "r");
         var ready = group.get(1).processReady();
         assertEquals(1, ready.readStates().size());
         assertEquals(List.of(), ready.messages());
@@ -161,10 +161,10 @@ class ReadIndexTest {
         group.elect(1);
         group.get(1).node.proposeConfChange(TestGroup.parseChange("r2"));
         group.dropIf(message -> message.type() == MessageType.HEARTBEAT);
-        read(group.get(1), "r");
+        requestReadIndex(group.get(1), "r");
         group.stabilize();
         assertEquals(List.of(1L), group.get(1).status().conf().voters());
-        assertEquals(List.of("r"), contexts(group.get(1)));
+        assertEquals(List.of("r"), confirmedReadContexts(group.get(1)));
     }
 
     @Test

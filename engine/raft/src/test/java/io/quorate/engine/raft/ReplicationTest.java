@@ -34,7 +34,7 @@ class ReplicationTest {
                                 RaftConfig.ReadMode.SAFE));
     }
 
-    private static void propose(TestGroup.Member member, int count) throws Exception {
+    private static void proposeEntries(TestGroup.Member member, int count) throws Exception {
         for (int i = 0; i < count; i++) member.propose("p" + i);
     }
 
@@ -86,12 +86,12 @@ class ReplicationTest {
         // The old entry reaches a majority, but the first entry of the new term is dropped.
         group.dropIf(message -> message.entries().stream().anyMatch(e -> e.data().length == 0));
         var leader = group.elect(2);
-        var entry = leader.storage.entries(oldEntryIndex, oldEntryIndex + 1, 0);
+        var oldEntries = leader.storage.entries(oldEntryIndex, oldEntryIndex + 1, 0);
         for (long id = 3; id <= 5; id++) {
-            var previous = new EntryId(entry.getFirst().term(), oldEntryIndex - 1);
+            var previousEntry = new EntryId(oldEntries.getFirst().term(), oldEntryIndex - 1);
             group.deliver(
                     MessageFactory.append(
-                            id, 2, leader.term(), previous, entry, oldEntryIndex - 1));
+                            id, 2, leader.term(), previousEntry, oldEntries, oldEntryIndex - 1));
         }
         group.stabilize();
         assertEquals(oldEntryIndex, leader.progress(3).match());
@@ -110,7 +110,7 @@ class ReplicationTest {
         var group = new TestGroup(3);
         group.elect(1);
         group.isolate(1);
-        propose(group.get(1), 20);
+        proposeEntries(group.get(1), 20);
         group.stabilize();
         group.elect(2);
         group.get(2).propose("kept");
@@ -133,14 +133,15 @@ class ReplicationTest {
         group.heal();
         group.get(1).tick(1);
         group.stabilize();
-        long last = group.get(3).storage.lastIndex();
+        long lastIndex = group.get(3).storage.lastIndex();
         // Redeliver an earlier append of the same term.
         long term = group.get(1).term();
         var delayedAppend =
-                MessageFactory.append(3, 1, term, new EntryId(term, last - 1), List.of(), last - 1);
+                MessageFactory.append(
+                        3, 1, term, new EntryId(term, lastIndex - 1), List.of(), lastIndex - 1);
         group.deliver(delayedAppend);
         group.stabilize();
-        assertEquals(last, group.get(3).storage.lastIndex());
+        assertEquals(lastIndex, group.get(3).storage.lastIndex());
         assertEquals(List.of("a"), group.get(3).applied);
     }
 
@@ -149,17 +150,19 @@ class ReplicationTest {
         var group = new TestGroup(3);
         group.elect(1);
         group.isolate(1);
-        propose(group.get(1), 5);
+        proposeEntries(group.get(1), 5);
         group.stabilize();
         long commonIndex = group.get(1).commit();
         group.elect(2);
-        propose(group.get(2), 5);
+        proposeEntries(group.get(2), 5);
         group.stabilize();
         // An append that ends where the logs diverge, from a leader with a higher commit index.
-        var end = new EntryId(2, commonIndex);
+        var lastCommonEntry = new EntryId(2, commonIndex);
         long commit = group.get(2).commit();
         group.heal();
-        group.deliver(MessageFactory.append(1, 2, group.get(2).term(), end, List.of(), commit));
+        group.deliver(
+                MessageFactory.append(
+                        1, 2, group.get(2).term(), lastCommonEntry, List.of(), commit));
         assertEquals(commonIndex, group.get(1).commit());
     }
 
@@ -168,10 +171,10 @@ class ReplicationTest {
         var group = new TestGroup(3);
         group.elect(1);
         group.isolate(1);
-        propose(group.get(1), 200);
+        proposeEntries(group.get(1), 200);
         group.stabilize();
         group.elect(2);
-        propose(group.get(2), 200);
+        proposeEntries(group.get(2), 200);
         group.stabilize();
         group.heal();
         group.get(1).logLines.clear();
@@ -207,22 +210,22 @@ class ReplicationTest {
         group.get(1).propose("x");
         group.stabilize();
         group.heal();
-        long matched = group.get(1).progress(3).match();
+        long matchIndex = group.get(1).progress(3).match();
         group.get(1).tick(1);
         var heartbeat =
                 group.get(1).processReady().messages().stream()
                         .filter(m -> m.type() == MessageType.HEARTBEAT && m.to() == 3)
                         .findFirst()
                         .orElseThrow();
-        assertEquals(matched, heartbeat.commit());
-        assertTrue(matched < group.get(1).commit());
+        assertEquals(matchIndex, heartbeat.commit());
+        assertTrue(matchIndex < group.get(1).commit());
     }
 
     @Test
     void logSurvivesRestart() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
-        propose(group.get(1), 3);
+        proposeEntries(group.get(1), 3);
         group.stabilize();
         for (long id = 1; id <= 3; id++) group.get(id).restart();
         group.elect(2);
@@ -235,7 +238,7 @@ class ReplicationTest {
     void appliedIndexOverridesLowerStoredCommitIndex() throws Exception {
         var group = new TestGroup(1);
         group.elect(1);
-        propose(group.get(1), 3);
+        proposeEntries(group.get(1), 3);
         group.stabilize();
         var hardState = group.get(1).storage.hardState();
         group.get(1).storage.setHardState(new HardState(hardState.term(), hardState.vote(), 1));
@@ -283,7 +286,7 @@ class ReplicationTest {
         var group = groupWithFlowControl(64, 256);
         group.elect(1);
         group.isolate(3);
-        propose(group.get(1), 50);
+        proposeEntries(group.get(1), 50);
         group.stabilize();
         group.dropIf(message -> {
             assertTrue(Entry.encodedBytes(message.entries()) <= 64, message.toString());
@@ -300,7 +303,7 @@ class ReplicationTest {
         var group = groupWithFlowControl(0, 4);
         group.elect(1);
         group.dropIf(message -> message.to() == 3);
-        propose(group.get(1), 20);
+        proposeEntries(group.get(1), 20);
         group.stabilize();
         var progress = group.get(1).status().progress().get(3L);
         assertEquals(4, progress.inflight());
@@ -331,7 +334,7 @@ class ReplicationTest {
         var group = new TestGroup(3);
         group.elect(1);
         group.isolate(3);
-        propose(group.get(1), 10);
+        proposeEntries(group.get(1), 10);
         group.stabilize();
         group.get(1).compact();
         group.heal();
@@ -386,7 +389,7 @@ class ReplicationTest {
         group.elect(1);
         // Member 3 receives the entries, but not the new commit index.
         group.dropIf(m -> m.to() == 3 && m.commit() > 2);
-        propose(group.get(1), 2);
+        proposeEntries(group.get(1), 2);
         group.stabilize();
         group.heal();
         var lastIndex = group.get(3).storage.lastIndex();
@@ -405,7 +408,7 @@ class ReplicationTest {
     void staleSnapshotIsIgnored() throws Exception {
         var group = new TestGroup(3);
         group.elect(1);
-        propose(group.get(1), 2);
+        proposeEntries(group.get(1), 2);
         group.stabilize();
         var conf = group.get(1).status().conf();
         var staleSnapshot = new Snapshot(1, 1, conf, new byte[0]);

@@ -27,10 +27,10 @@ import java.util.Random;
 /** Tests a single voter with asynchronous storage writes, as used by a single-member server. */
 class SingleVoterTest {
     private final MemoryLogStorage storage = new MemoryLogStorage();
-    private final ArrayDeque<Message> appends = new ArrayDeque<>();
-    private final ArrayDeque<Message> applies = new ArrayDeque<>();
-    private final List<Entry> applied = new ArrayList<>();
-    private final List<ReadState> reads = new ArrayList<>();
+    private final ArrayDeque<Message> pendingAppends = new ArrayDeque<>();
+    private final ArrayDeque<Message> pendingApplies = new ArrayDeque<>();
+    private final List<Entry> appliedEntries = new ArrayList<>();
+    private final List<ReadState> readStates = new ArrayList<>();
     private RawNode node = newNode(0);
 
     private RawNode newNode(long appliedIndex) {
@@ -59,36 +59,36 @@ class SingleVoterTest {
     private Ready takeReady() {
         var ready = node.ready();
         for (var message : ready.messages()) {
-            if (message.to() == RawNode.APPEND_THREAD) appends.add(message);
-            else if (message.to() == RawNode.APPLY_THREAD) applies.add(message);
+            if (message.to() == RawNode.APPEND_THREAD) pendingAppends.add(message);
+            else if (message.to() == RawNode.APPLY_THREAD) pendingApplies.add(message);
             else throw new AssertionError("a single voter must not send to peers: " + message);
         }
-        reads.addAll(ready.readStates());
+        readStates.addAll(ready.readStates());
         return ready;
     }
 
-    private void storeOne() throws Exception {
-        var append = appends.poll();
+    private void processNextAppend() throws Exception {
+        var append = pendingAppends.poll();
         storage.store(append);
         for (var response : append.responses()) node.step(response);
     }
 
-    private void applyOne() throws Exception {
-        var apply = applies.poll();
+    private void processNextApply() throws Exception {
+        var apply = pendingApplies.poll();
         for (var entry : apply.entries()) {
             if (entry.type() != EntryType.NORMAL) {
                 node.applyConfChange(ConfChangeCodec.decode(entry));
             }
-            applied.add(entry);
+            appliedEntries.add(entry);
         }
         for (var response : apply.responses()) node.step(response);
     }
 
     private void runUntilIdle() throws Exception {
-        while (node.hasReady() || !appends.isEmpty() || !applies.isEmpty()) {
+        while (node.hasReady() || !pendingAppends.isEmpty() || !pendingApplies.isEmpty()) {
             if (node.hasReady()) takeReady();
-            if (!appends.isEmpty()) storeOne();
-            if (!applies.isEmpty()) applyOne();
+            if (!pendingAppends.isEmpty()) processNextAppend();
+            if (!pendingApplies.isEmpty()) processNextApply();
         }
     }
 
@@ -103,7 +103,7 @@ class SingleVoterTest {
     }
 
     private List<String> appliedPayloads() {
-        return applied.stream()
+        return appliedEntries.stream()
                 .filter(entry -> entry.type() == EntryType.NORMAL)
                 .map(entry -> new String(entry.data(), UTF_8))
                 .filter(text -> !text.isEmpty())
@@ -119,12 +119,12 @@ class SingleVoterTest {
         assertEquals(1, ready.entries().size());
         // Committed, but not yet stable locally.
         assertTrue(ready.committedEntries().isEmpty());
-        storeOne();
+        processNextAppend();
         takeReady();
-        var change = ConfChangeCodec.decode(applies.peek().entries().getFirst());
+        var change = ConfChangeCodec.decode(pendingApplies.peek().entries().getFirst());
         assertEquals(List.of(new ConfChange.Step(ConfChange.Kind.ADD_NODE, 1)), change.steps());
         assertArrayEquals("member one".getBytes(UTF_8), change.context());
-        applyOne();
+        processNextApply();
         assertEquals(1, node.status().applied());
     }
 
@@ -149,10 +149,10 @@ class SingleVoterTest {
         assertFalse(node.hasReady());
         assertEquals(commitBefore, node.status().hardState().commit());
 
-        storeOne();
+        processNextAppend();
         assertEquals(commitBefore + 1, node.status().hardState().commit());
         takeReady();
-        applyOne();
+        processNextApply();
         assertEquals(List.of("x"), appliedPayloads());
     }
 
@@ -163,9 +163,9 @@ class SingleVoterTest {
             node.propose(text.getBytes(UTF_8));
             takeReady();
         }
-        assertEquals(3, appends.size());
+        assertEquals(3, pendingAppends.size());
         long commitBefore = node.status().hardState().commit();
-        storeOne();
+        processNextAppend();
         assertEquals(commitBefore + 1, node.status().hardState().commit());
         runUntilIdle();
         assertEquals(List.of("a", "b", "c"), appliedPayloads());
@@ -177,11 +177,11 @@ class SingleVoterTest {
         runUntilIdle();
         node.campaign();
         takeReady();
-        storeOne();
+        processNextAppend();
         assertEquals(RaftRole.CANDIDATE, node.status().softState().role());
         var ready = takeReady();
         assertEquals(new HardState(2, 1, 1), ready.hardState());
-        storeOne();
+        processNextAppend();
         assertEquals(RaftRole.LEADER, node.status().softState().role());
     }
 
@@ -191,12 +191,12 @@ class SingleVoterTest {
         node.propose("a".getBytes(UTF_8));
         node.propose("b".getBytes(UTF_8));
         runUntilIdle();
-        long last = applied.getLast().index();
+        long lastAppliedIndex = appliedEntries.getLast().index();
         var conf = node.status().conf();
-        storage.createSnapshot(last - 1, conf, new byte[0]);
-        applied.clear();
+        storage.createSnapshot(lastAppliedIndex - 1, conf, new byte[0]);
+        appliedEntries.clear();
 
-        node = newNode(last - 1);
+        node = newNode(lastAppliedIndex - 1);
         runUntilIdle();
         assertEquals(List.of("b"), appliedPayloads());
         for (int i = 0; i < 20; i++) node.tick();
@@ -219,18 +219,18 @@ class SingleVoterTest {
         node = newNode(1);
         node.campaign();
         takeReady();
-        storeOne();
+        processNextAppend();
         takeReady();
-        storeOne();
+        processNextAppend();
         assertEquals(RaftRole.LEADER, node.status().softState().role());
         node.readIndex("early".getBytes(UTF_8));
         takeReady();
-        assertTrue(reads.isEmpty());
+        assertTrue(readStates.isEmpty());
 
         runUntilIdle();
-        assertEquals(1, reads.size());
-        assertArrayEquals("early".getBytes(UTF_8), reads.getFirst().context());
-        assertTrue(reads.getFirst().index() > acknowledgedIndex);
+        assertEquals(1, readStates.size());
+        assertArrayEquals("early".getBytes(UTF_8), readStates.getFirst().context());
+        assertTrue(readStates.getFirst().index() > acknowledgedIndex);
     }
 
     @Test
@@ -257,23 +257,23 @@ class SingleVoterTest {
     void readyIsNotModifiedByLaterCalls() throws Exception {
         becomeLeader();
         node.propose("a".getBytes(UTF_8));
-        var first = takeReady();
+        var firstReady = takeReady();
         node.propose("b".getBytes(UTF_8));
         node.readIndex("r".getBytes(UTF_8));
         takeReady();
-        assertEquals(1, first.entries().size());
-        assertEquals(1, first.messages().size());
-        assertTrue(first.readStates().isEmpty());
-        assertEquals(2, appends.size());
-        assertEquals(2, appends.peekFirst().responses().size());
+        assertEquals(1, firstReady.entries().size());
+        assertEquals(1, firstReady.messages().size());
+        assertTrue(firstReady.readStates().isEmpty());
+        assertEquals(2, pendingAppends.size());
+        assertEquals(2, pendingAppends.peekFirst().responses().size());
     }
 
     @Test
     void uncommittedBytesAreLimited() throws Exception {
         becomeLeader();
-        byte[] large = new byte[1 << 11];
-        node.propose(large);
-        node.propose(large);
+        byte[] largePayload = new byte[1 << 11];
+        node.propose(largePayload);
+        node.propose(largePayload);
         assertThrows(ProposalDroppedException.class, () -> node.propose(new byte[1]));
         runUntilIdle();
         node.propose(new byte[1]);

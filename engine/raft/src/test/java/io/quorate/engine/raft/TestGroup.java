@@ -105,7 +105,7 @@ final class TestGroup {
         Ready processReady() {
             var ready = node.ready();
             if (ready.hardState() != null) storage.setHardState(ready.hardState());
-            if (ready.snapshot() != null) install(ready.snapshot());
+            if (ready.snapshot() != null) installSnapshot(ready.snapshot());
             storage.append(ready.entries());
             network.addAll(ready.messages());
             reads.addAll(ready.readStates());
@@ -115,7 +115,7 @@ final class TestGroup {
             return ready;
         }
 
-        private void install(Snapshot snapshot) {
+        private void installSnapshot(Snapshot snapshot) {
             storage.applySnapshot(snapshot);
             applied.clear();
             var data = new String(snapshot.data(), UTF_8);
@@ -196,19 +196,19 @@ final class TestGroup {
 
     /** Returns a copy of a configuration with the given options. */
     static RaftConfig withOptions(
-            RaftConfig c, boolean checkQuorum, boolean preVote, boolean stepDownOnRemoval) {
+            RaftConfig base, boolean checkQuorum, boolean preVote, boolean stepDownOnRemoval) {
         return withOptions(
-                c,
-                c.maxMessageBytes(),
-                c.maxInflightMessages(),
+                base,
+                base.maxMessageBytes(),
+                base.maxInflightMessages(),
                 checkQuorum,
                 preVote,
                 stepDownOnRemoval,
-                c.readMode());
+                base.readMode());
     }
 
     static RaftConfig withOptions(
-            RaftConfig c,
+            RaftConfig base,
             long maxMessageBytes,
             int maxInflightMessages,
             boolean checkQuorum,
@@ -216,27 +216,27 @@ final class TestGroup {
             boolean stepDownOnRemoval,
             RaftConfig.ReadMode readMode) {
         return new RaftConfig(
-                c.id(),
-                c.electionTicks(),
-                c.heartbeatTicks(),
-                c.storage(),
-                c.applied(),
+                base.id(),
+                base.electionTicks(),
+                base.heartbeatTicks(),
+                base.storage(),
+                base.applied(),
                 false,
                 maxMessageBytes,
-                c.maxCommittedBytesPerReady(),
-                c.maxUncommittedBytes(),
+                base.maxCommittedBytesPerReady(),
+                base.maxUncommittedBytes(),
                 maxInflightMessages,
                 0,
                 checkQuorum,
                 preVote,
-                c.disableProposalForwarding(),
+                base.disableProposalForwarding(),
                 stepDownOnRemoval,
-                c.random(),
-                c.logger(),
+                base.random(),
+                base.logger(),
                 readMode,
                 false,
                 false,
-                c.reduceMessages());
+                base.reduceMessages());
     }
 
     Member get(long id) {
@@ -244,7 +244,7 @@ final class TestGroup {
     }
 
     /** Adds a member with an empty log and configuration. */
-    Member addEmpty(long id) {
+    Member addEmptyMember(long id) {
         var member = new Member(id, ConfState.EMPTY);
         members.put(id, member);
         return member;
@@ -257,8 +257,9 @@ final class TestGroup {
 
     /** Partitions these members from all others. */
     void isolate(long... ids) {
-        var isolated = IdSet.of(ids);
-        dropIf(message -> isolated.contains(message.to()) != isolated.contains(message.from()));
+        var isolatedIds = IdSet.of(ids);
+        dropIf(message ->
+                isolatedIds.contains(message.to()) != isolatedIds.contains(message.from()));
     }
 
     void heal() {
@@ -281,7 +282,7 @@ final class TestGroup {
         }
     }
 
-    /** Delivers the messages that are currently in flight. */
+    /** Delivers the messages that are currently in flight, and returns whether there were any. */
     boolean deliverAll() {
         var inFlight = List.copyOf(network);
         network.clear();
@@ -290,16 +291,17 @@ final class TestGroup {
     }
 
     void deliver(Message message) {
-        var to = members.get(message.to());
-        if (to == null || dropFilter.test(message)) return;
+        var recipient = members.get(message.to());
+        if (recipient == null || dropFilter.test(message)) return;
         try {
-            to.node.step(message);
+            recipient.node.step(message);
         } catch (ProposalDroppedException e) {
             // A forwarded proposal may be dropped, like any message.
-            to.logLines.add("dropped a proposal from " + message.from());
+            recipient.logLines.add("dropped a proposal from " + message.from());
         }
     }
 
+    /** Makes a member campaign and returns it once it is the leader. */
     Member elect(long id) {
         get(id).node.campaign();
         stabilize();
@@ -318,8 +320,8 @@ final class TestGroup {
     }
 
     static ConfChange parseChange(ConfChange.Transition transition, String steps) {
-        var all = List.of(steps.split(" ")).stream().filter(step -> !step.isEmpty());
+        var tokens = List.of(steps.split(" ")).stream().filter(step -> !step.isEmpty());
         return new ConfChange(
-                transition, all.map(TranscriptGroup::parseStep).toList(), new byte[0]);
+                transition, tokens.map(TranscriptGroup::parseStep).toList(), new byte[0]);
     }
 }

@@ -30,8 +30,8 @@ public final class Transcript {
      * @param arguments the values by key; a positional argument has no values
      * @param input the lines between the command and the separator
      * @param expected the expected output, each line ending in a newline
-     * @param first the zero-based index of the first expected line in the file
-     * @param end the index after the last expected line
+     * @param expectedStart the zero-based index of the first expected line in the file
+     * @param expectedEnd the index after the last expected line
      */
     public record Command(
             int line,
@@ -39,8 +39,8 @@ public final class Transcript {
             Map<String, List<String>> arguments,
             String input,
             String expected,
-            int first,
-            int end) {
+            int expectedStart,
+            int expectedEnd) {
         /** Returns the positional arguments. */
         List<String> positional() {
             return arguments.entrySet().stream()
@@ -82,9 +82,13 @@ public final class Transcript {
         return commands;
     }
 
+    /**
+     * Parses the command that starts at a line index, and returns the index after its expected
+     * output.
+     */
     private int readCommand(int start) {
         int position = start;
-        var command = lines.get(position++).strip();
+        var commandLine = lines.get(position++).strip();
         var input = new StringBuilder();
         while (position < lines.size() && !lines.get(position).equals(SEPARATOR)) {
             input.append(lines.get(position++)).append('\n');
@@ -92,13 +96,13 @@ public final class Transcript {
         position++;
         boolean doubleSeparator = position < lines.size() && lines.get(position).equals(SEPARATOR);
         if (doubleSeparator) position++;
-        int first = position;
+        int expectedStart = position;
         while (position < lines.size() && !endsOutput(position, doubleSeparator)) position++;
         var expected = new StringBuilder();
-        lines.subList(first, position).forEach(line -> expected.append(line).append('\n'));
-        int space = command.indexOf(' ');
-        var name = space < 0 ? command : command.substring(0, space);
-        var arguments = space < 0 ? "" : command.substring(space + 1);
+        lines.subList(expectedStart, position).forEach(line -> expected.append(line).append('\n'));
+        int spaceIndex = commandLine.indexOf(' ');
+        var name = spaceIndex < 0 ? commandLine : commandLine.substring(0, spaceIndex);
+        var arguments = spaceIndex < 0 ? "" : commandLine.substring(spaceIndex + 1);
         commands.add(
                 new Command(
                         start + 1,
@@ -106,7 +110,7 @@ public final class Transcript {
                         arguments(arguments),
                         input.toString(),
                         expected.toString(),
-                        first,
+                        expectedStart,
                         position));
         return doubleSeparator ? position + 2 : position;
     }
@@ -134,12 +138,13 @@ public final class Transcript {
                 end++;
             }
             var argument = argumentText.substring(position, end);
-            int equals = argument.indexOf('=');
-            if (equals < 0) {
+            int equalsIndex = argument.indexOf('=');
+            if (equalsIndex < 0) {
                 arguments.put(argument, List.of());
             } else {
                 arguments.put(
-                        argument.substring(0, equals), parseValues(argument.substring(equals + 1)));
+                        argument.substring(0, equalsIndex),
+                        parseValues(argument.substring(equalsIndex + 1)));
             }
             position = end;
         }
@@ -148,9 +153,9 @@ public final class Transcript {
 
     private static List<String> parseValues(String text) {
         if (!text.startsWith("(")) return List.of(text);
-        var inner = text.substring(1, text.length() - 1).strip();
-        if (inner.isEmpty()) return List.of();
-        return List.of(inner.split("[ ,]+"));
+        var listText = text.substring(1, text.length() - 1).strip();
+        if (listText.isEmpty()) return List.of();
+        return List.of(listText.split("[ ,]+"));
     }
 
     /**
@@ -162,9 +167,11 @@ public final class Transcript {
         int position = 0;
         for (int i = 0; i < commands.size(); i++) {
             var command = commands.get(i);
-            while (position < command.first()) text.append(lines.get(position++)).append('\n');
+            while (position < command.expectedStart()) {
+                text.append(lines.get(position++)).append('\n');
+            }
             text.append(outputs.get(i));
-            position = command.end();
+            position = command.expectedEnd();
         }
         while (position < lines.size()) text.append(lines.get(position++)).append('\n');
         return text.toString();

@@ -15,36 +15,36 @@ import java.util.stream.Collectors;
 final class TranscriptFormatter {
     private TranscriptFormatter() {}
 
-    static String ready(Ready ready) {
+    static String formatReady(Ready ready) {
         var text = new StringBuilder();
         if (ready.softState() != null) {
             text.append("Lead:").append(ready.softState().leader());
-            text.append(" State:").append(role(ready.softState().role())).append('\n');
+            text.append(" State:").append(formatRole(ready.softState().role())).append('\n');
         }
         if (ready.hardState() != null) {
-            text.append("HardState ").append(hardState(ready.hardState())).append('\n');
+            text.append("HardState ").append(formatHardState(ready.hardState())).append('\n');
         }
         if (!ready.readStates().isEmpty()) {
-            text.append("ReadStates ").append(readStates(ready.readStates())).append('\n');
+            text.append("ReadStates ").append(formatReadStates(ready.readStates())).append('\n');
         }
         if (!ready.entries().isEmpty()) {
-            text.append("Entries:\n").append(entries(ready.entries()));
+            text.append("Entries:\n").append(formatEntries(ready.entries()));
         }
         if (ready.snapshot() != null) {
-            text.append("Snapshot ").append(snapshot(ready.snapshot())).append('\n');
+            text.append("Snapshot ").append(formatSnapshot(ready.snapshot())).append('\n');
         }
         if (!ready.committedEntries().isEmpty()) {
-            text.append("CommittedEntries:\n").append(entries(ready.committedEntries()));
+            text.append("CommittedEntries:\n").append(formatEntries(ready.committedEntries()));
         }
         if (!ready.messages().isEmpty()) {
             text.append("Messages:\n");
-            ready.messages().forEach(message -> text.append(message(message)).append('\n'));
+            ready.messages().forEach(message -> text.append(formatMessage(message)).append('\n'));
         }
         if (text.isEmpty()) return "<empty Ready>";
         return "Ready MustSync=" + ready.mustSync() + ":\n" + text;
     }
 
-    static String role(RaftRole role) {
+    static String formatRole(RaftRole role) {
         return switch (role) {
             case FOLLOWER -> "StateFollower";
             case PRE_CANDIDATE -> "StatePreCandidate";
@@ -53,18 +53,18 @@ final class TranscriptFormatter {
         };
     }
 
-    private static String hardState(HardState state) {
+    private static String formatHardState(HardState state) {
         var vote = state.vote() == 0 ? "" : " Vote:" + state.vote();
         return "Term:" + state.term() + vote + " Commit:" + state.commit();
     }
 
-    private static String readStates(List<ReadState> states) {
+    private static String formatReadStates(List<ReadState> states) {
         return states.stream()
-                .map(state -> "{" + state.index() + " " + bytes(state.context()) + "}")
+                .map(state -> "{" + state.index() + " " + formatBytes(state.context()) + "}")
                 .collect(Collectors.joining(" ", "[", "]"));
     }
 
-    private static String bytes(byte[] data) {
+    private static String formatBytes(byte[] data) {
         var text = new StringBuilder("[");
         for (byte b : data) {
             if (text.length() > 1) text.append(' ');
@@ -73,77 +73,82 @@ final class TranscriptFormatter {
         return text.append(']').toString();
     }
 
-    private static String snapshot(Snapshot snapshot) {
+    private static String formatSnapshot(Snapshot snapshot) {
         return "Index:%d Term:%d ConfState:%s"
-                .formatted(snapshot.index(), snapshot.term(), confState(snapshot.conf()));
+                .formatted(snapshot.index(), snapshot.term(), formatConfState(snapshot.conf()));
     }
 
-    private static String confState(ConfState conf) {
+    private static String formatConfState(ConfState conf) {
         return "Voters:%s VotersOutgoing:%s Learners:%s LearnersNext:%s AutoLeave:%s"
                 .formatted(
-                        ids(conf.voters()),
-                        ids(conf.votersOutgoing()),
-                        ids(conf.learners()),
-                        ids(conf.learnersNext()),
+                        formatIds(conf.voters()),
+                        formatIds(conf.votersOutgoing()),
+                        formatIds(conf.learners()),
+                        formatIds(conf.learnersNext()),
                         conf.autoLeave());
     }
 
-    private static String ids(List<Long> ids) {
+    private static String formatIds(List<Long> ids) {
         return ids.stream().map(Long::toUnsignedString).collect(Collectors.joining(" ", "[", "]"));
     }
 
-    static String message(Message m) {
-        return message("", m);
+    static String formatMessage(Message m) {
+        return formatMessage("", m);
     }
 
-    private static String message(String indent, Message m) {
+    private static String formatMessage(String indent, Message m) {
         var text = new StringBuilder(indent);
-        text.append(target(m.from())).append("->").append(target(m.to()));
+        text.append(formatTarget(m.from())).append("->").append(formatTarget(m.to()));
         text.append(' ').append(m.type().wireName()).append(" Term:").append(m.term());
         text.append(" Log:").append(m.logTerm()).append('/').append(m.index());
         if (m.reject()) text.append(" Rejected (Hint: ").append(m.rejectHint()).append(')');
         if (m.commit() != 0) text.append(" Commit:").append(m.commit());
         if (m.vote() != 0) text.append(" Vote:").append(m.vote());
         if (m.entries().size() == 1) {
-            text.append(" Entries:[").append(entry(m.entries().getFirst())).append(']');
+            text.append(" Entries:[").append(formatEntry(m.entries().getFirst())).append(']');
         } else if (!m.entries().isEmpty()) {
             text.append(" Entries:[");
             for (var entry : m.entries()) {
-                text.append('\n').append(indent).append("  ").append(entry(entry));
+                text.append('\n').append(indent).append("  ").append(formatEntry(entry));
             }
             text.append('\n').append(indent).append(']');
         }
         if (m.snapshot() != null && !m.snapshot().isEmpty()) {
-            text.append('\n').append(indent).append("  Snapshot: ").append(snapshot(m.snapshot()));
+            text.append('\n')
+                    .append(indent)
+                    .append("  Snapshot: ")
+                    .append(formatSnapshot(m.snapshot()));
         }
         if (!m.responses().isEmpty()) {
             text.append(" Responses:[");
             for (var response : m.responses()) {
-                text.append('\n').append(message(indent + "  ", response));
+                text.append('\n').append(formatMessage(indent + "  ", response));
             }
             text.append('\n').append(indent).append(']');
         }
         return text.toString();
     }
 
-    private static String target(long id) {
+    private static String formatTarget(long id) {
         if (id == 0) return "None";
         if (id == RawNode.APPEND_THREAD) return "AppendThread";
         if (id == RawNode.APPLY_THREAD) return "ApplyThread";
         return Long.toHexString(id);
     }
 
-    static String entries(List<Entry> entries) {
-        return entries.stream().map(entry -> entry(entry) + "\n").collect(Collectors.joining());
+    static String formatEntries(List<Entry> entries) {
+        return entries.stream()
+                .map(entry -> formatEntry(entry) + "\n")
+                .collect(Collectors.joining());
     }
 
-    private static String entry(Entry entry) {
+    private static String formatEntry(Entry entry) {
         var content =
                 switch (entry.type()) {
                     case NORMAL -> quoted(entry.data());
                     case CONF_CHANGE, CONF_CHANGE_V2 ->
                             ConfChangeCodec.decode(entry).steps().stream()
-                                    .map(TranscriptFormatter::step)
+                                    .map(TranscriptFormatter::formatStep)
                                     .collect(Collectors.joining(" "));
                 };
         var type =
@@ -160,7 +165,7 @@ final class TranscriptFormatter {
                 + (content.isEmpty() ? "" : " " + content);
     }
 
-    private static String step(ConfChange.Step step) {
+    private static String formatStep(ConfChange.Step step) {
         var letter =
                 switch (step.kind()) {
                     case ADD_NODE -> "v";

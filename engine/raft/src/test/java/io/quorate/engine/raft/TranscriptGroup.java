@@ -41,7 +41,7 @@ import java.util.Random;
 public final class TranscriptGroup {
     private static final int ELECTION_TICKS = 3;
     private static final int HEARTBEAT_TICKS = 1;
-    private static final List<String> LEVELS =
+    private static final List<String> LOG_LEVELS =
             List.of("debug", "info", "warn", "error", "fatal", "none");
 
     /** A member with its storage and its queued append and apply work. */
@@ -64,8 +64,8 @@ public final class TranscriptGroup {
         final MemoryLogStorage log = new MemoryLogStorage();
         Snapshot latestSnapshot;
 
-        SnapshottingStorage(Snapshot first) {
-            latestSnapshot = first;
+        SnapshottingStorage(Snapshot initialSnapshot) {
+            latestSnapshot = initialSnapshot;
         }
 
         @Override
@@ -103,13 +103,13 @@ public final class TranscriptGroup {
     private final List<Member> members = new ArrayList<>();
     private List<Message> inFlight = new ArrayList<>();
     private StringBuilder output = new StringBuilder();
-    private String level = "debug";
+    private String logLevel = "debug";
 
     private final RaftLogger logger =
             new RaftLogger() {
                 @Override
                 public boolean isEnabled(Level messageLevel) {
-                    return LEVELS.indexOf(level) <= messageLevel.ordinal();
+                    return LOG_LEVELS.indexOf(logLevel) <= messageLevel.ordinal();
                 }
 
                 @Override
@@ -132,7 +132,7 @@ public final class TranscriptGroup {
         return output.toString();
     }
 
-    /** The command is invalid. */
+    /** Thrown if a command is invalid. */
     private static final class CommandException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -142,20 +142,20 @@ public final class TranscriptGroup {
     }
 
     private void print(String text) {
-        if (!level.equals("none")) output.append(text);
+        if (!logLevel.equals("none")) output.append(text);
     }
 
     private void execute(Transcript.Command command)
             throws ProposalDroppedException, CommandException {
         switch (command.name()) {
             case "add-nodes" -> addNodes(command);
-            case "campaign" -> firstMember(command).node.campaign();
+            case "campaign" -> targetMember(command).node.campaign();
             case "compact" -> {
-                firstMember(command)
+                targetMember(command)
                         .storage
                         .log
                         .compact(Long.parseLong(command.positional().get(1)));
-                printLog(firstMember(command));
+                printLog(targetMember(command));
             }
             case "deliver-msgs" -> deliver(command);
             case "process-ready" -> forEachMember(command, "handling Ready", this::processReady);
@@ -163,31 +163,32 @@ public final class TranscriptGroup {
                     forEachMember(command, "processing append thread", this::processAppend);
             case "process-apply-thread" ->
                     forEachMember(command, "processing apply thread", this::processApply);
-            case "log-level" -> level = command.positional().getFirst().toLowerCase();
-            case "raft-log" -> printLog(firstMember(command));
+            case "log-level" -> logLevel = command.positional().getFirst().toLowerCase();
+            case "raft-log" -> printLog(targetMember(command));
             case "raft-state" -> members.forEach(this::printState);
             case "set-randomized-election-timeout" ->
-                    firstMember(command).node.raft.randomizedElectionTicks =
+                    targetMember(command).node.raft.randomizedElectionTicks =
                             Integer.parseInt(command.value("timeout", ""));
             case "stabilize" -> stabilize(command);
-            case "status" -> printStatus(firstMember(command));
-            case "tick-election" -> tick(firstMember(command), ELECTION_TICKS);
-            case "tick-heartbeat" -> tick(firstMember(command), HEARTBEAT_TICKS);
+            case "status" -> printStatus(targetMember(command));
+            case "tick-election" -> tick(targetMember(command), ELECTION_TICKS);
+            case "tick-heartbeat" -> tick(targetMember(command), HEARTBEAT_TICKS);
             case "transfer-leadership" ->
                     member(command.value("from", ""))
                             .node
                             .transferLeader(Long.parseLong(command.value("to", "")));
-            case "forget-leader" -> firstMember(command).node.forgetLeader();
-            case "send-snapshot" -> sendSnapshot(firstMember(command), command.positional().get(1));
+            case "forget-leader" -> targetMember(command).node.forgetLeader();
+            case "send-snapshot" ->
+                    sendSnapshot(targetMember(command), command.positional().get(1));
             case "propose" ->
-                    firstMember(command).node.propose(command.positional().get(1).getBytes(UTF_8));
+                    targetMember(command).node.propose(command.positional().get(1).getBytes(UTF_8));
             case "propose-conf-change" -> proposeConfChange(command);
             case "read-index" ->
-                    firstMember(command)
+                    targetMember(command)
                             .node
                             .readIndex(command.positional().get(1).getBytes(UTF_8));
             case "report-unreachable" ->
-                    firstMember(command)
+                    targetMember(command)
                             .node
                             .reportUnreachable(Long.parseLong(command.positional().get(1)));
             default -> throw new CommandException("unknown command");
@@ -198,7 +199,8 @@ public final class TranscriptGroup {
         return members.get(Integer.parseInt(id) - 1);
     }
 
-    private Member firstMember(Transcript.Command command) {
+    /** Returns the member whose ID is the command's first positional argument. */
+    private Member targetMember(Transcript.Command command) {
         return member(command.positional().getFirst());
     }
 
@@ -206,22 +208,22 @@ public final class TranscriptGroup {
         void run(Member member);
     }
 
-    private void forEachMember(Transcript.Command command, String heading, MemberAction work) {
+    private void forEachMember(Transcript.Command command, String heading, MemberAction action) {
         var ids = command.positional();
         for (var id : ids) {
-            if (ids.size() == 1) work.run(member(id));
-            else withHeader(id, heading, () -> work.run(member(id)));
+            if (ids.size() == 1) action.run(member(id));
+            else withHeader(id, heading, () -> action.run(member(id)));
         }
     }
 
-    private void withHeader(Object id, String heading, Runnable work) {
+    private void withHeader(Object id, String heading, Runnable action) {
         print("> " + id + " " + heading + "\n");
-        var outer = output;
+        var outerOutput = output;
         output = new StringBuilder();
-        work.run();
-        var inner = output.toString();
-        output = outer;
-        inner.lines().forEach(line -> output.append("  ").append(line).append('\n'));
+        action.run();
+        var nestedOutput = output.toString();
+        output = outerOutput;
+        nestedOutput.lines().forEach(line -> output.append("  ").append(line).append('\n'));
     }
 
     private void addNodes(Transcript.Command command) {
@@ -283,7 +285,7 @@ public final class TranscriptGroup {
                     default -> throw new CommandException("unknown transition");
                 };
         var encoding = command.flag("v1") ? EntryType.CONF_CHANGE : EntryType.CONF_CHANGE_V2;
-        firstMember(command)
+        targetMember(command)
                 .node
                 .proposeConfChange(new ConfChange(transition, steps, new byte[0], 0, encoding));
     }
@@ -306,7 +308,7 @@ public final class TranscriptGroup {
 
     private void processReady(Member member) {
         var ready = member.node.ready();
-        print(TranscriptFormatter.ready(ready));
+        print(TranscriptFormatter.formatReady(ready));
         if (!member.async) {
             var hardState = ready.hardState() == null ? HardState.EMPTY : ready.hardState();
             store(member, hardState, ready.entries(), ready.snapshot());
@@ -330,17 +332,17 @@ public final class TranscriptGroup {
     /** Applies entries. The state is the concatenation of their data. */
     private static void apply(Member member, List<Entry> entries) {
         for (var entry : entries) {
-            var last = member.storage.latestSnapshot;
-            var conf = last.conf();
+            var previousSnapshot = member.storage.latestSnapshot;
+            var conf = previousSnapshot.conf();
             var update = entry.data();
             if (entry.type() != EntryType.NORMAL) {
                 var change = ConfChangeCodec.decode(entry);
                 conf = member.node.applyConfChange(change);
                 update = change.context();
             }
-            var data = new byte[last.data().length + update.length];
-            System.arraycopy(last.data(), 0, data, 0, last.data().length);
-            System.arraycopy(update, 0, data, last.data().length, update.length);
+            var data = new byte[previousSnapshot.data().length + update.length];
+            System.arraycopy(previousSnapshot.data(), 0, data, 0, previousSnapshot.data().length);
+            System.arraycopy(update, 0, data, previousSnapshot.data().length, update.length);
             member.storage.latestSnapshot = new Snapshot(entry.index(), entry.term(), conf, data);
         }
     }
@@ -385,21 +387,27 @@ public final class TranscriptGroup {
                         work.rejectHint(),
                         work.context(),
                         List.of());
-        print("Processing:\n" + TranscriptFormatter.message(withoutResponses) + "\n");
+        print("Processing:\n" + TranscriptFormatter.formatMessage(withoutResponses) + "\n");
     }
 
     private void printResponses(Message work) {
         print("Responses:\n");
-        for (var response : work.responses()) print(TranscriptFormatter.message(response) + "\n");
+        for (var response : work.responses()) {
+            print(TranscriptFormatter.formatMessage(response) + "\n");
+        }
         inFlight.addAll(work.responses());
     }
 
     private void deliver(Transcript.Command command) {
         var type = command.value("type", "");
-        int handled = 0;
-        for (var id : command.positional()) handled += deliver(Long.parseLong(id), type, false);
-        for (var id : command.values("drop")) handled += deliver(Long.parseLong(id), type, true);
-        if (handled == 0) print("no messages\n");
+        int messageCount = 0;
+        for (var id : command.positional()) {
+            messageCount += deliver(Long.parseLong(id), type, false);
+        }
+        for (var id : command.values("drop")) {
+            messageCount += deliver(Long.parseLong(id), type, true);
+        }
+        if (messageCount == 0) print("no messages\n");
     }
 
     private List<Message> inFlightTo(long id, String type, boolean drop) {
@@ -416,15 +424,15 @@ public final class TranscriptGroup {
     }
 
     private int deliver(long id, String type, boolean drop) {
-        var matching = inFlightTo(id, type, drop);
-        var rest = new ArrayList<>(inFlight);
-        rest.removeAll(matching);
-        inFlight = rest;
-        for (var message : matching) {
-            print((drop ? "dropped: " : "") + TranscriptFormatter.message(message) + "\n");
+        var matchingMessages = inFlightTo(id, type, drop);
+        var remainingMessages = new ArrayList<>(inFlight);
+        remainingMessages.removeAll(matchingMessages);
+        inFlight = remainingMessages;
+        for (var message : matchingMessages) {
+            print((drop ? "dropped: " : "") + TranscriptFormatter.formatMessage(message) + "\n");
             if (!drop) deliver(members.get((int) id - 1), message);
         }
-        return matching.size();
+        return matchingMessages.size();
     }
 
     private void deliver(Member member, Message message) {
@@ -440,8 +448,8 @@ public final class TranscriptGroup {
     }
 
     private void stabilize(Transcript.Command command) {
-        var previousLevel = level;
-        level = command.value("log-level", level).toLowerCase();
+        var previousLogLevel = logLevel;
+        logLevel = command.value("log-level", logLevel).toLowerCase();
         var ids = command.positional().stream().map(Integer::parseInt).toList();
         var memberIds = new ArrayList<Integer>(ids);
         if (memberIds.isEmpty()) for (int i = 1; i <= members.size(); i++) memberIds.add(i);
@@ -461,7 +469,7 @@ public final class TranscriptGroup {
             for (int id : memberIds) busy |= drainAppends(id);
             for (int id : memberIds) busy |= drainApplies(id);
         }
-        level = previousLevel;
+        logLevel = previousLogLevel;
     }
 
     private boolean drainAppends(int id) {
@@ -497,7 +505,7 @@ public final class TranscriptGroup {
                         status.hardState().term(),
                         from.storage.snapshot());
         inFlight.add(message);
-        print(TranscriptFormatter.message(message));
+        print(TranscriptFormatter.formatMessage(message));
     }
 
     private void printLog(Member member) {
@@ -509,8 +517,8 @@ public final class TranscriptGroup {
             return;
         }
         try {
-            var all = log.entries(log.firstIndex(), log.lastIndex() + 1, RaftLogView.NO_LIMIT);
-            print(TranscriptFormatter.entries(all));
+            var entries = log.entries(log.firstIndex(), log.lastIndex() + 1, RaftLogView.NO_LIMIT);
+            print(TranscriptFormatter.formatEntries(entries));
         } catch (LogStorage.CompactedException | LogStorage.UnavailableException e) {
             throw new AssertionError(e);
         }
@@ -525,7 +533,7 @@ public final class TranscriptGroup {
                 "%d: %s %s Term:%d Lead:%d\n"
                         .formatted(
                                 status.id(),
-                                TranscriptFormatter.role(status.softState().role()),
+                                TranscriptFormatter.formatRole(status.softState().role()),
                                 voter ? "(Voter)" : "(Non-Voter)",
                                 status.hardState().term(),
                                 status.softState().leader()));

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * that the diff shows the change in behaviour.
  */
 class TranscriptTest {
-    private static final Path BUNDLED = Path.of("src/test/resources/transcripts");
+    private static final Path BUNDLED_DIRECTORY = Path.of("src/test/resources/transcripts");
 
     private interface Interpreter {
         String run(Transcript.Command command);
@@ -36,7 +36,7 @@ class TranscriptTest {
     @TestFactory
     Stream<DynamicTest> bundledTranscripts() {
         boolean rewrite = Boolean.getBoolean("quorate.raft.transcripts.rewrite");
-        return tests(BUNDLED, () -> new TranscriptGroup()::run, rewrite);
+        return createTests(BUNDLED_DIRECTORY, () -> new TranscriptGroup()::run, rewrite);
     }
 
     @TestFactory
@@ -46,7 +46,7 @@ class TranscriptTest {
 
     @TestFactory
     Stream<DynamicTest> etcdQuorumTranscripts() {
-        return etcdTranscripts("../quorum/testdata", () -> QuorumTest::run);
+        return etcdTranscripts("../quorum/testdata", () -> QuorumTest::runCommand);
     }
 
     @TestFactory
@@ -59,21 +59,22 @@ class TranscriptTest {
         var directory = System.getProperty("quorate.raft.transcripts", "");
         if (directory.isEmpty()) return Stream.empty();
         var path = Path.of(directory).resolve(relativePath);
-        return Files.isDirectory(path) ? tests(path, interpreter, false) : Stream.empty();
+        return Files.isDirectory(path) ? createTests(path, interpreter, false) : Stream.empty();
     }
 
-    private static Stream<DynamicTest> tests(
+    private static Stream<DynamicTest> createTests(
             Path directory, Supplier<Interpreter> interpreter, boolean rewrite) {
         try (var paths = Files.list(directory)) {
             var files = paths.filter(file -> file.toString().endsWith(".txt")).sorted().toList();
             assertFalse(files.isEmpty(), "no transcripts in " + directory);
-            return files.stream().map(file -> test(file, interpreter, rewrite));
+            return files.stream().map(file -> createTest(file, interpreter, rewrite));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static DynamicTest test(Path file, Supplier<Interpreter> interpreter, boolean rewrite) {
+    private static DynamicTest createTest(
+            Path file, Supplier<Interpreter> interpreter, boolean rewrite) {
         return DynamicTest.dynamicTest(
                 file.getFileName().toString(), () -> replay(file, interpreter.get(), rewrite));
     }

@@ -10,7 +10,7 @@ import io.quorate.engine.server.config.ServerConfig;
 
 import java.util.Map;
 
-/** Builds the log fields that describe a member's configuration. */
+/** Logs a member's configuration at start-up and builds the log fields that describe it. */
 final class ConfigLogFields {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
@@ -19,10 +19,11 @@ final class ConfigLogFields {
     /**
      * Logs the versions and settings needed to diagnose a problem.
      *
-     * @param isNew whether the data directory is new
+     * @param isNewDataDir whether the data directory is new
      * @param membership the initial membership of a new data directory
      */
-    static void logStartup(ServerConfig config, boolean isNew, InitialMembership membership) {
+    static void logStartup(
+            ServerConfig config, boolean isNewDataDir, InitialMembership membership) {
         ServerConfig.Raft raft = config.raft();
         ServerConfig.Limits limits = config.limits();
         Map<String, Object> fields =
@@ -42,7 +43,7 @@ final class ConfigLogFields {
                         "max-heap-bytes",
                         Runtime.getRuntime().maxMemory(),
                         "member-initialized",
-                        !isNew,
+                        !isNewDataDir,
                         "name",
                         config.name(),
                         "data-dir",
@@ -63,11 +64,11 @@ final class ConfigLogFields {
                         raft.snapshotCount(),
                         "snapshot-catchup-entries",
                         raft.catchUpEntries());
-        fields.putAll(addresses(config));
+        fields.putAll(addressFields(config));
         fields.putAll(
                 LogFields.of(
                         "initial-cluster",
-                        isNew ? membership.toString() : "",
+                        isNewDataDir ? membership.toString() : "",
                         "initial-cluster-state",
                         config.bootstrap().existing() ? "existing" : "new",
                         "initial-cluster-token",
@@ -92,7 +93,7 @@ final class ConfigLogFields {
     }
 
     /** Returns the listen and advertised URLs. */
-    static Map<String, Object> addresses(ServerConfig config) {
+    static Map<String, Object> addressFields(ServerConfig config) {
         ServerConfig.Addresses addresses = config.addresses();
         return LogFields.of(
                 "initial-advertise-peer-urls",
@@ -110,7 +111,7 @@ final class ConfigLogFields {
     }
 
     /** Returns the fields that distinguish this member from others on the same host. */
-    static Map<String, Object> identity(ServerConfig config) {
+    static Map<String, Object> identityFields(ServerConfig config) {
         return LogFields.of(
                 "name",
                 config.name(),

@@ -46,29 +46,29 @@ public final class EtcdServer implements AutoCloseable {
     private final ServerConfig config;
     private final ServerLifecycle lifecycle;
     private final PeerHttpServer peerHttp;
-    private final PeerNetwork network;
+    private final PeerNetwork peerNetwork;
     private final Stores stores;
     private final Node node;
-    private final ClientListeners clients;
+    private final ClientListeners clientListeners;
 
     /** Opens storage and starts the node. The order of the calls is the start-up order. */
     private EtcdServer(ServerConfig config, ServerComponent component) {
         this.config = config;
         this.lifecycle = component.lifecycle();
         this.peerHttp = component.peerHttp();
-        this.network = component.peerNetwork();
+        this.peerNetwork = component.peerNetwork();
         this.stores = StartException.wrapConfigErrors(component::stores);
         defragmentIfNeeded();
         this.node = startNode(component);
-        this.clients = component.clientListeners();
+        this.clientListeners = component.clientListeners();
     }
 
-    /** Defragments the state store if that would free more than the configured threshold. */
+    /** Defragments the state store if that would free at least the configured threshold. */
     private void defragmentIfNeeded() {
-        long megabytes = config.hostOptions().defragThresholdMegabytes();
-        if (megabytes == 0) return;
+        long thresholdMegabytes = config.hostOptions().defragThresholdMegabytes();
+        if (thresholdMegabytes == 0) return;
         try {
-            StartupDefragmenter.run(stores.state(), megabytes);
+            StartupDefragmenter.run(stores.state(), thresholdMegabytes);
         } catch (RuntimeException | Error e) {
             stores.log().close();
             stores.state().close();
@@ -131,7 +131,7 @@ public final class EtcdServer implements AutoCloseable {
         }
         try {
             server.servePeers(component.routes());
-            server.clients.bind();
+            server.clientListeners.bind();
         } catch (RuntimeException | Error e) {
             server.close();
             throw e;
@@ -178,7 +178,7 @@ public final class EtcdServer implements AutoCloseable {
 
     /** Returns the URLs on which clients are served, with ephemeral ports resolved. */
     public List<MemberUrl> clientUrls() {
-        return clients.boundUrls();
+        return clientListeners.boundUrls();
     }
 
     /**
@@ -196,32 +196,32 @@ public final class EtcdServer implements AutoCloseable {
     @Override
     public void close() {
         if (!lifecycle.beginClose()) return;
-        LOG.log(INFO, "closing etcd server", ConfigLogFields.identity(config));
+        LOG.log(INFO, "closing etcd server", ConfigLogFields.identityFields(config));
         try {
-            clients.close();
+            clientListeners.close();
         } finally {
             try {
                 node.close();
             } finally {
                 stores.close();
                 peerHttp.close();
-                for (String address : network.addresses()) {
+                for (String address : peerNetwork.addresses()) {
                     LOG.log(INFO, "stopped serving peer traffic", LogFields.of("address", address));
                 }
-                LOG.log(INFO, "closed etcd server", ConfigLogFields.identity(config));
-                lifecycle.closed();
+                LOG.log(INFO, "closed etcd server", ConfigLogFields.identityFields(config));
+                lifecycle.markClosed();
             }
         }
     }
 
     private void servePeers(HttpRoutes routes) {
         peerHttp.start(routes);
-        for (String address : network.addresses()) {
+        for (String address : peerNetwork.addresses()) {
             LOG.log(INFO, "serving peer traffic", LogFields.of("address", address));
         }
         Map<String, Object> fields =
                 LogFields.of("local-member-id", Long.toHexString(node.memberId()));
-        fields.putAll(ConfigLogFields.addresses(config));
+        fields.putAll(ConfigLogFields.addressFields(config));
         LOG.log(INFO, "now serving peer/client/metrics", fields);
     }
 
@@ -236,7 +236,7 @@ public final class EtcdServer implements AutoCloseable {
 
     private void serveClients() {
         if (lifecycle.isClosing()) return;
-        clients.logReady();
+        clientListeners.logReady();
         lifecycle.ready().complete(null);
     }
 }

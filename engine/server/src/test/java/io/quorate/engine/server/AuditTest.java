@@ -45,13 +45,18 @@ class AuditTest {
     @TempDir Path directory;
 
     private ServerConfig config(Path file, Map<String, String> settings) {
-        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> advertised = MemberUrl.parseList("http://127.0.0.1:2380");
+        List<MemberUrl> ephemeralPortUrls = MemberUrl.parseList("http://127.0.0.1:0");
+        List<MemberUrl> advertisedUrls = MemberUrl.parseList("http://127.0.0.1:2380");
         return new ServerConfig(
                 "a",
                 directory.resolve("data"),
                 Optional.empty(),
-                new Addresses(anyPort, anyPort, List.of(), advertised, advertised),
+                new Addresses(
+                        ephemeralPortUrls,
+                        ephemeralPortUrls,
+                        List.of(),
+                        advertisedUrls,
+                        advertisedUrls),
                 new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
                 Raft.DEFAULT,
                 Limits.DEFAULT,
@@ -77,18 +82,19 @@ class AuditTest {
     void fileAndPluginReceiveGatewayAndV2Requests() throws Exception {
         TestPluginBuilder.audit().install(directory.resolve("plugins"), "acme");
         Path file = directory.resolve("audit.log");
-        Path copy = directory.resolve("copy");
-        try (EtcdServer server = EtcdServer.start(config(file, Map.of("file", copy.toString())))) {
+        Path pluginOutputFile = directory.resolve("copy");
+        try (EtcdServer server =
+                EtcdServer.start(config(file, Map.of("file", pluginOutputFile.toString())))) {
             server.ready().get(60, TimeUnit.SECONDS);
             String url = server.clientUrls().getFirst().text();
             assertEquals(
                     200, send("POST", url + "/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"YQ==\"}"));
             assertEquals(201, send("PUT", url + "/v2/keys/a", "value=1"));
-            String learner = "{\"peerURLs\":[\"http://127.0.0.1:1\"],\"isLearner\":true}";
-            assertEquals(200, send("POST", url + "/v3/cluster/member/add", learner));
+            String addLearnerJson = "{\"peerURLs\":[\"http://127.0.0.1:1\"],\"isLearner\":true}";
+            assertEquals(200, send("POST", url + "/v3/cluster/member/add", addLearnerJson));
         }
         List<String> lines = Files.readAllLines(file);
-        assertEquals(lines, Files.readAllLines(copy));
+        assertEquals(lines, Files.readAllLines(pluginOutputFile));
         assertEquals(3, lines.size());
         assertTrue(lines.get(2).contains("MemberAdd\",\"targets\":[{\"member\":"), lines.get(2));
         assertTrue(
@@ -117,18 +123,20 @@ class AuditTest {
     @Test
     void invalidAuditConfigFailsStartBeforeAnyWrite() throws Exception {
         Path file = directory.resolve("audit.log");
-        assertTrue(startError(config(file, Map.of())).startsWith("unknown audit plugin \"acme\""));
+        assertTrue(
+                startFailureMessage(config(file, Map.of()))
+                        .startsWith("unknown audit plugin \"acme\""));
         TestPluginBuilder.audit().install(directory.resolve("plugins"), "acme");
         assertTrue(
-                startError(config(file, Map.of("topic", "a")))
+                startFailureMessage(config(file, Map.of("topic", "a")))
                         .contains("audit acme has no setting \"topic\""));
         assertFalse(Files.exists(file));
-        String message = startError(config(directory, Map.of()));
+        String message = startFailureMessage(config(directory, Map.of()));
         assertTrue(message.startsWith("cannot write the audit log " + directory), message);
         assertFalse(Files.exists(directory.resolve("data/member")));
     }
 
-    private static String startError(ServerConfig config) {
+    private static String startFailureMessage(ServerConfig config) {
         return assertThrows(ConfigException.class, () -> EtcdServer.start(config).close())
                 .getMessage();
     }

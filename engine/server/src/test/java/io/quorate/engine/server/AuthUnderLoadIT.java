@@ -78,18 +78,18 @@ import java.util.function.BooleanSupplier;
  * times per second. If one member authorized a single write differently from the others, their
  * hashes would diverge permanently.
  *
- * <p>Changes and restarts are paced by write count rather than by time, so that a slow machine sees
- * as many writes around each. A change invalidates all tokens, and without this pacing clients
- * would do nothing but log in.
+ * <p>Changes and restarts are paced by write count rather than by time, so that a slow machine
+ * performs as many writes between them as a fast machine. A change invalidates all tokens, and
+ * without this pacing clients would do nothing but log in.
  *
  * <p>{@code -Dquorate.auth.seconds} extends the run. {@code -Dquorate.auth.seed} replays the order
  * of the changes, but not their timing.
  */
 @Timeout(3600)
 class AuthUnderLoadIT {
-    private static final int SECONDS = Integer.getInteger("quorate.auth.seconds", 6);
-    private static final int CLIENTS = 8;
-    private static final int WRITERS = 128;
+    private static final int DURATION_SECONDS = Integer.getInteger("quorate.auth.seconds", 6);
+    private static final int CLIENT_COUNT = 8;
+    private static final int WRITER_COUNT = 128;
     private static final int RESPONSES_BETWEEN_CHANGES = 400;
     private static final int WRITES_BETWEEN_RESTARTS = 2000;
 
@@ -97,15 +97,15 @@ class AuthUnderLoadIT {
     private static final Raft FREQUENT_CHECKPOINTS =
             new Raft(300, 50, Duration.ofMillis(100), Duration.ofSeconds(1), true, true);
 
-    private static final Map<String, String> STORAGES =
+    private static final Map<String, String> STORAGE_PLUGIN_BY_MEMBER =
             new TreeMap<>(Map.of("a", "file", "b", "xodus", "c", "file"));
 
     @TempDir Path directory;
 
     private final long seed = Long.getLong("quorate.auth.seed", new Random().nextLong());
     private final Random random = new Random(seed);
-    private final Map<String, MemberUrl> peers = new TreeMap<>();
-    private final Map<String, MemberUrl> clients = new TreeMap<>();
+    private final Map<String, MemberUrl> peerUrlByMember = new TreeMap<>();
+    private final Map<String, MemberUrl> clientUrlByMember = new TreeMap<>();
     private final Map<String, EtcdServer> servers = new ConcurrentHashMap<>();
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final AtomicInteger changes = new AtomicInteger();
@@ -127,37 +127,40 @@ class AuthUnderLoadIT {
     @Tag("T3")
     void membersNeverDisagreeWhileAuthAndRolesChangeUnderLoad() throws Exception {
         System.out.println("seed " + seed);
-        for (String name : STORAGES.keySet()) {
-            peers.put(name, reserve());
-            clients.put(name, reserve());
+        for (String name : STORAGE_PLUGIN_BY_MEMBER.keySet()) {
+            peerUrlByMember.put(name, reserveUrl());
+            clientUrlByMember.put(name, reserveUrl());
         }
-        for (String name : STORAGES.keySet()) start(name);
+        for (String name : STORAGE_PLUGIN_BY_MEMBER.keySet()) start(name);
         for (EtcdServer server : servers.values()) server.ready().get(60, TimeUnit.SECONDS);
-        try (Client root = client("root")) {
-            prepare(root);
+        try (Client root = connectAs("root")) {
+            createUsersAndRole(root);
             List<Writer> writers = new ArrayList<>();
-            List<CompletableFuture<Void>> running = new ArrayList<>();
-            for (int i = 0; i < CLIENTS; i++) writerClients.add(client("u" + i % 2));
-            for (int i = 0; i < WRITERS; i++) {
-                Writer writer = new Writer(i, writerClients.get(i % CLIENTS));
+            List<CompletableFuture<Void>> tasks = new ArrayList<>();
+            for (int i = 0; i < CLIENT_COUNT; i++) writerClients.add(connectAs("u" + i % 2));
+            for (int i = 0; i < WRITER_COUNT; i++) {
+                Writer writer = new Writer(i, writerClients.get(i % CLIENT_COUNT));
                 writers.add(writer);
-                running.add(CompletableFuture.runAsync(writer, executor));
+                tasks.add(CompletableFuture.runAsync(writer, executor));
             }
-            running.add(CompletableFuture.runAsync(() -> changeUsersAndRoles(root), executor));
+            tasks.add(CompletableFuture.runAsync(() -> changeUsersAndRoles(root), executor));
             long cpuStart = cpuNanos();
             long start = System.nanoTime();
-            long end = start + TimeUnit.SECONDS.toNanos(SECONDS);
+            long end = start + TimeUnit.SECONDS.toNanos(DURATION_SECONDS);
             // A slow machine runs longer, until every kind of event has occurred.
             while (System.nanoTime() - end < 0 || !hasEnoughCoverage(writers)) {
-                restart(List.copyOf(STORAGES.keySet()).get(random.nextInt(STORAGES.size())));
+                restart(
+                        List.copyOf(STORAGE_PLUGIN_BY_MEMBER.keySet())
+                                .get(random.nextInt(STORAGE_PLUGIN_BY_MEMBER.size())));
                 long target = writes.get() + WRITES_BETWEEN_RESTARTS;
                 awaitCondition(() -> writes.get() >= target);
             }
             stopped = true;
-            for (CompletableFuture<Void> task : running) task.get(120, TimeUnit.SECONDS);
-            report(System.nanoTime() - start, cpuNanos() - cpuStart);
+            for (CompletableFuture<Void> task : tasks) task.get(120, TimeUnit.SECONDS);
+            printThroughput(System.nanoTime() - start, cpuNanos() - cpuStart);
 
-            awaitCondition(() -> succeeds(root, AuthGrpc.getAuthDisableMethod(), disable()));
+            awaitCondition(
+                    () -> succeeds(root, AuthGrpc.getAuthDisableMethod(), authDisableRequest()));
             awaitCondition(() -> put(root, "w/end", "end").isOk());
             verifyHistory(root, writers);
             awaitConvergence();
@@ -167,16 +170,16 @@ class AuthUnderLoadIT {
     private boolean hasEnoughCoverage(List<Writer> writers) {
         return restarts.get() >= 2
                 && changes.get() >= 20
-                && writers.stream().anyMatch(writer -> !writer.acknowledged.isEmpty())
-                && writers.stream().anyMatch(writer -> !writer.rejected.isEmpty());
+                && writers.stream().anyMatch(writer -> !writer.acknowledgedValues.isEmpty())
+                && writers.stream().anyMatch(writer -> !writer.rejectedValues.isEmpty());
     }
 
     private long responseCount() {
         return writes.get() + rejections.get();
     }
 
-    /** Prints the write rate together with the CPU usage, without which it cannot be compared. */
-    private void report(long nanos, long cpuNanos) {
+    /** Prints the write rate and the CPU usage, which is needed to compare rates between runs. */
+    private void printThroughput(long nanos, long cpuNanos) {
         long total = writes.get();
         System.out.printf(
                 "%d writes (%d/s), %d rejected; %d user and role changes; %d restarts;"
@@ -195,15 +198,15 @@ class AuthUnderLoadIT {
 
     // ---- members
 
-    private static MemberUrl reserve() throws Exception {
+    private static MemberUrl reserveUrl() throws Exception {
         return MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
     }
 
     private void start(String name) {
         List<String> pairs = new ArrayList<>();
-        peers.forEach((member, url) -> pairs.add(member + "=" + url));
-        List<MemberUrl> peerUrls = List.of(peers.get(name));
-        List<MemberUrl> client = List.of(clients.get(name));
+        peerUrlByMember.forEach((member, url) -> pairs.add(member + "=" + url));
+        List<MemberUrl> peerUrls = List.of(peerUrlByMember.get(name));
+        List<MemberUrl> clientUrls = List.of(clientUrlByMember.get(name));
         servers.put(
                 name,
                 EtcdServer.start(
@@ -211,12 +214,13 @@ class AuthUnderLoadIT {
                                 name,
                                 directory.resolve(name),
                                 Optional.empty(),
-                                new Addresses(peerUrls, client, List.of(), peerUrls, client),
+                                new Addresses(
+                                        peerUrls, clientUrls, List.of(), peerUrls, clientUrls),
                                 new Bootstrap(String.join(",", pairs), false, "t"),
                                 FREQUENT_CHECKPOINTS,
                                 Limits.DEFAULT,
                                 MaintenanceConfig.DEFAULT,
-                                Storage.of(STORAGES.get(name)),
+                                Storage.of(STORAGE_PLUGIN_BY_MEMBER.get(name)),
                                 Cluster.DEFAULT,
                                 Http.DEFAULT,
                                 ServerConfig.Security.NONE,
@@ -233,33 +237,35 @@ class AuthUnderLoadIT {
         restarts.incrementAndGet();
     }
 
-    private Client client(String user) {
-        String[] endpoints = clients.values().stream().map(MemberUrl::text).toArray(String[]::new);
+    private Client connectAs(String user) {
+        String[] endpoints =
+                clientUrlByMember.values().stream().map(MemberUrl::text).toArray(String[]::new);
         return Client.connect(ClientConfig.of(endpoints).withCredentials(user, "password"));
     }
 
     // ---- users and roles
 
-    private static AuthDisableRequest disable() {
+    private static AuthDisableRequest authDisableRequest() {
         return AuthDisableRequest.getDefaultInstance();
     }
 
-    private static AuthUserAddRequest user(String name) {
+    private static AuthUserAddRequest addUserRequest(String name) {
         return AuthUserAddRequest.newBuilder().setName(name).setPassword("password").build();
     }
 
-    private static AuthUserGrantRoleRequest grant(String user, String role) {
+    private static AuthUserGrantRoleRequest grantRoleRequest(String user, String role) {
         return AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
     }
 
-    private static AuthRoleGrantPermissionRequest permission(Permission.Type type, String end) {
+    private static AuthRoleGrantPermissionRequest grantPermissionRequest(
+            Permission.Type type, String rangeEnd) {
         return AuthRoleGrantPermissionRequest.newBuilder()
                 .setName("r")
                 .setPerm(
                         Permission.newBuilder()
                                 .setPermType(type)
                                 .setKey(ByteString.copyFromUtf8("w/"))
-                                .setRangeEnd(ByteString.copyFromUtf8(end)))
+                                .setRangeEnd(ByteString.copyFromUtf8(rangeEnd)))
                 .build();
     }
 
@@ -267,26 +273,31 @@ class AuthUnderLoadIT {
      * Creates the users and roles. Each request is retried, because an election or a disk stall can
      * make it fail.
      */
-    private void prepare(Client root) {
-        awaitCondition(() -> createsOrExists(root, AuthGrpc.getUserAddMethod(), user("root")));
-        awaitCondition(
-                () -> succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grant("root", "root")));
+    private void createUsersAndRole(Client root) {
+        awaitCondition(() ->
+                succeedsOrAlreadyExists(root, AuthGrpc.getUserAddMethod(), addUserRequest("root")));
+        awaitCondition(() ->
+                succeeds(
+                        root, AuthGrpc.getUserGrantRoleMethod(), grantRoleRequest("root", "root")));
         for (String name : List.of("u0", "u1")) {
-            awaitCondition(() -> createsOrExists(root, AuthGrpc.getUserAddMethod(), user(name)));
+            awaitCondition(() ->
+                    succeedsOrAlreadyExists(
+                            root, AuthGrpc.getUserAddMethod(), addUserRequest(name)));
         }
-        awaitCondition(() -> createsOrExists(root, AuthGrpc.getRoleAddMethod(), role()));
+        awaitCondition(
+                () -> succeedsOrAlreadyExists(root, AuthGrpc.getRoleAddMethod(), addRoleRequest()));
         awaitCondition(() ->
                 succeeds(
                         root,
                         AuthGrpc.getRoleGrantPermissionMethod(),
-                        permission(Permission.Type.READWRITE, "w0")));
+                        grantPermissionRequest(Permission.Type.READWRITE, "w0")));
         for (String name : List.of("u0", "u1")) {
-            awaitCondition(
-                    () -> succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grant(name, "r")));
+            awaitCondition(() ->
+                    succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grantRoleRequest(name, "r")));
         }
     }
 
-    private static AuthRoleAddRequest role() {
+    private static AuthRoleAddRequest addRoleRequest() {
         return AuthRoleAddRequest.newBuilder().setName("r").build();
     }
 
@@ -306,7 +317,11 @@ class AuthUnderLoadIT {
                                         root,
                                         AuthGrpc.getAuthEnableMethod(),
                                         AuthEnableRequest.getDefaultInstance());
-                        case 3 -> succeeds(root, AuthGrpc.getAuthDisableMethod(), disable());
+                        case 3 ->
+                                succeeds(
+                                        root,
+                                        AuthGrpc.getAuthDisableMethod(),
+                                        authDisableRequest());
                         case 4 ->
                                 succeeds(
                                         root,
@@ -319,7 +334,7 @@ class AuthUnderLoadIT {
                                 succeeds(
                                         root,
                                         AuthGrpc.getUserGrantRoleMethod(),
-                                        grant("u" + user, "r"));
+                                        grantRoleRequest("u" + user, "r"));
                         case 7 ->
                                 succeeds(
                                         root,
@@ -333,7 +348,7 @@ class AuthUnderLoadIT {
                                 succeeds(
                                         root,
                                         AuthGrpc.getRoleGrantPermissionMethod(),
-                                        permission(
+                                        grantPermissionRequest(
                                                 Permission.Type.READWRITE,
                                                 random.nextInt(4) == 0 ? "w/2" : "w0"));
                         case 10 ->
@@ -356,49 +371,56 @@ class AuthUnderLoadIT {
             var delete = AuthUserDeleteRequest.newBuilder().setName(name).build();
             boolean deleted = succeeds(root, AuthGrpc.getUserDeleteMethod(), delete);
             awaitCondition(() ->
-                    stopped || createsOrExists(root, AuthGrpc.getUserAddMethod(), user(name)));
-            return deleted & succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grant(name, "r"));
+                    stopped
+                            || succeedsOrAlreadyExists(
+                                    root, AuthGrpc.getUserAddMethod(), addUserRequest(name)));
+            return deleted
+                    & succeeds(
+                            root, AuthGrpc.getUserGrantRoleMethod(), grantRoleRequest(name, "r"));
         }
         var delete = AuthRoleDeleteRequest.newBuilder().setRole("r").build();
         boolean deleted = succeeds(root, AuthGrpc.getRoleDeleteMethod(), delete);
-        awaitCondition(() -> stopped || createsOrExists(root, AuthGrpc.getRoleAddMethod(), role()));
+        awaitCondition(() ->
+                stopped
+                        || succeedsOrAlreadyExists(
+                                root, AuthGrpc.getRoleAddMethod(), addRoleRequest()));
         return deleted
                 & succeeds(
                         root,
                         AuthGrpc.getRoleGrantPermissionMethod(),
-                        permission(Permission.Type.READWRITE, "w0"))
-                & succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grant("u0", "r"))
-                & succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grant("u1", "r"));
+                        grantPermissionRequest(Permission.Type.READWRITE, "w0"))
+                & succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grantRoleRequest("u0", "r"))
+                & succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grantRoleRequest("u1", "r"));
     }
 
     private static <Q, S> boolean succeeds(
             Client client, MethodDescriptor<Q, S> method, Q request) {
-        return status(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT)).isOk();
+        return statusOf(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT)).isOk();
     }
 
-    private static <Q, S> boolean createsOrExists(
+    private static <Q, S> boolean succeedsOrAlreadyExists(
             Client client, MethodDescriptor<Q, S> method, Q request) {
-        Status status = status(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT));
+        Status status = statusOf(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT));
         return status.isOk() || String.valueOf(status.getDescription()).endsWith("already exists");
     }
 
     private static Status put(Client client, String key, String value) {
-        return status(() -> client.kv().put(key, value));
+        return statusOf(() -> client.kv().put(key, value));
     }
 
-    private static Status status(Runnable call) {
+    private static Status statusOf(Runnable call) {
         try {
             call.run();
             return Status.OK;
-        } catch (StatusRuntimeException rejection) {
-            return rejection.getStatus();
+        } catch (StatusRuntimeException e) {
+            return e.getStatus();
         }
     }
 
     private static void awaitCondition(BooleanSupplier condition) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
         while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - end < 0, "timed out waiting for condition");
+            assertTrue(System.nanoTime() - deadline < 0, "timed out waiting for condition");
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
@@ -408,8 +430,8 @@ class AuthUnderLoadIT {
     /** Writes increasing numbers to its own key through a shared client. */
     private final class Writer implements Runnable {
         final String key;
-        final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
-        final Set<Long> rejected = ConcurrentHashMap.newKeySet();
+        final Set<Long> acknowledgedValues = ConcurrentHashMap.newKeySet();
+        final Set<Long> rejectedValues = ConcurrentHashMap.newKeySet();
         private final Client client;
 
         Writer(int number, Client client) {
@@ -423,14 +445,14 @@ class AuthUnderLoadIT {
                 Status status = put(client, key, String.valueOf(number));
                 switch (status.getCode()) {
                     case OK -> {
-                        acknowledged.add(number);
+                        acknowledgedValues.add(number);
                         writes.incrementAndGet();
                     }
                     case PERMISSION_DENIED,
                             UNAUTHENTICATED,
                             INVALID_ARGUMENT,
                             FAILED_PRECONDITION -> {
-                        rejected.add(number);
+                        rejectedValues.add(number);
                         rejections.incrementAndGet();
                     }
                     // The outcome is unknown.
@@ -471,11 +493,12 @@ class AuthUnderLoadIT {
                     values,
                     "writes must be in order and unique");
             assertTrue(
-                    Set.copyOf(values).containsAll(writer.acknowledged),
+                    Set.copyOf(values).containsAll(writer.acknowledgedValues),
                     "an acknowledged write was lost");
             for (long value : values) {
                 assertFalse(
-                        writer.rejected.contains(value), "a rejected write was applied: " + value);
+                        writer.rejectedValues.contains(value),
+                        "a rejected write was applied: " + value);
             }
         }
     }

@@ -51,8 +51,8 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @Tag("PE-10")
     @Tag("PE-16")
     @Tag("HT-02")
-    void threeMembersBootstrapAndAllServe(String plugin) throws Exception {
-        transport = plugin;
+    void threeMembersBootstrapAndAllServe(String transportPlugin) throws Exception {
+        transport = transportPlugin;
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         put(servers.get(0), "key", "value");
         for (EtcdServer server : servers) {
@@ -60,14 +60,15 @@ final class ClusterBootstrapIT extends ClusterTestBase {
             assertEquals(3, members(server).size());
             members(server).forEach(member -> assertEquals(1, member.getClientURLsCount()));
         }
-        String body = httpGet(peers.get("a"), "/members");
+        String body = httpGet(peerUrlsByName.get("a"), "/members");
         assertTrue(body.startsWith("[{\"id\":"), body);
-        assertTrue(httpGet(peers.get("b"), "/version").contains("\"etcdcluster\":\"3.7.0\""));
-        assertTrue(httpGet(peers.get("b"), "/raft/probing").startsWith("{\"OK\":true,"));
-        assertNoClientEndpoints(peers.get("c"));
+        assertTrue(
+                httpGet(peerUrlsByName.get("b"), "/version").contains("\"etcdcluster\":\"3.7.0\""));
+        assertTrue(httpGet(peerUrlsByName.get("b"), "/raft/probing").startsWith("{\"OK\":true,"));
+        assertNoClientEndpoints(peerUrlsByName.get("c"));
     }
 
-    /** Checks that a peer URL serves no client endpoints. */
+    /** Checks that a peer URL serves no client endpoints over HTTP or gRPC. */
     private void assertNoClientEndpoints(MemberUrl peer) {
         for (String path : List.of("/health", "/metrics", "/v3/kv/range", "/v2/keys")) {
             assertThrows(IOException.class, () -> httpGet(peer, path), path);
@@ -109,7 +110,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     void interruptedFirstStartIsRepeated() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         Map<String, List<String>> urls = new TreeMap<>();
-        peers.forEach((name, url) -> urls.put(name, List.of(url.text())));
+        peerUrlsByName.forEach((name, url) -> urls.put(name, List.of(url.text())));
         long clusterId =
                 MemberIds.clusterId(
                         MemberIds.initialMembers(urls, "t").stream()
@@ -126,10 +127,10 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         retryChange(() -> addMember(servers.get(0), url.text()));
         long id = memberWithPeerUrl(url.text(), servers.get(0)).getID();
         writeIdentityOnly(config("d", "d", true, Cluster.DEFAULT), new LogIdentity(clusterId, id));
-        EtcdServer joined = start(config("d", "d", true, Cluster.DEFAULT));
-        joined.ready().get(60, TimeUnit.SECONDS);
-        assertEquals(id, joined.node().memberId());
-        assertEquals("value", get(joined, "key"));
+        EtcdServer joinedMember = start(config("d", "d", true, Cluster.DEFAULT));
+        joinedMember.ready().get(60, TimeUnit.SECONDS);
+        assertEquals(id, joinedMember.node().memberId());
+        assertEquals("value", get(joinedMember, "key"));
     }
 
     @Test
@@ -156,9 +157,9 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         first.close();
         ServerConfig joinerConfig = config("b", "b", true, Cluster.DEFAULT);
         writeIdentityOnly(joinerConfig, identity);
-        EtcdServer joined = start(joinerConfig);
+        EtcdServer joinedMember = start(joinerConfig);
         start(config("a", "a", false, Cluster.DEFAULT));
-        joined.ready().get(60, TimeUnit.SECONDS);
+        joinedMember.ready().get(60, TimeUnit.SECONDS);
     }
 
     @Test
@@ -167,8 +168,8 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
         ServerConfig learnerConfig = config("b", "b", true, Cluster.DEFAULT);
-        try (EtcdServer joined = start(learnerConfig)) {
-            joined.ready().get(60, TimeUnit.SECONDS);
+        try (EtcdServer joinedMember = start(learnerConfig)) {
+            joinedMember.ready().get(60, TimeUnit.SECONDS);
         }
         var update =
                 MemberUpdateRequest.newBuilder()
@@ -181,6 +182,10 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         start(learnerConfig).ready().get(60, TimeUnit.SECONDS);
     }
 
+    /**
+     * Initializes the member's log with its identity and nothing else, as an interrupted first
+     * start would.
+     */
     private static void writeIdentityOnly(ServerConfig config, long clusterId, List<String> urls) {
         writeIdentityOnly(config, new LogIdentity(clusterId, MemberIds.memberId(urls, "t")));
     }
@@ -208,7 +213,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         servers.get(2).close();
         Set<String> messages = ConcurrentHashMap.newKeySet();
-        Handler handler = capturingHandler(messages);
+        Handler handler = logCapturingHandler(messages);
         Logger logger = Logger.getLogger("io.quorate.engine.node");
         logger.addHandler(handler);
         try {
@@ -240,7 +245,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         }
     }
 
-    private static Handler capturingHandler(Set<String> messages) {
+    private static Handler logCapturingHandler(Set<String> messages) {
         return new Handler() {
             @Override
             public void publish(LogRecord record) {
@@ -266,7 +271,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         assertTrue(
                 unreachableError.startsWith("cannot fetch cluster info from peer urls"),
                 unreachableError);
-        peers.remove("d");
+        peerUrlsByName.remove("d");
         bootstrap("a");
         reservePeerUrl("d");
         String notAddedError = startError(config("d", "d", true, Cluster.DEFAULT));

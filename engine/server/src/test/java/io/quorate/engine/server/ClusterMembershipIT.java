@@ -60,8 +60,8 @@ final class ClusterMembershipIT extends ClusterTestBase {
         put(first, "key", "value");
         MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
-        Member added = memberWithPeerUrl(url.text(), first);
-        assertEquals("", added.getName());
+        Member addedMember = memberWithPeerUrl(url.text(), first);
+        assertEquals("", addedMember.getName());
         assertRejected(
                 "etcdserver: too many learner members in cluster",
                 Status.Code.FAILED_PRECONDITION,
@@ -79,7 +79,9 @@ final class ClusterMembershipIT extends ClusterTestBase {
         retryChange(() ->
                 clusterStub(first)
                         .memberPromote(
-                                MemberPromoteRequest.newBuilder().setID(added.getID()).build()));
+                                MemberPromoteRequest.newBuilder()
+                                        .setID(addedMember.getID())
+                                        .build()));
         assertEquals(2, members(first).size());
         await(() -> !second.node().isLearner());
         assertRejected(
@@ -89,7 +91,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                         clusterStub(second)
                                 .memberPromote(
                                         MemberPromoteRequest.newBuilder()
-                                                .setID(added.getID())
+                                                .setID(addedMember.getID())
                                                 .build()));
         put(second, "key", "other");
         assertEquals("other", get(first, "key"));
@@ -97,13 +99,15 @@ final class ClusterMembershipIT extends ClusterTestBase {
         retryChange(() ->
                 clusterStub(first)
                         .memberRemove(
-                                MemberRemoveRequest.newBuilder().setID(added.getID()).build()));
+                                MemberRemoveRequest.newBuilder()
+                                        .setID(addedMember.getID())
+                                        .build()));
         second.terminated().get(60, TimeUnit.SECONDS);
         put(first, "key", "alone");
         // Restarted on its old data, the member learns of its removal again and shuts down
         // gracefully.
-        EtcdServer restarted = start(config("b", "b", true, Cluster.DEFAULT));
-        restarted.terminated().get(60, TimeUnit.SECONDS);
+        EtcdServer restartedMember = start(config("b", "b", true, Cluster.DEFAULT));
+        restartedMember.terminated().get(60, TimeUnit.SECONDS);
     }
 
     /**
@@ -114,14 +118,14 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Tag("T15")
     void reconfigurationUnderLoadNeverRestoresRemovedMember() throws Exception {
         List<EtcdServer> servers = new ArrayList<>(bootstrap("a", "b", "c"));
-        EtcdServer leader = leaderOf(servers);
+        EtcdServer leader = awaitLeader(servers);
         int leaderIndex = servers.indexOf(leader);
         String name = List.of("a", "b", "c").get(leaderIndex);
         EtcdServer survivor = servers.get((leaderIndex + 1) % 3);
         AtomicBoolean stopped = new AtomicBoolean();
         var kv = KVGrpc.newBlockingStub(channel(survivor));
         CompletableFuture<Integer> writer =
-                CompletableFuture.supplyAsync(() -> writeUntil(stopped, kv));
+                CompletableFuture.supplyAsync(() -> writeUntilStopped(stopped, kv));
 
         retryChange(() -> addLearner(survivor, "http://127.0.0.1:1"));
         long id = memberWithPeerUrl("http://127.0.0.1:1", survivor).getID();
@@ -129,16 +133,17 @@ final class ClusterMembershipIT extends ClusterTestBase {
         MemberUpdateRequest update =
                 MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(url.text()).build();
         retryChange(() -> clusterStub(survivor).memberUpdate(update));
-        Member updated = members(survivor).stream().filter(m -> m.getID() == id).findFirst().get();
-        assertTrue(updated.getIsLearner());
-        assertEquals(List.of(url.text()), updated.getPeerURLsList());
+        Member updatedMember =
+                members(survivor).stream().filter(m -> m.getID() == id).findFirst().get();
+        assertTrue(updatedMember.getIsLearner());
+        assertEquals(List.of(url.text()), updatedMember.getPeerURLsList());
         MemberPromoteRequest promotion = MemberPromoteRequest.newBuilder().setID(id).build();
         assertRejected(
-                LEARNER_NOT_READY,
+                LEARNER_NOT_READY_ERROR,
                 Status.Code.FAILED_PRECONDITION,
                 () -> clusterStub(survivor).memberPromote(promotion));
-        EtcdServer joined = start(config("d", "d", true, Cluster.DEFAULT));
-        joined.ready().get(60, TimeUnit.SECONDS);
+        EtcdServer joinedMember = start(config("d", "d", true, Cluster.DEFAULT));
+        joinedMember.ready().get(60, TimeUnit.SECONDS);
         retryChange(() -> clusterStub(survivor).memberPromote(promotion));
 
         long removedId = leader.node().memberId();
@@ -148,16 +153,16 @@ final class ClusterMembershipIT extends ClusterTestBase {
         EtcdServer restartedRemovedMember = start(config(name, name, false, Cluster.DEFAULT));
         restartedRemovedMember.terminated().get(60, TimeUnit.SECONDS);
 
-        retryChange(() -> addMember(survivor, peers.get(name).text()));
+        retryChange(() -> addMember(survivor, peerUrlsByName.get(name).text()));
         EtcdServer replacement = start(config(name, "again", true, Cluster.DEFAULT));
         replacement.ready().get(60, TimeUnit.SECONDS);
         stopped.set(true);
-        int written = writer.get(60, TimeUnit.SECONDS);
+        int writeCount = writer.get(60, TimeUnit.SECONDS);
 
         servers.set(leaderIndex, replacement);
-        servers.add(joined);
+        servers.add(joinedMember);
         for (EtcdServer server : servers) {
-            assertEquals("x", get(server, "w" + (written - 1)));
+            assertEquals("x", get(server, "w" + (writeCount - 1)));
             List<Member> members = members(server);
             assertEquals(4, members.size());
             assertTrue(members.stream().noneMatch(m -> m.getIsLearner() || m.getID() == removedId));
@@ -168,33 +173,33 @@ final class ClusterMembershipIT extends ClusterTestBase {
     }
 
     /** Writes keys until stopped, retrying failed writes, and returns how many succeeded. */
-    private static int writeUntil(AtomicBoolean stopped, KVGrpc.KVBlockingStub kv) {
-        int written = 0;
-        while (!stopped.get() || written == 0) {
+    private static int writeUntilStopped(AtomicBoolean stopped, KVGrpc.KVBlockingStub kv) {
+        int writeCount = 0;
+        while (!stopped.get() || writeCount == 0) {
             try {
                 PutRequest.Builder put =
                         PutRequest.newBuilder().setValue(ByteString.copyFromUtf8("x"));
                 kv.withDeadlineAfter(20, TimeUnit.SECONDS)
-                        .put(put.setKey(ByteString.copyFromUtf8("w" + written)).build());
-                written++;
-            } catch (StatusRuntimeException noLeader) {
+                        .put(put.setKey(ByteString.copyFromUtf8("w" + writeCount)).build());
+                writeCount++;
+            } catch (StatusRuntimeException e) {
                 assertTrue(
                         Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED)
-                                .contains(noLeader.getStatus().getCode()),
-                        noLeader::toString);
+                                .contains(e.getStatus().getCode()),
+                        e::toString);
             }
         }
-        return written;
+        return writeCount;
     }
 
     private void assertLearnerRestrictions(EtcdServer learner) {
-        RangeRequest serializable =
+        RangeRequest serializableRange =
                 RangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("key"))
                         .setSerializable(true)
                         .build();
         var kv = KVGrpc.newBlockingStub(channel(learner)).withDeadlineAfter(60, TimeUnit.SECONDS);
-        assertEquals("value", kv.range(serializable).getKvs(0).getValue().toStringUtf8());
+        assertEquals("value", kv.range(serializableRange).getKvs(0).getValue().toStringUtf8());
         var maintenance =
                 MaintenanceGrpc.newBlockingStub(channel(learner))
                         .withDeadlineAfter(60, TimeUnit.SECONDS);
@@ -204,7 +209,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 List.<Action>of(
                         () -> get(learner, "key"),
                         () -> put(learner, "key", "x"),
-                        () -> kv.rangeStream(serializable).next(),
+                        () -> kv.rangeStream(serializableRange).next(),
                         () -> members(learner),
                         () ->
                                 LeaseGrpc.newBlockingStub(channel(learner))
@@ -235,7 +240,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
         assertRejected(
                 "etcdserver: Peer URLs already exists",
                 Status.Code.FAILED_PRECONDITION,
-                () -> addMember(first, peers.get("a").text()));
+                () -> addMember(first, peerUrlsByName.get("a").text()));
         assertRejected(
                 "etcdserver: member not found",
                 Status.Code.NOT_FOUND,
@@ -261,7 +266,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Tag("PE-02")
     void followerForwardsPromotionWithCallerToken() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
-        EtcdServer leader = leaderOf(servers);
+        EtcdServer leader = awaitLeader(servers);
         EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
         MemberUrl url = reservePeerUrl("d");
         retryChange(() -> addLearner(follower, url.text()));
@@ -271,29 +276,32 @@ final class ClusterMembershipIT extends ClusterTestBase {
         AuthGrpc.AuthBlockingStub auth =
                 AuthGrpc.newBlockingStub(channel(follower)).withDeadlineAfter(60, TimeUnit.SECONDS);
         for (String user : List.of("root", "somebody")) {
-            AuthUserAddRequest add =
+            AuthUserAddRequest addRequest =
                     AuthUserAddRequest.newBuilder().setName(user).setPassword("secret").build();
-            retryChange(() -> auth.userAdd(add));
+            retryChange(() -> auth.userAdd(addRequest));
         }
-        AuthUserGrantRoleRequest grant =
+        AuthUserGrantRoleRequest grantRequest =
                 AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build();
-        retryChange(() -> auth.userGrantRole(grant));
+        retryChange(() -> auth.userGrantRole(grantRequest));
         retryChange(() -> auth.authEnable(AuthEnableRequest.getDefaultInstance()));
-        MemberPromoteRequest promote = MemberPromoteRequest.newBuilder().setID(id).build();
+        MemberPromoteRequest promoteRequest = MemberPromoteRequest.newBuilder().setID(id).build();
         assertRejected(
                 "etcdserver: user name is empty",
                 Status.Code.INVALID_ARGUMENT,
-                () -> clusterStub(follower).memberPromote(promote));
+                () -> clusterStub(follower).memberPromote(promoteRequest));
         assertRejected(
                 "etcdserver: permission denied",
                 Status.Code.PERMISSION_DENIED,
-                () -> asUser("somebody", auth, clusterStub(follower)).memberPromote(promote));
-        retryChange(() -> asUser("root", auth, clusterStub(follower)).memberPromote(promote));
+                () ->
+                        asUser("somebody", auth, clusterStub(follower))
+                                .memberPromote(promoteRequest));
+        retryChange(
+                () -> asUser("root", auth, clusterStub(follower)).memberPromote(promoteRequest));
         await(() -> !learner.node().isLearner());
         assertRejected(
                 "etcdserver: can only promote a learner member",
                 Status.Code.FAILED_PRECONDITION,
-                () -> asUser("root", auth, clusterStub(follower)).memberPromote(promote));
+                () -> asUser("root", auth, clusterStub(follower)).memberPromote(promoteRequest));
     }
 
     private static ClusterGrpc.ClusterBlockingStub asUser(
@@ -342,13 +350,13 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 Status.Code.FAILED_PRECONDITION,
                 () -> addLearner(first, "http://127.0.0.1:2"));
         first.close();
-        Cluster twoLearners = new Cluster(transport, Map.of(), true, 2, false, true);
-        EtcdServer restarted = start(config("a", "a", false, twoLearners));
-        restarted.ready().get(60, TimeUnit.SECONDS);
-        retryChange(() -> addLearner(restarted, "http://127.0.0.1:2"));
+        Cluster twoLearnerConfig = new Cluster(transport, Map.of(), true, 2, false, true);
+        EtcdServer restartedMember = start(config("a", "a", false, twoLearnerConfig));
+        restartedMember.ready().get(60, TimeUnit.SECONDS);
+        retryChange(() -> addLearner(restartedMember, "http://127.0.0.1:2"));
         assertRejected(
                 "etcdserver: too many learner members in cluster",
                 Status.Code.FAILED_PRECONDITION,
-                () -> addLearner(restarted, "http://127.0.0.1:3"));
+                () -> addLearner(restartedMember, "http://127.0.0.1:3"));
     }
 }

@@ -54,11 +54,11 @@ public abstract class ClusterTestBase {
     private static final Raft FAST_RAFT =
             new Raft(10_000, 5_000, Duration.ofMillis(50), Duration.ofSeconds(1), true, true);
 
-    static final String LEARNER_NOT_READY =
+    static final String LEARNER_NOT_READY_ERROR =
             "etcdserver: can only promote a learner member which is in sync with leader";
 
     /** The errors returned when a change has already been applied. */
-    private static final Set<String> ALREADY_APPLIED =
+    private static final Set<String> ALREADY_APPLIED_ERRORS =
             Set.of(
                     "etcdserver: Peer URLs already exists",
                     "etcdserver: can only promote a learner member",
@@ -69,8 +69,8 @@ public abstract class ClusterTestBase {
 
     @TempDir public Path directory;
 
-    public final Map<String, MemberUrl> peers =
-            new TreeMap<>(); // by name, including members not yet started
+    public final Map<String, MemberUrl> peerUrlsByName =
+            new TreeMap<>(); // includes members that have not started yet
     public String transport = Cluster.DEFAULT_TRANSPORT;
     public final List<AutoCloseable> resources =
             new ArrayList<>(); // closed after the test, in reverse order
@@ -93,10 +93,10 @@ public abstract class ClusterTestBase {
                 change.run();
                 return;
             } catch (StatusRuntimeException e) {
-                String text = e.getStatus().getDescription();
-                if (maybeApplied && ALREADY_APPLIED.contains(text)) return;
+                String errorMessage = e.getStatus().getDescription();
+                if (maybeApplied && ALREADY_APPLIED_ERRORS.contains(errorMessage)) return;
                 boolean unavailable = e.getStatus().getCode() == Status.Code.UNAVAILABLE;
-                boolean retryable = unavailable || LEARNER_NOT_READY.equals(text);
+                boolean retryable = unavailable || LEARNER_NOT_READY_ERROR.equals(errorMessage);
                 if (!retryable || System.nanoTime() - deadline > 0) throw e;
                 maybeApplied |= unavailable;
             }
@@ -104,7 +104,7 @@ public abstract class ClusterTestBase {
     }
 
     /** Waits until all members know a leader, and returns it. */
-    static EtcdServer leaderOf(List<EtcdServer> servers) throws Exception {
+    static EtcdServer awaitLeader(List<EtcdServer> servers) throws Exception {
         await(() -> servers.stream().allMatch(server -> server.node().leader() != 0));
         long leader = servers.getFirst().node().leader();
         return servers.stream()
@@ -131,18 +131,19 @@ public abstract class ClusterTestBase {
         void run();
     }
 
-    static void assertRejected(String text, Status.Code code, Action call) {
+    static void assertRejected(String expectedMessage, Status.Code expectedCode, Action call) {
         Status status = assertThrows(StatusRuntimeException.class, call::run).getStatus();
-        assertEquals(text, status.getDescription());
-        assertEquals(code, status.getCode());
+        assertEquals(expectedMessage, status.getDescription());
+        assertEquals(expectedCode, status.getCode());
     }
 
     public void addMember(EtcdServer server, String url) {
         clusterStub(server).memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build());
     }
 
+    /** Starts the named members as a new cluster and waits until all of them are ready. */
     public List<EtcdServer> bootstrap(String... names) throws Exception {
-        for (String name : names) if (!peers.containsKey(name)) reservePeerUrl(name);
+        for (String name : names) if (!peerUrlsByName.containsKey(name)) reservePeerUrl(name);
         List<EtcdServer> servers = new ArrayList<>();
         for (String name : names) servers.add(start(config(name, name, false, Cluster.DEFAULT)));
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
@@ -162,21 +163,22 @@ public abstract class ClusterTestBase {
 
     public MemberUrl reservePeerUrl(String name) throws IOException {
         MemberUrl url = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
-        peers.put(name, url);
+        peerUrlsByName.put(name, url);
         return url;
     }
 
-    public ServerConfig config(String name, String dataDirName, boolean existing, Cluster cluster) {
-        List<String> pairs = new ArrayList<>();
-        peers.forEach((member, url) -> pairs.add(member + "=" + url));
-        List<MemberUrl> peerUrls = List.of(peers.get(name));
-        List<MemberUrl> clients = MemberUrl.parseList("http://127.0.0.1:0");
+    public ServerConfig config(
+            String name, String dataDirName, boolean joinExisting, Cluster cluster) {
+        List<String> initialClusterEntries = new ArrayList<>();
+        peerUrlsByName.forEach((member, url) -> initialClusterEntries.add(member + "=" + url));
+        List<MemberUrl> peerUrls = List.of(peerUrlsByName.get(name));
+        List<MemberUrl> clientUrls = MemberUrl.parseList("http://127.0.0.1:0");
         return new ServerConfig(
                 name,
                 directory.resolve(dataDirName),
                 Optional.empty(),
-                new Addresses(peerUrls, clients, List.of(), peerUrls, clients),
-                new Bootstrap(String.join(",", pairs), existing, "t"),
+                new Addresses(peerUrls, clientUrls, List.of(), peerUrls, clientUrls),
+                new Bootstrap(String.join(",", initialClusterEntries), joinExisting, "t"),
                 FAST_RAFT,
                 Limits.DEFAULT,
                 MaintenanceConfig.DEFAULT,
@@ -207,8 +209,8 @@ public abstract class ClusterTestBase {
     }
 
     List<Member> members(EtcdServer server) {
-        MemberListRequest list = MemberListRequest.newBuilder().setLinearizable(true).build();
-        return retryUnavailable(() -> clusterStub(server).memberList(list)).getMembersList();
+        MemberListRequest request = MemberListRequest.newBuilder().setLinearizable(true).build();
+        return retryUnavailable(() -> clusterStub(server).memberList(request)).getMembersList();
     }
 
     Member memberWithPeerUrl(String url, EtcdServer server) {
@@ -234,8 +236,9 @@ public abstract class ClusterTestBase {
 
     public String get(EtcdServer server, String key) {
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel(server));
-        RangeRequest get = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
-        return retryUnavailable(() -> kv.withDeadlineAfter(60, TimeUnit.SECONDS).range(get))
+        RangeRequest request =
+                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+        return retryUnavailable(() -> kv.withDeadlineAfter(60, TimeUnit.SECONDS).range(request))
                 .getKvs(0)
                 .getValue()
                 .toStringUtf8();

@@ -43,7 +43,7 @@ final class CorruptMemberIT extends ClusterTestBase {
         get(servers.get(2), "key");
         servers.get(2).close();
         corruptValue(directory.resolve("c"));
-        StorageException.CorruptionException rejected =
+        StorageException.CorruptionException thrown =
                 assertThrows(
                         StorageException.CorruptionException.class,
                         () ->
@@ -53,11 +53,11 @@ final class CorruptMemberIT extends ClusterTestBase {
                                                 new CorruptCheck(
                                                         true, Duration.ZERO, Duration.ZERO))));
         assertTrue(
-                rejected.getMessage()
+                thrown.getMessage()
                         .startsWith(
                                 Long.toHexString(corruptId)
                                         + " found data inconsistency with peers"),
-                rejected.getMessage());
+                thrown.getMessage());
     }
 
     /** The leader periodically compares the hashes of all members. */
@@ -67,10 +67,12 @@ final class CorruptMemberIT extends ClusterTestBase {
     void periodicCheckRaisesAlarmForDivergedMember() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         List<EtcdServer> servers = new ArrayList<>();
-        CorruptCheck frequent = new CorruptCheck(false, Duration.ofMillis(200), Duration.ZERO);
+        CorruptCheck frequentCheck = new CorruptCheck(false, Duration.ofMillis(200), Duration.ZERO);
         for (String name : List.of("a", "b", "c")) {
             servers.add(
-                    start(withCorruptCheck(config(name, name, false, Cluster.DEFAULT), frequent)));
+                    start(
+                            withCorruptCheck(
+                                    config(name, name, false, Cluster.DEFAULT), frequentCheck)));
         }
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
         put(servers.get(0), "key", "value");
@@ -78,17 +80,17 @@ final class CorruptMemberIT extends ClusterTestBase {
         long corruptId = servers.get(2).node().memberId();
         servers.get(2).close();
         corruptValue(directory.resolve("c"));
-        start(withCorruptCheck(config("c", "c", false, Cluster.DEFAULT), frequent));
-        Alarm corrupt = new Alarm(corruptId, Alarm.CORRUPT);
-        await(() -> servers.get(0).node().state().alarms().contains(corrupt));
-        assertEquals(Set.of(corrupt), Set.copyOf(servers.get(0).node().state().alarms()));
+        start(withCorruptCheck(config("c", "c", false, Cluster.DEFAULT), frequentCheck));
+        Alarm corruptAlarm = new Alarm(corruptId, Alarm.CORRUPT);
+        await(() -> servers.get(0).node().state().alarms().contains(corruptAlarm));
+        assertEquals(Set.of(corruptAlarm), Set.copyOf(servers.get(0).node().state().alarms()));
     }
 
     /** Modifies a value in the state of a stopped member. */
     private static void corruptValue(Path dataDir) throws IOException {
-        try (OfflineState offline =
+        try (OfflineState offlineState =
                 OfflineState.open(dataDir, Optional.empty(), Map.of(), Duration.ofSeconds(5))) {
-            StateStore store = offline.store();
+            StateStore store = offlineState.store();
             WriteBatch batch = new WriteBatch();
             try (ReadView view = store.view();
                     Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {

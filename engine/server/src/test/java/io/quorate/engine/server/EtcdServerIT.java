@@ -96,8 +96,8 @@ class EtcdServerIT {
     }
 
     /**
-     * A member's next process often starts before the previous one has exited, and must wait for
-     * it.
+     * When a member is restarted, the new process often starts before the old one has exited, and
+     * must wait for the lock.
      */
     @Test
     @Tag("DD-08")
@@ -222,7 +222,7 @@ class EtcdServerIT {
     }
 
     @Test
-    void unusableListenUrlErrorNamesTheCause() {
+    void invalidListenUrlErrorIncludesCause() {
         for (String tlsUrl : List.of("https://127.0.0.1:0", "unixs:///x")) {
             assertTrue(
                     startError(config("memory", MemberUrl.parseList(tlsUrl)))
@@ -237,19 +237,20 @@ class EtcdServerIT {
                 startError(config("memory", MemberUrl.parseList("unix://" + missingSocket))));
     }
 
-    private ServerConfig config(String plugin, List<MemberUrl> clientUrls) {
-        return config(directory.resolve("data"), plugin, clientUrls);
+    private ServerConfig config(String storagePlugin, List<MemberUrl> clientUrls) {
+        return config(directory.resolve("data"), storagePlugin, clientUrls);
     }
 
     /**
      * Returns the configuration of member "a", which listens on ephemeral ports and advertises a
      * fixed URL.
      */
-    static ServerConfig config(Path dataDir, String plugin) {
-        return config(dataDir, plugin, ANY_PORT);
+    static ServerConfig config(Path dataDir, String storagePlugin) {
+        return config(dataDir, storagePlugin, ANY_PORT);
     }
 
-    private static ServerConfig config(Path dataDir, String plugin, List<MemberUrl> clientUrls) {
+    private static ServerConfig config(
+            Path dataDir, String storagePlugin, List<MemberUrl> clientUrls) {
         return new ServerConfig(
                 "a",
                 dataDir,
@@ -258,7 +259,7 @@ class EtcdServerIT {
                 new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
                 Raft.DEFAULT,
                 Limits.DEFAULT,
-                Storage.of(plugin));
+                Storage.of(storagePlugin));
     }
 
     private static ServerConfig withBootstrap(ServerConfig config, Bootstrap bootstrap) {

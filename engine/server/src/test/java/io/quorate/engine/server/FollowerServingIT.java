@@ -50,7 +50,7 @@ final class FollowerServingIT extends ClusterTestBase {
     @Tag("PE-02")
     void leaseOperationsWorkOnAnyMember() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
-        EtcdServer leader = leaderOf(servers);
+        EtcdServer leader = awaitLeader(servers);
         List<EtcdServer> followers = servers.stream().filter(s -> s != leader).toList();
         EtcdServer follower = followers.getFirst();
         long id = retryUnavailable(() -> leaseStub(follower).leaseGrant(grantRequest(600))).getID();
@@ -79,7 +79,7 @@ final class FollowerServingIT extends ClusterTestBase {
     @Tag("LE-09")
     void jsonRenewalsThroughAFollowerAllGetResponsesInOrder() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b");
-        EtcdServer leader = leaderOf(servers);
+        EtcdServer leader = awaitLeader(servers);
         EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
         retryUnavailable(() ->
                 leaseStub(follower).leaseGrant(grantRequest(600).toBuilder().setID(7).build()));
@@ -95,8 +95,9 @@ final class FollowerServingIT extends ClusterTestBase {
                     client.send(follower.clientUrls().getFirst(), request).text().lines().toList();
             assertEquals(ids.size(), lines.size());
             for (int id : ids) {
-                String end = "\"ID\":\"" + id + (id == 7 ? "\",\"TTL\":\"600\"}}" : "\"}}");
-                assertTrue(lines.get(id - 1).endsWith(end), lines.get(id - 1));
+                String expectedSuffix =
+                        "\"ID\":\"" + id + (id == 7 ? "\",\"TTL\":\"600\"}}" : "\"}}");
+                assertTrue(lines.get(id - 1).endsWith(expectedSuffix), lines.get(id - 1));
             }
         }
     }
@@ -105,8 +106,8 @@ final class FollowerServingIT extends ClusterTestBase {
         return LeaseGrpc.newBlockingStub(channel(server)).withDeadlineAfter(60, TimeUnit.SECONDS);
     }
 
-    private static LeaseGrantRequest grantRequest(long seconds) {
-        return LeaseGrantRequest.newBuilder().setTTL(seconds).build();
+    private static LeaseGrantRequest grantRequest(long ttlSeconds) {
+        return LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
     }
 
     private LeaseTimeToLiveResponse timeToLive(EtcdServer server, long id) {
@@ -115,6 +116,7 @@ final class FollowerServingIT extends ClusterTestBase {
                         LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build());
     }
 
+    /** Renews a lease once and returns the TTL in the response, in seconds. */
     private long keepAlive(EtcdServer server, long id) throws Exception {
         CompletableFuture<Long> ttl = new CompletableFuture<>();
         var requests =
@@ -135,9 +137,9 @@ final class FollowerServingIT extends ClusterTestBase {
                                     public void onCompleted() {}
                                 });
         requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-        long seconds = ttl.get(60, TimeUnit.SECONDS);
+        long ttlSeconds = ttl.get(60, TimeUnit.SECONDS);
         requests.onCompleted();
-        return seconds;
+        return ttlSeconds;
     }
 
     /** A watch is served from the member's own applied state and needs no other member. */
@@ -145,48 +147,48 @@ final class FollowerServingIT extends ClusterTestBase {
     @Tag("WA-32")
     void followerServesWatchesLocally() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b");
-        EtcdServer leader = leaderOf(servers);
+        EtcdServer leader = awaitLeader(servers);
         EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
         put(leader, "key", "before");
         get(follower, "key");
-        BlockingQueue<WatchResponse> received = new LinkedBlockingQueue<>();
-        var requests = WatchGrpc.newStub(channel(follower)).watch(observerFor(received));
+        BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
+        var requests = WatchGrpc.newStub(channel(follower)).watch(enqueuingObserver(responses));
         requests.onNext(watchRequest("key", 1));
-        assertTrue(received.poll(60, TimeUnit.SECONDS).getCreated());
-        assertEquals("before", nextEventValue(received));
+        assertTrue(responses.poll(60, TimeUnit.SECONDS).getCreated());
+        assertEquals("before", nextEventValue(responses));
         put(leader, "key", "live");
-        WatchResponse live = received.poll(60, TimeUnit.SECONDS);
-        assertEquals("live", live.getEvents(0).getKv().getValue().toStringUtf8());
-        assertEquals(follower.node().memberId(), live.getHeader().getMemberId());
+        WatchResponse liveResponse = responses.poll(60, TimeUnit.SECONDS);
+        assertEquals("live", liveResponse.getEvents(0).getKv().getValue().toStringUtf8());
+        assertEquals(follower.node().memberId(), liveResponse.getHeader().getMemberId());
         // Watches from a past revision are served even without a leader.
         leader.close();
         await(() -> follower.node().leader() == 0);
         requests.onNext(watchRequest("key", 1));
-        assertTrue(received.poll(60, TimeUnit.SECONDS).getCreated());
-        assertEquals("before", nextEventValue(received));
+        assertTrue(responses.poll(60, TimeUnit.SECONDS).getCreated());
+        assertEquals("before", nextEventValue(responses));
         requests.onCompleted();
     }
 
-    private static String nextEventValue(BlockingQueue<WatchResponse> received)
+    private static String nextEventValue(BlockingQueue<WatchResponse> responses)
             throws InterruptedException {
-        return received.poll(60, TimeUnit.SECONDS).getEvents(0).getKv().getValue().toStringUtf8();
+        return responses.poll(60, TimeUnit.SECONDS).getEvents(0).getKv().getValue().toStringUtf8();
     }
 
-    private static WatchRequest watchRequest(String key, long from) {
+    private static WatchRequest watchRequest(String key, long startRevision) {
         return WatchRequest.newBuilder()
                 .setCreateRequest(
                         WatchCreateRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8(key))
-                                .setStartRevision(from))
+                                .setStartRevision(startRevision))
                 .build();
     }
 
-    private static StreamObserver<WatchResponse> observerFor(
-            BlockingQueue<WatchResponse> received) {
+    private static StreamObserver<WatchResponse> enqueuingObserver(
+            BlockingQueue<WatchResponse> responses) {
         return new StreamObserver<>() {
             @Override
             public void onNext(WatchResponse response) {
-                received.add(response);
+                responses.add(response);
             }
 
             @Override
@@ -214,10 +216,10 @@ final class FollowerServingIT extends ClusterTestBase {
         assertEquals("{\"health\":\"true\",\"reason\":\"\"}", httpGet(url, "/health"));
         String peerId = Long.toHexString(servers.get(1).node().memberId());
         String localId = Long.toHexString(survivor.node().memberId());
-        String knownPeerSample = "\netcd_network_known_peers{Local=\"%s\",Remote=\"%s\"} 1\n";
+        String knownPeerFormat = "\netcd_network_known_peers{Local=\"%s\",Remote=\"%s\"} 1\n";
         String metrics = httpGet(url, "/metrics");
-        assertTrue(metrics.contains(knownPeerSample.formatted(localId, peerId)), metrics);
-        assertTrue(metrics.contains(knownPeerSample.formatted(localId, localId)), metrics);
+        assertTrue(metrics.contains(knownPeerFormat.formatted(localId, peerId)), metrics);
+        assertTrue(metrics.contains(knownPeerFormat.formatted(localId, localId)), metrics);
 
         for (String sample :
                 List.of(
@@ -231,12 +233,13 @@ final class FollowerServingIT extends ClusterTestBase {
 
         servers.get(1).close();
         await(() -> survivor.node().leader() == 0);
-        HttpURLConnection unhealthy =
+        HttpURLConnection healthConnection =
                 (HttpURLConnection) URI.create(url.text() + "/health").toURL().openConnection();
-        assertEquals(503, unhealthy.getResponseCode());
+        assertEquals(503, healthConnection.getResponseCode());
         assertEquals(
                 "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n",
-                new String(unhealthy.getErrorStream().readAllBytes(), StandardCharsets.UTF_8));
+                new String(
+                        healthConnection.getErrorStream().readAllBytes(), StandardCharsets.UTF_8));
         assertEquals(
                 "{\"health\":\"true\",\"reason\":\"\"}", httpGet(url, "/health?serializable=true"));
         StatusResponse status =

@@ -16,7 +16,10 @@ public final class FreePorts {
     private static final int MIN_PORT = 15_000;
     private static final int MAX_PORT_EXCLUSIVE = 32_000;
 
-    /** Test JVMs run concurrently. Each uses the ports that equal its fork number modulo 8. */
+    /**
+     * The fork number of this test JVM. Each JVM uses only ports congruent to its fork number
+     * modulo 8, so that concurrent JVMs do not collide.
+     */
     private static final int FORK = Integer.getInteger("quorate.fork", 1);
 
     private static final Set<Integer> ALLOCATED = ConcurrentHashMap.newKeySet();

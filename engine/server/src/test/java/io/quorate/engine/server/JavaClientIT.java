@@ -46,8 +46,8 @@ import java.util.concurrent.TimeUnit;
 final class JavaClientIT {
     @TempDir Path directory;
 
-    private EtcdServer start(List<MemberUrl> clients) throws Exception {
-        List<MemberUrl> peer = MemberUrl.parseList("http://127.0.0.1:2380");
+    private EtcdServer start(List<MemberUrl> clientUrls) throws Exception {
+        List<MemberUrl> peerUrls = MemberUrl.parseList("http://127.0.0.1:2380");
         EtcdServer server =
                 EtcdServer.start(
                         new ServerConfig(
@@ -56,10 +56,10 @@ final class JavaClientIT {
                                 Optional.empty(),
                                 new Addresses(
                                         MemberUrl.parseList("http://127.0.0.1:0"),
-                                        clients,
+                                        clientUrls,
                                         List.of(),
-                                        peer,
-                                        peer),
+                                        peerUrls,
+                                        peerUrls),
                                 new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
                                 Raft.DEFAULT,
                                 Limits.DEFAULT,
@@ -72,7 +72,7 @@ final class JavaClientIT {
         return start(MemberUrl.parseList("http://127.0.0.1:" + FreePorts.next()));
     }
 
-    private static Client client(EtcdServer server) {
+    private static Client connect(EtcdServer server) {
         return Client.connect(
                 ClientConfig.of(server.clientUrls().getFirst().toString())
                         .withRetries(10_000, Duration.ofMillis(20)));
@@ -81,9 +81,9 @@ final class JavaClientIT {
     @Test
     void supportsKeysTransactionsAndRangeStreams() throws Exception {
         try (EtcdServer server = start();
-                Client client = client(server)) {
+                Client client = connect(server)) {
             client.kv().put("a", "1");
-            var swap =
+            var compareAndSwap =
                     TxnRequest.newBuilder()
                             .addCompare(
                                     Compare.newBuilder()
@@ -97,28 +97,29 @@ final class JavaClientIT {
                                                             .setKey(Keys.of("a"))
                                                             .setValue(Keys.of("2"))))
                             .build();
-            assertTrue(client.kv().txn(swap).getSucceeded());
-            assertFalse(client.kv().txn(swap).getSucceeded());
+            assertTrue(client.kv().txn(compareAndSwap).getSucceeded());
+            assertFalse(client.kv().txn(compareAndSwap).getSucceeded());
             assertEquals("2", client.kv().get("a").orElseThrow().getValue().toStringUtf8());
-            ByteString large = ByteString.copyFromUtf8("x".repeat(100_000));
+            ByteString largeValue = ByteString.copyFromUtf8("x".repeat(100_000));
             for (int i = 0; i < 50; i++) {
-                var put = PutRequest.newBuilder().setKey(Keys.of("large/" + i)).setValue(large);
+                var put =
+                        PutRequest.newBuilder().setKey(Keys.of("large/" + i)).setValue(largeValue);
                 // Retry, because a disk stall under this much data can exceed the request timeout.
                 client.call(KVGrpc.getPutMethod(), put.build(), RetryPolicy.IDEMPOTENT);
             }
             assertEquals(50, client.kv().prefix("large/").size());
-            int streamed = 0;
-            var all =
+            int streamedKeyCount = 0;
+            var prefixRange =
                     RangeRequest.newBuilder()
                             .setKey(Keys.of("large/"))
                             .setRangeEnd(Keys.prefixEnd(Keys.of("large/")))
                             .build();
-            try (var chunks = client.kv().rangeStream(all, Duration.ZERO)) {
+            try (var chunks = client.kv().rangeStream(prefixRange, Duration.ZERO)) {
                 for (var chunk = chunks.next(); chunk.isPresent(); chunk = chunks.next()) {
-                    streamed += chunk.get().getRangeResponse().getKvsCount();
+                    streamedKeyCount += chunk.get().getRangeResponse().getKvsCount();
                 }
             }
-            assertEquals(50, streamed);
+            assertEquals(50, streamedKeyCount);
             assertTrue(client.kv().delete("a"));
             assertFalse(client.kv().delete("a"));
         }
@@ -128,10 +129,10 @@ final class JavaClientIT {
     @Tag("WA-19")
     void watchResumesAcrossRestarts() throws Exception {
         EtcdServer server = start();
-        List<MemberUrl> sameAddress = server.clientUrls();
-        try (Client client = client(server);
+        List<MemberUrl> clientUrls = server.clientUrls();
+        try (Client client = connect(server);
                 Watch watch = client.watch("k")) {
-            CompletableFuture<List<Long>> seen =
+            CompletableFuture<List<Long>> observedRevisions =
                     CompletableFuture.supplyAsync(() -> {
                         var revisions = new java.util.ArrayList<Long>();
                         while (revisions.size() < 60) {
@@ -146,9 +147,9 @@ final class JavaClientIT {
                     client.kv().put("k", "v" + i);
                 }
                 server.close();
-                server = start(sameAddress);
+                server = start(clientUrls);
             }
-            List<Long> revisions = seen.get(60, TimeUnit.SECONDS);
+            List<Long> revisions = observedRevisions.get(60, TimeUnit.SECONDS);
             for (int i = 0; i < revisions.size(); i++) {
                 assertEquals(i + 2L, revisions.get(i));
             }
@@ -160,18 +161,19 @@ final class JavaClientIT {
     @Test
     void compactedWatchReportsCompactRevision() throws Exception {
         try (EtcdServer server = start();
-                Client client = client(server)) {
+                Client client = connect(server)) {
             for (int i = 0; i < 9; i++) {
                 client.kv().put("k", "v" + i);
             }
             client.kv().compact(6, true);
             var request = WatchCreateRequest.newBuilder().setKey(Keys.of("k")).setStartRevision(2);
-            long start;
+            long compactRevision;
             try (Watch watch = client.watch(request.build())) {
-                start = assertThrows(WatchCanceledException.class, watch::next).compactRevision();
+                compactRevision =
+                        assertThrows(WatchCanceledException.class, watch::next).compactRevision();
             }
-            assertEquals(6, start);
-            try (Watch watch = client.watch(request.setStartRevision(start).build())) {
+            assertEquals(6, compactRevision);
+            try (Watch watch = client.watch(request.setStartRevision(compactRevision).build())) {
                 assertEquals(6, watch.next().orElseThrow().getEvents(0).getKv().getModRevision());
             }
         }
@@ -181,21 +183,22 @@ final class JavaClientIT {
     @Tag("LE-07")
     void leaseKeepAliveSurvivesRestart() throws Exception {
         EtcdServer server = start();
-        List<MemberUrl> sameAddress = server.clientUrls();
-        try (Client client = client(server)) {
-            long lease = client.leases().grant(60).getID();
-            var renewed = new LinkedBlockingQueue<Long>();
+        List<MemberUrl> clientUrls = server.clientUrls();
+        try (Client client = connect(server)) {
+            long leaseId = client.leases().grant(60).getID();
+            var renewedTtls = new LinkedBlockingQueue<Long>();
             try (var keepAlive =
-                    client.leases().keepAlive(lease, response -> renewed.add(response.getTTL()))) {
-                assertEquals(60, renewed.take());
+                    client.leases()
+                            .keepAlive(leaseId, response -> renewedTtls.add(response.getTTL()))) {
+                assertEquals(60, renewedTtls.take());
                 server.close();
-                renewed.clear();
-                server = start(sameAddress);
-                assertEquals(60, renewed.take());
+                renewedTtls.clear();
+                server = start(clientUrls);
+                assertEquals(60, renewedTtls.take());
                 assertFalse(keepAlive.completion().isDone());
             }
-            client.leases().revoke(lease);
-            assertEquals(-1, client.leases().timeToLive(lease, false).getTTL());
+            client.leases().revoke(leaseId);
+            assertEquals(-1, client.leases().timeToLive(leaseId, false).getTTL());
         } finally {
             server.close();
         }

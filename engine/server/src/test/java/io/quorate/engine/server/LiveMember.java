@@ -34,9 +34,9 @@ public final class LiveMember implements AutoCloseable {
     final MaintenanceGrpc.MaintenanceBlockingStub maintenance;
 
     /** Starts a member on a data directory and waits until it is ready. */
-    public LiveMember(Path dataDir, String plugin) throws Exception {
+    public LiveMember(Path dataDir, String storagePlugin) throws Exception {
         this.dataDir = dataDir;
-        server = EtcdServer.start(EtcdServerIT.config(dataDir, plugin));
+        server = EtcdServer.start(EtcdServerIT.config(dataDir, storagePlugin));
         server.ready().get(60, TimeUnit.SECONDS);
         channel =
                 NettyChannelBuilder.forTarget(server.clientUrls().getFirst().hostPort())
@@ -53,16 +53,16 @@ public final class LiveMember implements AutoCloseable {
     }
 
     public String get(String key) {
-        return find(key).getValue().toStringUtf8();
+        return getKeyValue(key).getValue().toStringUtf8();
     }
 
     /** Returns the key-value pair, or the default instance if the key does not exist. */
-    public KeyValue find(String key) {
+    public KeyValue getKeyValue(String key) {
         var response = kv.range(RangeRequest.newBuilder().setKey(utf8(key)).build());
         return response.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : response.getKvs(0);
     }
 
-    public int hash() {
+    public int hashKv() {
         return maintenance.hashKV(HashKVRequest.getDefaultInstance()).getHash();
     }
 
@@ -100,12 +100,13 @@ public final class LiveMember implements AutoCloseable {
     }
 
     /**
-     * Copies the files of the idle running member, which is equivalent to the result of a crash.
+     * Copies the data directory of the running member, which must be idle. The copy is what a crash
+     * would leave on disk.
      */
-    public void copyAsCrashed(Path copy) throws IOException {
+    public void copyAsCrashed(Path targetDir) throws IOException {
         try (Stream<Path> files = Files.walk(dataDir)) {
             for (Path file : files.toList()) {
-                Files.copy(file, copy.resolve(dataDir.relativize(file).toString()));
+                Files.copy(file, targetDir.resolve(dataDir.relativize(file).toString()));
             }
         }
     }

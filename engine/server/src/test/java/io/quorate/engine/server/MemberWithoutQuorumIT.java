@@ -35,25 +35,26 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
     void metricsAndHealthAreServedWhileRequestsWait() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         MemberUrl metricsUrl = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
-        EtcdServer first = start(withMetrics(config("a", "a", false, Cluster.DEFAULT), metricsUrl));
-        Future<PutResponse> put = startPut(first);
+        EtcdServer first =
+                start(withMetricsUrl(config("a", "a", false, Cluster.DEFAULT), metricsUrl));
+        Future<PutResponse> pendingPut = startPut(first);
 
         assertTrue(httpGet(metricsUrl, "/metrics").contains("etcd_server_has_leader 0"));
         assertEquals("ok\n", httpGet(metricsUrl, "/livez"));
         assertEquals(503, httpStatus(metricsUrl, "/health"));
-        assertFalse(put.isDone());
+        assertFalse(pendingPut.isDone());
 
         start(config("b", "b", false, Cluster.DEFAULT));
-        assertEquals(2, put.get(60, TimeUnit.SECONDS).getHeader().getRevision());
+        assertEquals(2, pendingPut.get(60, TimeUnit.SECONDS).getHeader().getRevision());
     }
 
     @Test
     void waitingRequestsFailWhenMemberStops() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         EtcdServer first = start(config("a", "a", false, Cluster.DEFAULT));
-        Future<PutResponse> put = startPut(first);
+        Future<PutResponse> pendingPut = startPut(first);
         first.close();
-        assertThrows(ExecutionException.class, () -> put.get(60, TimeUnit.SECONDS));
+        assertThrows(ExecutionException.class, () -> pendingPut.get(60, TimeUnit.SECONDS));
     }
 
     private Future<PutResponse> startPut(EtcdServer server) {
@@ -66,7 +67,7 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
                 .getResponseCode();
     }
 
-    private static ServerConfig withMetrics(ServerConfig config, MemberUrl metricsUrl) {
+    private static ServerConfig withMetricsUrl(ServerConfig config, MemberUrl metricsUrl) {
         Addresses addresses = config.addresses();
         return new ServerConfig(
                 config.name(),

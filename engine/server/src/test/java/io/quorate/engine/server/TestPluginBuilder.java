@@ -20,27 +20,27 @@ import java.util.stream.Stream;
  * and is valid, except for what a test overrides.
  */
 public final class TestPluginBuilder {
-    private static final String STORAGE = "io.quorate.spi.storage";
-    private static final String TRANSPORT = "io.quorate.spi.transport";
-    private static final String DISCOVERY = "io.quorate.spi.discovery";
+    private static final String STORAGE_SPI = "io.quorate.spi.storage";
+    private static final String TRANSPORT_SPI = "io.quorate.spi.transport";
+    private static final String DISCOVERY_SPI = "io.quorate.spi.discovery";
 
-    private final String spi;
-    private final String service;
-    private final Map<String, String> bodies = new LinkedHashMap<>();
-    private boolean provides = true;
+    private final String spiPackage;
+    private final String providerInterface;
+    private final Map<String, String> bodiesBySignature = new LinkedHashMap<>();
+    private boolean declaresProvides = true;
 
-    private TestPluginBuilder(String spi, String service) {
-        this.spi = spi;
-        this.service = service;
-        bodies.put("public Provider()", "");
-        bodies.put("public String name()", "return \"acme\";");
-        bodies.put("public String description()", "return \"a test\";");
-        bodies.put("public int spiMajor()", "return SPI_MAJOR;");
-        bodies.put("public int spiMinor()", "return SPI_MINOR;");
+    private TestPluginBuilder(String spiPackage, String providerInterface) {
+        this.spiPackage = spiPackage;
+        this.providerInterface = providerInterface;
+        bodiesBySignature.put("public Provider()", "");
+        bodiesBySignature.put("public String name()", "return \"acme\";");
+        bodiesBySignature.put("public String description()", "return \"a test\";");
+        bodiesBySignature.put("public int spiMajor()", "return SPI_MAJOR;");
+        bodiesBySignature.put("public int spiMinor()", "return SPI_MINOR;");
     }
 
     public static TestPluginBuilder storage() {
-        return new TestPluginBuilder(STORAGE, "StorageProvider")
+        return new TestPluginBuilder(STORAGE_SPI, "StorageProvider")
                 .withMethod(
                         "public java.util.Set<Part> parts()",
                         "return java.util.Set.of(Part.values());")
@@ -54,7 +54,7 @@ public final class TestPluginBuilder {
     }
 
     public static TestPluginBuilder transport() {
-        return new TestPluginBuilder(TRANSPORT, "TransportProvider")
+        return new TestPluginBuilder(TRANSPORT_SPI, "TransportProvider")
                 .withMethod(
                         "public Transport open(TransportEnv env, TransportHandler handler)",
                         "throw new AssertionError();");
@@ -62,7 +62,7 @@ public final class TestPluginBuilder {
 
     /** Returns a discovery plugin that finds only the calling member. */
     public static TestPluginBuilder discovery() {
-        return new TestPluginBuilder(DISCOVERY, "DiscoveryProvider")
+        return new TestPluginBuilder(DISCOVERY_SPI, "DiscoveryProvider")
                 .withMethod(
                         "public InitialCluster discover(DiscoveryEnv env)",
                         "return new InitialCluster(new"
@@ -90,8 +90,8 @@ public final class TestPluginBuilder {
     }
 
     /** Adds a method, or replaces its body. */
-    public TestPluginBuilder withMethod(String method, String body) {
-        bodies.put(method, body);
+    public TestPluginBuilder withMethod(String signature, String body) {
+        bodiesBySignature.put(signature, body);
         return this;
     }
 
@@ -101,43 +101,45 @@ public final class TestPluginBuilder {
 
     /** Omits the {@code provides} clause from the module descriptor. */
     public TestPluginBuilder withoutProvides() {
-        provides = false;
+        declaresProvides = false;
         return this;
     }
 
     /** Builds the plugin as version 2.5 and installs it in the named subdirectory. */
-    public void install(Path plugins, String name) throws IOException {
-        Path build = Files.createTempDirectory("vendor-plugin-");
-        Path module = build.resolve("module-info.java");
-        Path type = build.resolve("Provider.java");
+    public void install(Path pluginsDir, String name) throws IOException {
+        Path buildDir = Files.createTempDirectory("vendor-plugin-");
+        Path moduleInfoFile = buildDir.resolve("module-info.java");
+        Path providerFile = buildDir.resolve("Provider.java");
         Files.writeString(
-                module,
+                moduleInfoFile,
                 "module com.%s { requires %s; %s }"
                         .formatted(
                                 name,
-                                spi,
-                                provides
+                                spiPackage,
+                                declaresProvides
                                         ? "provides %s.%s with com.%s.Provider;"
-                                                .formatted(spi, service, name)
+                                                .formatted(spiPackage, providerInterface, name)
                                         : ""));
-        Files.writeString(type, source(name));
-        Path classes = build.resolve("classes");
-        compile(classes, module, type);
-        Files.createDirectories(plugins.resolve(name));
-        createJar(classes, plugins.resolve(name).resolve(name + ".jar"));
-        delete(build);
+        Files.writeString(providerFile, providerSource(name));
+        Path classesDir = buildDir.resolve("classes");
+        compile(classesDir, moduleInfoFile, providerFile);
+        Files.createDirectories(pluginsDir.resolve(name));
+        createJar(classesDir, pluginsDir.resolve(name).resolve(name + ".jar"));
+        deleteRecursively(buildDir);
     }
 
-    private String source(String name) {
+    private String providerSource(String name) {
         StringBuilder source = new StringBuilder("package com.").append(name).append(";\n");
-        source.append("import ").append(spi).append(".*;\n");
-        source.append("public final class Provider implements ").append(service).append(" {\n");
-        bodies.forEach(
-                (method, body) -> source.append(method).append(" { ").append(body).append(" }\n"));
+        source.append("import ").append(spiPackage).append(".*;\n");
+        source.append("public final class Provider implements ")
+                .append(providerInterface)
+                .append(" {\n");
+        bodiesBySignature.forEach((signature, body) ->
+                source.append(signature).append(" { ").append(body).append(" }\n"));
         return source.append("}\n").toString();
     }
 
-    private static void compile(Path classes, Path... sources) {
+    private static void compile(Path classesDir, Path... sources) {
         List<String> arguments =
                 Stream.concat(
                                 Stream.of(
@@ -146,18 +148,18 @@ public final class TestPluginBuilder {
                                         "--module-version",
                                         "2.5",
                                         "-d",
-                                        classes.toString()),
+                                        classesDir.toString()),
                                 Stream.of(sources).map(Path::toString))
                         .toList();
-        int result =
+        int exitCode =
                 ToolProvider.findFirst("javac")
                         .orElseThrow()
                         .run(System.out, System.err, arguments.toArray(String[]::new));
-        assertEquals(0, result);
+        assertEquals(0, exitCode);
     }
 
     /** Copies a module, which may be a jar or a class directory, to a jar. */
-    public static void copy(Path module, Path jar) throws IOException {
+    public static void copyModuleAsJar(Path module, Path jar) throws IOException {
         if (Files.isDirectory(module)) {
             createJar(module, jar);
         } else {
@@ -165,18 +167,18 @@ public final class TestPluginBuilder {
         }
     }
 
-    private static void createJar(Path classes, Path jar) throws IOException {
+    private static void createJar(Path classesDir, Path jar) throws IOException {
         try (OutputStream out = Files.newOutputStream(jar);
-                JarOutputStream entries = new JarOutputStream(out);
-                Stream<Path> files = Files.walk(classes)) {
+                JarOutputStream jarOut = new JarOutputStream(out);
+                Stream<Path> files = Files.walk(classesDir)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                entries.putNextEntry(new JarEntry(classes.relativize(file).toString()));
-                Files.copy(file, entries);
+                jarOut.putNextEntry(new JarEntry(classesDir.relativize(file).toString()));
+                Files.copy(file, jarOut);
             }
         }
     }
 
-    private static void delete(Path directory) throws IOException {
+    private static void deleteRecursively(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) Files.delete(file);
         }

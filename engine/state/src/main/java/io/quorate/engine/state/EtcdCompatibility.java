@@ -5,7 +5,7 @@ import io.quorate.engine.state.auth.Role;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
-import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DowngradeInfo;
@@ -26,14 +26,14 @@ public final class EtcdCompatibility {
     /** Go uses insertion sort, which is stable, for up to this many permissions. */
     private static final int MAX_STABLE_SORT_SIZE = 12;
 
-    private static final String AMBIGUOUS_GRANT =
+    private static final String AMBIGUOUS_GRANT_REASON =
             "a narrower grant for a range that shares its first key with another, in a role of more"
                     + " than "
                     + MAX_STABLE_SORT_SIZE
                     + " permissions; revoke the permission and grant it again";
 
     /** Peer URLs that etcd and this server interpret identically. */
-    private static final Pattern PLAIN_URL = Pattern.compile("https?://[\\w.:%\\[\\]-]+");
+    private static final Pattern COMPATIBLE_PEER_URL = Pattern.compile("https?://[\\w.:%\\[\\]-]+");
 
     private final StateMachine state;
 
@@ -48,11 +48,11 @@ public final class EtcdCompatibility {
      * native mode. Apply thread only.
      *
      * @param hasWaiter whether a client of this member is waiting for the result
-     * @throws UnknownEffectException if the effect on etcd members cannot be determined
+     * @throws UnsupportedEntryException if the effect on etcd members cannot be determined
      */
     public Command effectiveCommand(Command command, Caller caller, boolean hasWaiter) {
         if (!state.compatibilityMode().isEtcdCompatible()) return command;
-        long minTtl = state.compatibilityMode().etcd().orElseThrow().minLeaseTtl();
+        long minTtl = state.compatibilityMode().etcdSettings().orElseThrow().minLeaseTtl();
         return switch (command) {
             case Command.LeaseGrant(long id, long ttl) when ttl < minTtl ->
                     new Command.LeaseGrant(id, minTtl);
@@ -60,9 +60,9 @@ public final class EtcdCompatibility {
                     hasWaiter && canRead(txn, caller) ? txn : withoutReads(txn);
             case Command.ClusterVersion(String version)
                     when EtcdReleaseLine.of(version) == EtcdReleaseLine.LATER ->
-                    throw new UnknownEffectException("the cluster version " + version);
-            case AuthCommand.RoleGrantPermission grant when isAmbiguous(grant, caller) ->
-                    throw new UnknownEffectException(AMBIGUOUS_GRANT);
+                    throw new UnsupportedEntryException("the cluster version " + version);
+            case AuthCommand.RoleGrantPermission grant when isAmbiguousGrant(grant, caller) ->
+                    throw new UnsupportedEntryException(AMBIGUOUS_GRANT_REASON);
             default -> command;
         };
     }
@@ -71,7 +71,7 @@ public final class EtcdCompatibility {
      * Returns why a command must not be proposed to a log that etcd members apply, or empty if it
      * may be. Thread-safe.
      */
-    public Optional<String> incompatibility(Command command, Caller caller) {
+    public Optional<String> findIncompatibility(Command command, Caller caller) {
         boolean isV35 = state.etcdReleaseLine() == EtcdReleaseLine.V3_5;
         return switch (command) {
             case Command.V2Write change when !isV35 || state.downgrade().enabled() ->
@@ -83,16 +83,16 @@ public final class EtcdCompatibility {
             case Command.RaiseAlarm(Alarm alarm)
                     when alarm.type() < Alarm.NONE || alarm.type() > Alarm.CORRUPT ->
                     Optional.of("an alarm other than NOSPACE and CORRUPT");
-            case AuthCommand.RoleGrantPermission grant when isAmbiguous(grant, caller) ->
-                    Optional.of(AMBIGUOUS_GRANT);
-            case Command.MemberAdd(Member member) -> incompatibility(member.peerUrls());
-            case Command.MemberUpdate update -> incompatibility(update.peerUrls());
+            case AuthCommand.RoleGrantPermission grant when isAmbiguousGrant(grant, caller) ->
+                    Optional.of(AMBIGUOUS_GRANT_REASON);
+            case Command.MemberAdd(Member member) -> findIncompatibility(member.peerUrls());
+            case Command.MemberUpdate update -> findIncompatibility(update.peerUrls());
             default -> Optional.empty();
         };
     }
 
-    private static Optional<String> incompatibility(List<String> peerUrls) {
-        return peerUrls.stream().allMatch(PLAIN_URL.asMatchPredicate())
+    private static Optional<String> findIncompatibility(List<String> peerUrls) {
+        return peerUrls.stream().allMatch(COMPATIBLE_PEER_URL.asMatchPredicate())
                 ? Optional.empty()
                 : Optional.of("a peer URL that etcd members cannot reach; use http(s)://host:port");
     }
@@ -151,7 +151,7 @@ public final class EtcdCompatibility {
      * Returns whether the permissions after a grant depend on how Go's unstable sort ordered
      * permissions with equal keys.
      */
-    private boolean isAmbiguous(AuthCommand.RoleGrantPermission grant, Caller caller) {
+    private boolean isAmbiguousGrant(AuthCommand.RoleGrantPermission grant, Caller caller) {
         AuthState auth = state.auth();
         List<Permission> permissions =
                 auth.role(grant.role()).map(Role::permissions).orElse(List.of());
@@ -160,16 +160,18 @@ public final class EtcdCompatibility {
                 || !auth.isUnrestricted(caller)) {
             return false;
         }
-        Permission granted = grant.permission().get();
-        List<Permission> sameKey =
+        Permission grantedPermission = grant.permission().get();
+        List<Permission> sameKeyPermissions =
                 permissions.stream()
-                        .filter(existing -> Arrays.equals(existing.key(), granted.key()))
+                        .filter(existing -> Arrays.equals(existing.key(), grantedPermission.key()))
                         .toList();
-        return sameKey.size() > 1
-                && granted.type() != Permission.READWRITE
-                && sameKey.stream()
+        return sameKeyPermissions.size() > 1
+                && grantedPermission.type() != Permission.READWRITE
+                && sameKeyPermissions.stream()
                         .anyMatch(existing ->
-                                existing.hasRange(granted.key(), granted.rangeEnd())
-                                        && existing.type() != granted.type());
+                                existing.hasRange(
+                                                grantedPermission.key(),
+                                                grantedPermission.rangeEnd())
+                                        && existing.type() != grantedPermission.type());
     }
 }

@@ -21,7 +21,7 @@ final class PersistentV2Store {
 
     PersistentV2Store(ReadView view) {
         store = new V2Store();
-        replace(view);
+        reloadFrom(view);
     }
 
     /**
@@ -29,7 +29,7 @@ final class PersistentV2Store {
      *
      * @throws StorageException.CorruptionException if the records are not a valid v2 store
      */
-    void replace(ReadView view) {
+    void reloadFrom(ReadView view) {
         try {
             V2StoreLoader loader = new V2StoreLoader();
             for (V2RecordSink.Table table : V2RecordSink.Table.values()) {

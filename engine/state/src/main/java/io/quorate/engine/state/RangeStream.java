@@ -22,7 +22,7 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private static final long INITIAL_CHUNK_LIMIT = 10;
 
     /** Approximate encoded size of a key-value, excluding its key and value. */
-    private static final long OVERHEAD_BYTES = 24;
+    private static final long KEY_VALUE_OVERHEAD_BYTES = 24;
 
     private final StateMachine stateMachine;
     private final RangeQuery query;
@@ -33,7 +33,7 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private long headerRevision;
     private long remainingLimit;
     private long chunkLimit;
-    private long count;
+    private long returnedCount;
     private boolean done;
 
     RangeStream(StateMachine stateMachine, RangeQuery query, long targetBytes) {
@@ -67,12 +67,12 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
         RangeResult result =
                 stateMachine.readPage(chunkQuery(Math.min(chunkLimit, remainingLimit)));
         if (headerRevision == 0) pinRevision(result.revision());
-        count += result.kvs().size();
+        returnedCount += result.kvs().size();
         remainingLimit -= result.kvs().size();
-        if (!result.more()) return lastChunk(result, count);
+        if (!result.more()) return lastChunk(result, returnedCount);
         byte[] lastKey = result.kvs().getLast().key();
         nextKey = Arrays.copyOf(lastKey, lastKey.length + 1);
-        if (remainingLimit == 0) return lastChunk(result, count + countRemaining());
+        if (remainingLimit == 0) return lastChunk(result, returnedCount + countRemaining());
         chunkLimit = nextChunkLimit(estimateBytes(result));
         return new Chunk(new RangeResult(0, result.kvs(), false, 0), false);
     }
@@ -82,9 +82,10 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
         if (readRevision <= 0) readRevision = revision;
     }
 
-    private Chunk lastChunk(RangeResult result, long total) {
+    private Chunk lastChunk(RangeResult result, long totalCount) {
         done = true;
-        return new Chunk(new RangeResult(headerRevision, result.kvs(), result.more(), total), true);
+        return new Chunk(
+                new RangeResult(headerRevision, result.kvs(), result.more(), totalCount), true);
     }
 
     private RangeQuery chunkQuery(long limit) {
@@ -108,16 +109,16 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     }
 
     private long countRemaining() {
-        RangeQuery rest = chunkQuery(0);
+        RangeQuery remainderQuery = chunkQuery(0);
         return stateMachine
                 .range(
                         new RangeQuery(
-                                rest.key(),
-                                rest.rangeEnd(),
+                                remainderQuery.key(),
+                                remainderQuery.rangeEnd(),
                                 0,
                                 readRevision,
-                                rest.order(),
-                                rest.sortTarget(),
+                                remainderQuery.order(),
+                                remainderQuery.sortTarget(),
                                 false,
                                 true,
                                 0,
@@ -140,7 +141,7 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private static long estimateBytes(RangeResult result) {
         long bytes = 0;
         for (KeyValue kv : result.kvs()) {
-            bytes += kv.key().length + kv.value().length + OVERHEAD_BYTES;
+            bytes += kv.key().length + kv.value().length + KEY_VALUE_OVERHEAD_BYTES;
         }
         return bytes;
     }

@@ -86,7 +86,7 @@ public final class StateMachine implements AutoCloseable {
      * The meta key for {@link #v2IndexAtAuthEnable}. etcd has no such record, so it is excluded
      * from the hash.
      */
-    static final String AUTH_ENABLED_AT = "authEnabledAt";
+    static final String AUTH_ENABLED_AT_KEY = "authEnabledAt";
 
     private final StateStore store;
     private final StateOptions options;
@@ -99,8 +99,8 @@ public final class StateMachine implements AutoCloseable {
     private volatile CompatibilityMode compatibilityMode;
 
     /**
-     * The latest revision passed to {@link Compactor#committed}, or to be passed to it when the
-     * pending commit completes. Reset to -1 if that commit fails on a full disk, so that the next
+     * The latest revision that has been passed to {@link Compactor#committed}, or that will be
+     * passed when the pending commit completes. Reset to -1 if that commit fails, so that the next
      * commit passes the revision again.
      */
     private volatile long committedCompactRevision = -1;
@@ -220,7 +220,7 @@ public final class StateMachine implements AutoCloseable {
     /** Rejects a command that an alarm blocks, or for which the caller lacks permission. */
     void checkAllowed(Command command, Caller caller) {
         if (command instanceof Command.V2Write && caller.equals(Caller.PREAUTHORIZED)) return;
-        components.alarms().check(command);
+        components.alarms().checkNotBlocked(command);
         if (auth().enabled()) authorizer(caller).require(command);
     }
 
@@ -266,7 +266,7 @@ public final class StateMachine implements AutoCloseable {
             case Command.ClearAlarm(Alarm alarm) -> alarmResult(alarms.clear(alarm, batch));
             case Command.Downgrade change -> {
                 components.downgrade().apply(change, batch);
-                yield done();
+                yield doneResult();
             }
             case Command.V2Write(V2Command change) ->
                     new Result.V2Write(writer.revision(), v2Store.apply(change, batch));
@@ -282,7 +282,7 @@ public final class StateMachine implements AutoCloseable {
             // Record the index first, so that no reader sees auth enabled together with the
             // previously recorded index.
             putMeta(
-                    AUTH_ENABLED_AT,
+                    AUTH_ENABLED_AT_KEY,
                     ByteBuffer.allocate(Long.BYTES).putLong(v2Store().index()).array());
         }
         return components
@@ -300,12 +300,12 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Returns the index of the v2 store at the last {@code auth enable} that found v2 accounts, or
-     * 0. Accounts that were written up to that index grant nothing while auth is enabled.
-     * Thread-safe.
+     * Returns the index that the v2 store had when auth was last enabled while v2 accounts existed,
+     * or 0 if that never happened. While auth is enabled, v2 accounts that were written at or
+     * before that index grant no access. Thread-safe.
      */
     public long v2IndexAtAuthEnable() {
-        byte[] record = meta(AUTH_ENABLED_AT);
+        byte[] record = meta(AUTH_ENABLED_AT_KEY);
         return record == null ? 0 : ByteBuffer.wrap(record).getLong();
     }
 
@@ -313,18 +313,18 @@ public final class StateMachine implements AutoCloseable {
      * Advances the v2 store index for a cluster change, because etcd keeps its members in the v2
      * store.
      *
-     * @param indexes the number of v2 indexes that the change consumes
+     * @param v2IndexCount the number of v2 indexes that the change consumes
      */
-    private Result.Done recordClusterChange(int indexes) {
+    private Result.Done recordClusterChange(int v2IndexCount) {
         WriteBatch batch = components.writer().batch();
         if (compatibilityMode.isEtcdCompatible() && !etcdReleaseLine().hasV2Store()) {
             // Snapshots of these etcd versions have no v2 index, so advancing it would make members
             // that install a snapshot diverge from the others.
             v2Store.resetIfEmpty(batch);
         } else {
-            for (int i = 0; i < indexes; i++) v2Store.recordClusterChange(batch);
+            for (int i = 0; i < v2IndexCount; i++) v2Store.recordClusterChange(batch);
         }
-        return done();
+        return doneResult();
     }
 
     /**
@@ -335,21 +335,23 @@ public final class StateMachine implements AutoCloseable {
         if (!compatibilityMode.isEtcdCompatible()) return Integer.MAX_VALUE;
         return etcdReleaseLine() == EtcdReleaseLine.V3_5
                 ? 1
-                : compatibilityMode.etcd().orElseThrow().maxLearners();
+                : compatibilityMode.etcdSettings().orElseThrow().maxLearners();
     }
 
-    private Result.Alarms alarmResult(List<Alarm> changed) {
-        return new Result.Alarms(components.writer().revision(), changed);
+    private Result.Alarms alarmResult(List<Alarm> changedAlarms) {
+        return new Result.Alarms(components.writer().revision(), changedAlarms);
     }
 
     private Result compact(Command.Compact command) {
-        long previous = components.writer().compactRevision();
+        long previousCompactRevision = components.writer().compactRevision();
         Result.Compact result = components.writer().apply(command);
-        components.compactor().schedule(command.revision(), previous, components.writer().batch());
+        components
+                .compactor()
+                .schedule(command.revision(), previousCompactRevision, components.writer().batch());
         return result;
     }
 
-    private Result.Done done() {
+    private Result.Done doneResult() {
         return new Result.Done(components.writer().revision());
     }
 
@@ -483,7 +485,7 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Starts a chunked read. The query must have passed {@link RequestValidator#checkStream}.
+     * Starts a chunked read. The query must have passed {@link RequestValidator#checkRangeStream}.
      *
      * @param targetBytes the approximate size of a chunk, at least 1; normally {@code
      *     --max-request-bytes}
@@ -501,8 +503,8 @@ public final class StateMachine implements AutoCloseable {
      * @throws EtcdException if the revision is compacted or in the future
      */
     public KvHash hashKv(long revision) {
-        Optional<KvHash> cached = components.compactor().hashes().find(revision);
-        if (cached.isPresent()) return cached.get().withRevision(revision());
+        Optional<KvHash> cachedHash = components.compactor().hashes().findByRevision(revision);
+        if (cachedHash.isPresent()) return cachedHash.get().withRevision(revision());
         return read((index, records) -> {
             if (revision < 0) return KvHasher.emptyHash(revision, index);
             long hashRevision = new ReadTxn(index, records).readRevision(revision);
@@ -645,9 +647,8 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Returns the members that applying these membership changes would leave, ordered by ID.
-     * Changes that would be rejected have no effect, and the state is not modified. Apply thread
-     * only.
+     * Returns the members as they would be after the given membership changes, ordered by ID.
+     * Changes that would be rejected are ignored, and the state is not modified. Apply thread only.
      */
     public List<Member> membersAfter(List<Command> changes) {
         return components.membership().membersAfter(changes, maxLearners());
@@ -746,7 +747,7 @@ public final class StateMachine implements AutoCloseable {
         components.compactor().close();
         try (ReadView view = store.view()) {
             components = StateComponents.load(view, store, options, history);
-            v2Store.replace(view);
+            v2Store.reloadFrom(view);
             if (!CompatibilityMode.load(components.meta()).equals(compatibilityMode)) {
                 putMeta(CompatibilityMode.META_KEY, compatibilityMode.encode());
             }

@@ -24,15 +24,15 @@ final class StoreHasher {
                     "storageVersion",
                     "confState",
                     CompatibilityMode.META_KEY,
-                    StateMachine.AUTH_ENABLED_AT);
-    private static final List<Keyspace> BY_NAME =
+                    StateMachine.AUTH_ENABLED_AT_KEY);
+    private static final List<Keyspace> KEYSPACES_BY_NAME =
             Keyspaces.ALL.stream().sorted(Comparator.comparing(Keyspace::name)).toList();
 
     private StoreHasher() {}
 
     static int hash(ReadView view) {
         CRC32C crc = new CRC32C();
-        for (Keyspace keyspace : BY_NAME) {
+        for (Keyspace keyspace : KEYSPACES_BY_NAME) {
             crc.update(keyspace.name().getBytes(StandardCharsets.UTF_8));
             try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
                 while (cursor.next()) {

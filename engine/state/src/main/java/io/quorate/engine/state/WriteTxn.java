@@ -207,25 +207,25 @@ final class WriteTxn {
         KeyValue previousKv = null;
         if (put.prevKv() || put.ignoreValue() || put.ignoreLease()) {
             ReadTxn readTxn = newReadTxn(records);
-            IndexEntry previous = readTxn.current(put.key());
-            if (previous != null) previousKv = readTxn.load(previous);
+            IndexEntry previousEntry = readTxn.current(put.key());
+            if (previousEntry != null) previousKv = readTxn.load(previousEntry);
         }
         byte[] value = put.ignoreValue() ? previousKv.value() : put.value();
         long lease = put.ignoreLease() ? previousKv.lease() : put.lease();
-        index.put(put.key(), newest -> newVersion(put.key(), newest, value, lease));
+        index.put(put.key(), newestEntry -> newVersion(put.key(), newestEntry, value, lease));
         return new Result.Put(newRevision(), put.prevKv() ? previousKv : null);
     }
 
     private IndexEntry newVersion(
-            byte[] requestKey, @Nullable IndexEntry newest, byte[] value, long lease) {
-        IndexEntry liveEntry = newest == null || newest.tombstone() ? null : newest;
-        byte[] key = newest == null ? requestKey : newest.key;
+            byte[] requestKey, @Nullable IndexEntry newestEntry, byte[] value, long lease) {
+        IndexEntry liveEntry = newestEntry == null || newestEntry.tombstone() ? null : newestEntry;
+        byte[] key = newestEntry == null ? requestKey : newestEntry.key;
         long mainRevision = revision + 1;
         long createRevision = liveEntry == null ? mainRevision : liveEntry.createRevision();
         long version = liveEntry == null ? 1 : liveEntry.version() + 1;
         byte[] record =
                 KeyValueCodec.encode(key, createRevision, mainRevision, version, value, lease);
-        leases.reassign(key, newest == null ? 0 : newest.lease(), lease);
+        leases.reassign(key, newestEntry == null ? 0 : newestEntry.lease(), lease);
         return addVersion(
                 IndexEntry.put(
                         key,
@@ -234,17 +234,17 @@ final class WriteTxn {
                         createRevision,
                         version,
                         lease,
-                        newest,
+                        newestEntry,
                         record));
     }
 
     private Result.DeleteRange delete(Command.DeleteRange delete, RecordReader records) {
         ReadTxn readTxn = newReadTxn(records);
         List<IndexEntry> entries = readTxn.current(KeyRange.of(delete.key(), delete.rangeEnd()));
-        List<KeyValue> previous = List.of();
-        if (delete.prevKv()) previous = entries.stream().map(readTxn::load).toList();
+        List<KeyValue> previousKvs = List.of();
+        if (delete.prevKv()) previousKvs = entries.stream().map(readTxn::load).toList();
         for (IndexEntry entry : entries) delete(entry);
-        return new Result.DeleteRange(newRevision(), entries.size(), previous);
+        return new Result.DeleteRange(newRevision(), entries.size(), previousKvs);
     }
 
     private void delete(IndexEntry entry) {
@@ -252,10 +252,14 @@ final class WriteTxn {
         leases.reassign(entry.key, entry.lease(), 0);
         index.put(
                 entry.key,
-                newest ->
+                newestEntry ->
                         addVersion(
                                 IndexEntry.tombstone(
-                                        entry.key, revision + 1, nextSubRevision, newest, record)));
+                                        entry.key,
+                                        revision + 1,
+                                        nextSubRevision,
+                                        newestEntry,
+                                        record)));
     }
 
     /**

@@ -27,12 +27,14 @@ public final class DeepToString {
         StringBuilder text = new StringBuilder(record.getClass().getSimpleName()).append('(');
         for (RecordComponent component : record.getClass().getRecordComponents()) {
             if (text.charAt(text.length() - 1) != '(') text.append(", ");
-            text.append(component.getName()).append('=').append(of(value(record, component)));
+            text.append(component.getName())
+                    .append('=')
+                    .append(of(componentValue(record, component)));
         }
         return text.append(')').toString();
     }
 
-    private static Object value(Record record, RecordComponent component) {
+    private static Object componentValue(Record record, RecordComponent component) {
         try {
             return component.getAccessor().invoke(record);
         } catch (ReflectiveOperationException e) {

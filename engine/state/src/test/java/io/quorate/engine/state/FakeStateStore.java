@@ -45,7 +45,7 @@ public final class FakeStateStore implements StateStore {
         diskFull = fail;
     }
 
-    /** Makes synced commits fail with a full disk after they have become visible. */
+    /** Makes synced commits fail with a disk-full error after their changes have become visible. */
     public synchronized void failSyncs(boolean fail) {
         syncsFail = fail;
     }
@@ -76,10 +76,10 @@ public final class FakeStateStore implements StateStore {
         if (position.index() < applied.index()) {
             throw new IllegalArgumentException("the index decreased");
         }
-        Map<Keyspace, NavigableMap<byte[], byte[]>> next = new HashMap<>(liveData);
+        Map<Keyspace, NavigableMap<byte[], byte[]>> newData = new HashMap<>(liveData);
         Map<Keyspace, NavigableMap<byte[], byte[]>> copiedMaps = new HashMap<>();
-        for (WriteBatch.Op op : batch.ops()) apply(op, next, copiedMaps);
-        liveData = next;
+        for (WriteBatch.Op op : batch.ops()) apply(op, newData, copiedMaps);
+        liveData = newData;
         applied = position;
         if (durability == Durability.SYNC && syncsFail) {
             return CompletableFuture.failedFuture(
@@ -94,27 +94,28 @@ public final class FakeStateStore implements StateStore {
 
     private static void apply(
             WriteBatch.Op op,
-            Map<Keyspace, NavigableMap<byte[], byte[]>> next,
+            Map<Keyspace, NavigableMap<byte[], byte[]>> newData,
             Map<Keyspace, NavigableMap<byte[], byte[]>> copiedMaps) {
         switch (op) {
             case WriteBatch.Put(var keyspace, var key, var value) ->
-                    mutableMap(keyspace, next, copiedMaps).put(key, value);
+                    mutableMap(keyspace, newData, copiedMaps).put(key, value);
             case WriteBatch.Delete(var keyspace, var key) ->
-                    mutableMap(keyspace, next, copiedMaps).remove(key);
-            case WriteBatch.Clear(var keyspace) -> mutableMap(keyspace, next, copiedMaps).clear();
+                    mutableMap(keyspace, newData, copiedMaps).remove(key);
+            case WriteBatch.Clear(var keyspace) ->
+                    mutableMap(keyspace, newData, copiedMaps).clear();
         }
     }
 
     private static NavigableMap<byte[], byte[]> mutableMap(
             Keyspace keyspace,
-            Map<Keyspace, NavigableMap<byte[], byte[]>> next,
+            Map<Keyspace, NavigableMap<byte[], byte[]>> newData,
             Map<Keyspace, NavigableMap<byte[], byte[]>> copiedMaps) {
         return copiedMaps.computeIfAbsent(
                 keyspace,
                 k -> {
                     NavigableMap<byte[], byte[]> copy = new TreeMap<>(Arrays::compareUnsigned);
-                    copy.putAll(next.getOrDefault(k, new TreeMap<>()));
-                    next.put(k, copy);
+                    copy.putAll(newData.getOrDefault(k, new TreeMap<>()));
+                    newData.put(k, copy);
                     return copy;
                 });
     }

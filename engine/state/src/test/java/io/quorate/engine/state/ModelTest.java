@@ -49,7 +49,7 @@ class ModelTest {
     private TestBackend backend;
     private Path runDirectory;
     private Random random;
-    private RandomRequests requests;
+    private RandomRequests requestGenerator;
     private StateStore store;
     private StateMachine state;
     private ReferenceModel model;
@@ -89,11 +89,11 @@ class ModelTest {
     private void runScenario(long seed) {
         random = new Random(seed);
         model = new ReferenceModel();
-        requests = new RandomRequests(random);
+        requestGenerator = new RandomRequests(random);
         log.clear();
         store = backend.open(runDirectory, backgroundExecutor);
-        open();
-        for (int step = 0; step < STEPS; step++) step();
+        openStateMachine();
+        for (int step = 0; step < STEPS; step++) runRandomStep();
         commit(Durability.SYNC);
         while (state.isCompactionPending()) {
             state.compactStep(1 + random.nextInt(10));
@@ -115,30 +115,30 @@ class ModelTest {
         return count;
     }
 
-    private void step() {
+    private void runRandomStep() {
         int roll = random.nextInt(100);
-        if (roll < 50) applyAndCompare(requests.command(model));
+        if (roll < 50) applyAndCompare(requestGenerator.command(model));
         else if (roll < 85) readAndCompare();
         else if (roll < 90) state.compactStep(1 + random.nextInt(10));
         else if (roll < 95) commit(Durability.SYNC);
         else if (roll < 98) commit(Durability.LAZY);
-        else if (roll < 99) crash();
+        else if (roll < 99) crashAndReplay();
         else hashAndCompare();
     }
 
     private void applyAndCompare(Command command) {
         log.add(command);
         LogPosition position = new LogPosition(log.size(), 1);
-        Object expected = outcome(() -> model.apply(command));
-        Object actual = outcome(() -> state.apply(command, position));
+        Object expected = resultOrError(() -> model.apply(command));
+        Object actual = resultOrError(() -> state.apply(command, position));
         assertSameOutcome(expected, actual, () -> DeepToString.of(command));
         assertEquals(position, state.applied());
         assertEquals(model.revision(), state.revision());
         assertEquals(model.compactRevision(), state.compactRevision());
-        checkLeases();
+        assertLeasesMatchModel();
     }
 
-    private void checkLeases() {
+    private void assertLeasesMatchModel() {
         var leases = new ArrayList<>(state.leases());
         leases.sort(Comparator.comparingLong(Lease::id));
         assertEquals(model.leases(), leases);
@@ -151,21 +151,22 @@ class ModelTest {
     }
 
     private void readAndCompare() {
-        RangeQuery query = requests.query(model);
+        RangeQuery query = requestGenerator.query(model);
         assertSameOutcome(
-                outcome(() -> model.range(query)),
-                outcome(() -> state.range(query)),
+                resultOrError(() -> model.range(query)),
+                resultOrError(() -> state.range(query)),
                 () -> DeepToString.of(query));
     }
 
     private void hashAndCompare() {
-        long revision = requests.revision(model);
-        boolean cached =
+        long revision = requestGenerator.revision(model);
+        boolean isHashCached =
                 state.compactionHashes().stream().anyMatch(h -> h.hashRevision() == revision);
         Object expected =
-                outcome(() -> cached ? model.compactionHash(revision) : model.hash(revision));
+                resultOrError(
+                        () -> isHashCached ? model.compactionHash(revision) : model.hash(revision));
         assertSameOutcome(
-                expected, outcome(() -> state.hashKv(revision)), () -> "hash at " + revision);
+                expected, resultOrError(() -> state.hashKv(revision)), () -> "hash at " + revision);
     }
 
     private void commit(Durability durability) {
@@ -177,19 +178,19 @@ class ModelTest {
      * Simulates a crash, which loses uncommitted changes and on some backends unsynced ones, and
      * replays the log.
      */
-    private void crash() {
+    private void crashAndReplay() {
         state.close();
         store = backend.crash(store, runDirectory, backgroundExecutor);
-        open();
+        openStateMachine();
         for (long index = store.applied().index() + 1; index <= log.size(); index++) {
             LogPosition position = new LogPosition(index, 1);
-            outcome(() -> state.apply(log.get((int) position.index() - 1), position));
+            resultOrError(() -> state.apply(log.get((int) position.index() - 1), position));
         }
         assertEquals(model.revision(), state.revision(), "revision after a crash");
-        checkLeases();
+        assertLeasesMatchModel();
     }
 
-    private void open() {
+    private void openStateMachine() {
         // Use tiny caches, so that reads also go to the store.
         state =
                 StateMachine.open(
@@ -200,7 +201,7 @@ class ModelTest {
         Object run();
     }
 
-    private static Object outcome(Operation operation) {
+    private static Object resultOrError(Operation operation) {
         try {
             return operation.run();
         } catch (EtcdException e) {

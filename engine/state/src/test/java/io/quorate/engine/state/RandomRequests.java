@@ -18,48 +18,48 @@ final class RandomRequests {
         this.random = random;
     }
 
-    /** Returns a command that passes the validation before a proposal. */
+    /** Returns a random command that passes the validation that precedes a proposal. */
     Command command(ReferenceModel model) {
         int roll = random.nextInt(100);
         if (roll < 44) return validPut();
-        if (roll < 54) return delete();
+        if (roll < 54) return randomDelete();
         if (roll < 86) return validTxn(model);
-        if (roll < 96) return leaseCommand();
-        return new Command.Compact(compactRevision(model), false);
+        if (roll < 96) return randomLeaseCommand();
+        return new Command.Compact(randomCompactRevision(model), false);
     }
 
-    private Command leaseCommand() {
+    private Command randomLeaseCommand() {
         return switch (random.nextInt(5)) {
-            case 0, 1 -> new Command.LeaseGrant(leaseId(), ttl());
+            case 0, 1 -> new Command.LeaseGrant(randomLeaseId(), randomTtl());
             case 2 ->
                     new Command.LeaseCheckpoint(
                             List.of(
-                                    new Command.Checkpoint(leaseId(), random.nextInt(9)),
-                                    new Command.Checkpoint(leaseId(), 5)));
-            default -> new Command.LeaseRevoke(leaseId());
+                                    new Command.Checkpoint(randomLeaseId(), random.nextInt(9)),
+                                    new Command.Checkpoint(randomLeaseId(), 5)));
+            default -> new Command.LeaseRevoke(randomLeaseId());
         };
     }
 
     /** Returns one of a few lease IDs, or 0. */
-    private long leaseId() {
+    private long randomLeaseId() {
         long[] ids = {1, 2, Long.MAX_VALUE, -4, 3, 0};
         return ids[random.nextInt(ids.length)];
     }
 
-    private long ttl() {
+    private long randomTtl() {
         return random.nextInt(10) == 0
                 ? Lease.MAX_TTL_SECONDS + 1
                 : random.nextLong(Lease.MAX_TTL_SECONDS + 1);
     }
 
-    private long compactRevision(ReferenceModel model) {
+    private long randomCompactRevision(ReferenceModel model) {
         if (random.nextInt(4) == 0) return revision(model);
         return model.revision() - random.nextInt(20);
     }
 
     private Command.Put validPut() {
         while (true) {
-            Command.Put put = put();
+            Command.Put put = randomPut();
             try {
                 RequestValidator.check(put);
                 return put;
@@ -71,7 +71,7 @@ final class RandomRequests {
 
     private Command.Txn validTxn(ReferenceModel model) {
         while (true) {
-            Command.Txn txn = txn(model, 2);
+            Command.Txn txn = randomTxn(model, 2);
             try {
                 RequestValidator.check(txn, RequestValidator.MAX_TXN_OPS);
                 return txn;
@@ -83,8 +83,8 @@ final class RandomRequests {
 
     RangeQuery query(ReferenceModel model) {
         return new RangeQuery(
-                key(),
-                rangeEnd(),
+                randomKey(),
+                randomRangeEnd(),
                 random.nextInt(3) == 0 ? random.nextInt(12) - 1 : 0,
                 random.nextBoolean() ? revision(model) : 0,
                 random.nextBoolean()
@@ -95,10 +95,10 @@ final class RandomRequests {
                         : RangeQuery.SortTarget.of(random.nextInt(5)),
                 random.nextInt(5) == 0,
                 random.nextInt(8) == 0,
-                revisionFilter(model),
-                revisionFilter(model),
-                revisionFilter(model),
-                revisionFilter(model));
+                randomRevisionFilter(model),
+                randomRevisionFilter(model),
+                randomRevisionFilter(model),
+                randomRevisionFilter(model));
     }
 
     /**
@@ -115,64 +115,64 @@ final class RandomRequests {
         return oldest + random.nextLong(model.revision() - oldest + 1);
     }
 
-    private long revisionFilter(ReferenceModel model) {
+    private long randomRevisionFilter(ReferenceModel model) {
         return random.nextInt(10) == 0 ? random.nextLong(model.revision() + 2) : 0;
     }
 
-    private byte[] key() {
+    private byte[] randomKey() {
         byte[] key = new byte[1 + random.nextInt(2)];
         byte[] alphabet = {0, 1, 'a', 'b', 'c', 'd', 'e', 'f', (byte) 0x80, (byte) 0xff};
         for (int i = 0; i < key.length; i++) key[i] = alphabet[random.nextInt(alphabet.length)];
         return key;
     }
 
-    private byte[] rangeEnd() {
+    private byte[] randomRangeEnd() {
         return switch (random.nextInt(6)) {
             case 0, 1 -> new byte[0];
             case 2 -> new byte[] {0};
-            default -> key();
+            default -> randomKey();
         };
     }
 
-    private Command.Put put() {
+    private Command.Put randomPut() {
         byte[] value = new byte[random.nextInt(40)];
         random.nextBytes(value);
         boolean ignoreValue = random.nextInt(8) == 0;
         return new Command.Put(
-                key(),
+                randomKey(),
                 ignoreValue && random.nextInt(10) > 0 ? new byte[0] : value,
-                random.nextInt(3) == 0 ? leaseId() : 0,
+                random.nextInt(3) == 0 ? randomLeaseId() : 0,
                 random.nextInt(3) == 0,
                 ignoreValue,
                 random.nextInt(8) == 0);
     }
 
-    private Command.DeleteRange delete() {
-        byte[] end = random.nextInt(3) == 0 ? rangeEnd() : new byte[0];
-        return new Command.DeleteRange(key(), end, random.nextInt(3) == 0);
+    private Command.DeleteRange randomDelete() {
+        byte[] end = random.nextInt(3) == 0 ? randomRangeEnd() : new byte[0];
+        return new Command.DeleteRange(randomKey(), end, random.nextInt(3) == 0);
     }
 
-    private Command.Txn txn(ReferenceModel model, int depth) {
+    private Command.Txn randomTxn(ReferenceModel model, int depth) {
         List<Command.Compare> compares = new ArrayList<>();
-        for (int i = random.nextInt(3); i > 0; i--) compares.add(compare(model));
-        return new Command.Txn(compares, ops(model, depth), ops(model, depth));
+        for (int i = random.nextInt(3); i > 0; i--) compares.add(randomCompare(model));
+        return new Command.Txn(compares, randomOps(model, depth), randomOps(model, depth));
     }
 
-    private List<Command.Op> ops(ReferenceModel model, int depth) {
+    private List<Command.Op> randomOps(ReferenceModel model, int depth) {
         List<Command.Op> ops = new ArrayList<>();
-        for (int i = random.nextInt(4); i > 0; i--) ops.add(op(model, depth));
+        for (int i = random.nextInt(4); i > 0; i--) ops.add(randomOp(model, depth));
         return ops;
     }
 
-    private Command.Op op(ReferenceModel model, int depth) {
+    private Command.Op randomOp(ReferenceModel model, int depth) {
         int roll = random.nextInt(10);
-        if (roll < 4) return new Command.PutOp(put());
-        if (roll < 6) return new Command.DeleteRangeOp(delete());
-        if (roll < 8 && depth > 0) return new Command.TxnOp(txn(model, depth - 1));
+        if (roll < 4) return new Command.PutOp(randomPut());
+        if (roll < 6) return new Command.DeleteRangeOp(randomDelete());
+        if (roll < 8 && depth > 0) return new Command.TxnOp(randomTxn(model, depth - 1));
         return new Command.RangeOp(query(model));
     }
 
-    private Command.Compare compare(ReferenceModel model) {
+    private Command.Compare randomCompare(ReferenceModel model) {
         Command.Target target = Command.Target.values()[random.nextInt(5)];
         long number =
                 target == Command.Target.VERSION || target == Command.Target.LEASE
@@ -181,10 +181,10 @@ final class RandomRequests {
         byte[] value = new byte[random.nextInt(3)];
         random.nextBytes(value);
         return new Command.Compare(
-                key(),
-                random.nextInt(3) == 0 ? rangeEnd() : new byte[0],
+                randomKey(),
+                random.nextInt(3) == 0 ? randomRangeEnd() : new byte[0],
                 target,
-                Command.Relation.values()[random.nextInt(4)],
+                Command.CompareResult.values()[random.nextInt(4)],
                 random.nextInt(3) == 0 ? 0 : number,
                 value);
     }

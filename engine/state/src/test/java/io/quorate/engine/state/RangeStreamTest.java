@@ -47,7 +47,7 @@ class RangeStreamTest {
         return chunks;
     }
 
-    private static List<Integer> sizes(List<RangeStream.Chunk> chunks) {
+    private static List<Integer> chunkSizes(List<RangeStream.Chunk> chunks) {
         return chunks.stream().map(chunk -> chunk.result().kvs().size()).toList();
     }
 
@@ -55,11 +55,11 @@ class RangeStreamTest {
     @Tag("KV-25")
     @Tag("KV-26")
     void chunkSizeStartsAtTenAndAdaptsToTarget() {
-        assertEquals(List.of(10, 20, 40, 30), sizes(readChunks(all(), 1 << 20)));
+        assertEquals(List.of(10, 20, 40, 30), chunkSizes(readChunks(all(), 1 << 20)));
         // The target size holds about 19 of these keys, so a chunk limit of 20 is close enough and
         // is not adjusted further.
-        assertEquals(List.of(10, 20, 20, 20, 20, 10), sizes(readChunks(all(), 2600)));
-        List<Integer> tinyTargetSizes = sizes(readChunks(all(), 1));
+        assertEquals(List.of(10, 20, 20, 20, 20, 10), chunkSizes(readChunks(all(), 2600)));
+        List<Integer> tinyTargetSizes = chunkSizes(readChunks(all(), 1));
         assertEquals(List.of(10, 5, 2, 1, 1), tinyTargetSizes.subList(0, 5));
         assertEquals(KEY_COUNT, tinyTargetSizes.stream().mapToInt(Integer::intValue).sum());
     }
@@ -84,10 +84,10 @@ class RangeStreamTest {
     @Tag("KV-27")
     void limitDoesNotAffectCount() {
         List<RangeStream.Chunk> chunks = readChunks(range("k010", "k090").limit(25), 1 << 20);
-        assertEquals(List.of(10, 15), sizes(chunks));
+        assertEquals(List.of(10, 15), chunkSizes(chunks));
         assertTrue(chunks.getLast().result().more());
         assertEquals(80, chunks.getLast().result().count());
-        assertEquals(List.of(3), sizes(readChunks(all().limit(3), 1 << 20)));
+        assertEquals(List.of(3), chunkSizes(readChunks(all().limit(3), 1 << 20)));
         assertFalse(readChunks(all().limit(KEY_COUNT), 1 << 20).getLast().result().more());
     }
 
@@ -141,13 +141,14 @@ class RangeStreamTest {
         assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.KEY, Order.DESCEND));
         assertRejected(EtcdError.STREAM_FILTERS, all().modRevisionBetween(1, 0));
         assertRejected(EtcdError.KEY_NOT_PROVIDED, range("", "\0"));
-        RequestValidator.checkStream(all().sort(SortTarget.KEY, Order.ASCEND).build());
+        RequestValidator.checkRangeStream(all().sort(SortTarget.KEY, Order.ASCEND).build());
     }
 
     private static void assertRejected(EtcdError error, Requests.QueryBuilder query) {
         var exception =
                 assertThrows(
-                        EtcdException.class, () -> RequestValidator.checkStream(query.build()));
+                        EtcdException.class,
+                        () -> RequestValidator.checkRangeStream(query.build()));
         assertEquals(error, exception.error());
     }
 }

@@ -101,7 +101,7 @@ final class ReferenceModel {
         return subRevision == 0 ? revision : revision + 1;
     }
 
-    private TreeMap<byte[], StoredRecord> visible(byte[] key, byte[] end, long atRevision) {
+    private TreeMap<byte[], StoredRecord> visibleRecords(byte[] key, byte[] end, long atRevision) {
         TreeMap<byte[], StoredRecord> visible = new TreeMap<>(Arrays::compareUnsigned);
         for (StoredRecord entry : records) {
             if (entry.mainRevision > atRevision || !inRange(entry.key, key, end)) continue;
@@ -123,7 +123,7 @@ final class ReferenceModel {
         long atRevision = query.revision() <= 0 ? currentRevision() : query.revision();
         if (atRevision < compactRevision) throw EtcdError.COMPACTED.exception();
         Collection<StoredRecord> visibleRecords =
-                visible(query.key(), query.rangeEnd(), atRevision).values();
+                visibleRecords(query.key(), query.rangeEnd(), atRevision).values();
         long count = visibleRecords.size();
         if (query.countOnly()) return new RangeResult(currentRevision(), List.of(), false, count);
         List<KeyValue> kvs =
@@ -200,7 +200,7 @@ final class ReferenceModel {
     }
 
     List<byte[]> leaseKeys(long id) {
-        return visible(new byte[] {0}, new byte[] {0}, currentRevision()).values().stream()
+        return visibleRecords(new byte[] {0}, new byte[] {0}, currentRevision()).values().stream()
                 .filter(entry -> entry.lease == id)
                 .map(StoredRecord::key)
                 .toList();
@@ -211,7 +211,7 @@ final class ReferenceModel {
             throw EtcdError.LEASE_NOT_FOUND.exception();
         }
         if (!put.ignoreValue() && !put.ignoreLease()) return;
-        boolean exists = visible(put.key(), new byte[0], currentRevision()).size() == 1;
+        boolean exists = visibleRecords(put.key(), new byte[0], currentRevision()).size() == 1;
         for (Command.DeleteRange delete : deletes) {
             if (inRange(put.key(), delete.key(), delete.rangeEnd())) exists = false;
         }
@@ -219,12 +219,13 @@ final class ReferenceModel {
     }
 
     private Result.Put put(Command.Put put) {
-        StoredRecord old = visible(put.key(), new byte[0], currentRevision()).get(put.key());
-        byte[] value = put.ignoreValue() ? old.value : put.value();
+        StoredRecord previousRecord =
+                visibleRecords(put.key(), new byte[0], currentRevision()).get(put.key());
+        byte[] value = put.ignoreValue() ? previousRecord.value : put.value();
         long mainRevision = revision + 1;
-        long createRevision = old == null ? mainRevision : old.createRevision;
-        long version = old == null ? 1 : old.version + 1;
-        long lease = put.ignoreLease() ? old.lease : put.lease();
+        long createRevision = previousRecord == null ? mainRevision : previousRecord.createRevision;
+        long version = previousRecord == null ? 1 : previousRecord.version + 1;
+        long lease = put.ignoreLease() ? previousRecord.lease : put.lease();
         records.add(
                 new StoredRecord(
                         put.key(),
@@ -235,27 +236,33 @@ final class ReferenceModel {
                         version,
                         value,
                         lease));
-        return new Result.Put(currentRevision(), put.prevKv() && old != null ? old.kv() : null);
+        return new Result.Put(
+                currentRevision(),
+                put.prevKv() && previousRecord != null ? previousRecord.kv() : null);
     }
 
     private Result.DeleteRange delete(Command.DeleteRange delete) {
-        List<StoredRecord> deleted =
-                List.copyOf(visible(delete.key(), delete.rangeEnd(), currentRevision()).values());
-        for (StoredRecord entry : deleted) {
+        List<StoredRecord> deletedRecords =
+                List.copyOf(
+                        visibleRecords(delete.key(), delete.rangeEnd(), currentRevision())
+                                .values());
+        for (StoredRecord entry : deletedRecords) {
             records.add(
                     new StoredRecord(
                             entry.key, revision + 1, subRevision++, true, 0, 0, new byte[0], 0));
         }
-        List<KeyValue> previous =
-                delete.prevKv() ? deleted.stream().map(StoredRecord::kv).toList() : List.of();
-        return new Result.DeleteRange(currentRevision(), deleted.size(), previous);
+        List<KeyValue> previousKvs =
+                delete.prevKv()
+                        ? deletedRecords.stream().map(StoredRecord::kv).toList()
+                        : List.of();
+        return new Result.DeleteRange(currentRevision(), deletedRecords.size(), previousKvs);
     }
 
     private Result.Txn txn(Command.Txn txn) {
         List<Boolean> branchChoices = new ArrayList<>();
         chooseBranches(txn, branchChoices);
-        check(txn, new ArrayList<>(branchChoices), new ArrayList<>());
-        Result.Txn result = run(txn, branchChoices);
+        checkTxn(txn, new ArrayList<>(branchChoices), new ArrayList<>());
+        Result.Txn result = executeTxn(txn, branchChoices);
         return new Result.Txn(currentRevision(), result.succeeded(), result.results());
     }
 
@@ -267,7 +274,7 @@ final class ReferenceModel {
         }
     }
 
-    private void check(
+    private void checkTxn(
             Command.Txn txn, List<Boolean> branchChoices, List<Command.DeleteRange> deletes) {
         for (Command.Op op : branchChoices.removeFirst() ? txn.success() : txn.failure()) {
             switch (op) {
@@ -278,13 +285,13 @@ final class ReferenceModel {
                 }
                 case Command.PutOp(var put) -> checkPut(put, deletes);
                 case Command.DeleteRangeOp(var delete) -> deletes.add(delete);
-                case Command.TxnOp(var inner) -> check(inner, branchChoices, deletes);
+                case Command.TxnOp(var inner) -> checkTxn(inner, branchChoices, deletes);
                 case Command.EmptyOp() -> throw new AssertionError();
             }
         }
     }
 
-    private Result.Txn run(Command.Txn txn, List<Boolean> branchChoices) {
+    private Result.Txn executeTxn(Command.Txn txn, List<Boolean> branchChoices) {
         boolean success = branchChoices.removeFirst();
         List<Result.OpResult> results = new ArrayList<>();
         for (Command.Op op : success ? txn.success() : txn.failure()) {
@@ -295,7 +302,7 @@ final class ReferenceModel {
                         case Command.DeleteRangeOp(var delete) ->
                                 new Result.DeleteRangeOpResult(delete(delete));
                         case Command.TxnOp(var inner) ->
-                                new Result.TxnOpResult(run(inner, branchChoices));
+                                new Result.TxnOpResult(executeTxn(inner, branchChoices));
                         case Command.EmptyOp() -> throw new AssertionError();
                     });
         }
@@ -304,7 +311,7 @@ final class ReferenceModel {
 
     private boolean evaluate(Command.Compare compare) {
         Collection<StoredRecord> visibleRecords =
-                visible(compare.key(), compare.rangeEnd(), revision).values();
+                visibleRecords(compare.key(), compare.rangeEnd(), revision).values();
         if (visibleRecords.isEmpty()) {
             return compare.target() != Command.Target.VALUE
                     && evaluate(compare, new StoredRecord(null, 0, 0, true, 0, 0, null, 0));
@@ -321,7 +328,7 @@ final class ReferenceModel {
                     case LEASE -> Long.compare(entry.lease, compare.number());
                     case VALUE -> Arrays.compareUnsigned(entry.value, compare.value());
                 };
-        return switch (compare.relation()) {
+        return switch (compare.result()) {
             case EQUAL -> comparison == 0;
             case NOT_EQUAL -> comparison != 0;
             case GREATER -> comparison > 0;
@@ -362,8 +369,8 @@ final class ReferenceModel {
 
     /** Returns the hash that was computed by the compaction to this revision. */
     KvHash compactionHash(long atRevision) {
-        KvHash cached = compactionHashes.get(atRevision);
-        return new KvHash(cached.hash(), cached.compactRevision(), atRevision, revision);
+        KvHash cachedHash = compactionHashes.get(atRevision);
+        return new KvHash(cachedHash.hash(), cachedHash.compactRevision(), atRevision, revision);
     }
 
     private KvHash hash(long atRevision, Set<StoredRecord> keptRecords) {

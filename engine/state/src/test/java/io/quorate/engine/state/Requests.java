@@ -9,7 +9,7 @@ import java.util.List;
 /** Concise factory methods for requests in tests. */
 public final class Requests {
     public static final byte[] EMPTY = new byte[0];
-    public static final byte[] TO_END = {0};
+    public static final byte[] UNBOUNDED_RANGE_END = {0};
 
     private Requests() {}
 
@@ -59,12 +59,12 @@ public final class Requests {
     }
 
     public static Command.Compare compare(
-            String key, Command.Target target, Command.Relation relation, long number) {
+            String key, Command.Target target, Command.CompareResult relation, long number) {
         return new Command.Compare(bytes(key), EMPTY, target, relation, number, EMPTY);
     }
 
     public static Command.Compare compareValue(
-            String key, Command.Relation relation, String value) {
+            String key, Command.CompareResult relation, String value) {
         return new Command.Compare(
                 bytes(key), EMPTY, Command.Target.VALUE, relation, 0, bytes(value));
     }

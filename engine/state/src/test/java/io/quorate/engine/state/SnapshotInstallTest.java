@@ -73,23 +73,24 @@ class SnapshotInstallTest {
     @Tag("T6")
     void readsAndWatchesStayConsistentAcrossInstalls(TestBackend backend) throws Exception {
         System.out.println("replay with -Dseed=" + SEED);
-        try (ExecutorService threads = Executors.newCachedThreadPool();
+        try (ExecutorService executor = Executors.newCachedThreadPool();
                 StateStore leaderStore = backend.open(subdirectory("ahead"), Runnable::run);
-                StateStore followerStore = backend.open(subdirectory("behind"), threads);
+                StateStore followerStore = backend.open(subdirectory("behind"), executor);
                 StateMachine leader = StateMachine.open(leaderStore, NO_CACHE);
                 StateMachine follower =
-                        StateMachine.open(followerStore, NO_CACHE, task -> threads.execute(task))) {
+                        StateMachine.open(
+                                followerStore, NO_CACHE, task -> executor.execute(task))) {
             Semaphore available = new Semaphore(0);
             try (WatchStream stream = follower.watches().open(available::release)) {
                 List<Future<?>> tasks = new ArrayList<>();
                 for (int i = 0; i < 2; i++) {
                     Random random = new Random(SEED + i);
                     tasks.add(
-                            threads.submit(
+                            executor.submit(
                                     (Callable<Void>) () -> readUntilFinished(follower, random)));
                 }
                 tasks.add(
-                        threads.submit(
+                        executor.submit(
                                 (Callable<Void>) () -> watchUntilFinished(stream, available)));
                 try {
                     writeAndInstallSnapshots(leader, follower, leaderStore, new Random(SEED));
@@ -143,8 +144,10 @@ class SnapshotInstallTest {
 
     private static Command randomCommand(long index, StateMachine state, Random random) {
         if (random.nextInt(15) == 0) {
-            long to = state.revision() - random.nextInt(20);
-            if (to > state.compactRevision() && to > 0) return Requests.compact(to);
+            long compactRevision = state.revision() - random.nextInt(20);
+            if (compactRevision > state.compactRevision() && compactRevision > 0) {
+                return Requests.compact(compactRevision);
+            }
         }
         if (random.nextInt(15) == 0) return new Command.LeaseGrant(index, 1000);
         List<Command.Op> puts = new ArrayList<>();
@@ -154,15 +157,15 @@ class SnapshotInstallTest {
         return txn(List.of(), puts, List.of());
     }
 
-    private static void installSnapshot(StateStore from, StateMachine to) {
-        try (ReadView view = from.view()) {
-            SnapshotInstaller installer = to.beginInstall(view.applied());
+    private static void installSnapshot(StateStore sourceStore, StateMachine follower) {
+        try (ReadView view = sourceStore.view()) {
+            SnapshotInstaller installer = follower.beginInstall(view.applied());
             for (var keyspace : Keyspaces.ALL) {
                 try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
                     while (cursor.next()) installer.put(keyspace, cursor.key(), cursor.value());
                 }
             }
-            to.installSnapshot(installer);
+            follower.installSnapshot(installer);
         }
     }
 
@@ -176,7 +179,7 @@ class SnapshotInstallTest {
                     random.nextBoolean() ? 0 : Math.max(1, currentRevision - random.nextInt(30));
             try {
                 if (random.nextInt(4) == 0) state.hashKv(requestedRevision);
-                else readAll(state, requestedRevision, currentRevision);
+                else assertRangeIsConsistent(state, requestedRevision, currentRevision);
             } catch (EtcdException e) {
                 assertEquals(EtcdError.COMPACTED, e.error());
                 assertTrue(requestedRevision > 0, "a read at the current revision was rejected");
@@ -185,7 +188,8 @@ class SnapshotInstallTest {
         return null;
     }
 
-    private static void readAll(StateMachine state, long requestedRevision, long minRevision) {
+    private static void assertRangeIsConsistent(
+            StateMachine state, long requestedRevision, long minRevision) {
         RangeResult result = state.range(range("k", "l").atRevision(requestedRevision).build());
         assertTrue(result.revision() >= minRevision);
         if (result.kvs().isEmpty()) return;
@@ -219,21 +223,23 @@ class SnapshotInstallTest {
                 for (int i = 0; i < events.events().size(); i++) {
                     WatchEvent event = events.events().get(i);
                     if (i % KEY_COUNT == 0) assertEquals(nextRevision, event.revision());
-                    checkEvent(event, i % KEY_COUNT);
+                    assertEventIsConsistent(event, i % KEY_COUNT);
                     nextRevision = event.revision() + 1;
                 }
             }
         }
     }
 
-    private static void createWatch(WatchStream stream, long from) {
+    private static void createWatch(WatchStream stream, long startRevision) {
         stream.create(
-                0, new WatchQuery(bytes("k"), bytes("l"), from, false, false, true, false, false));
+                0,
+                new WatchQuery(
+                        bytes("k"), bytes("l"), startRevision, false, false, true, false, false));
     }
 
-    private static void checkEvent(WatchEvent event, int key) {
+    private static void assertEventIsConsistent(WatchEvent event, int keyIndex) {
         KeyValue current = event.decodedKeyValue();
-        assertEquals("k" + key, text(current.key()));
+        assertEquals("k" + keyIndex, text(current.key()));
         assertEquals(String.valueOf(event.revision()), text(current.value()));
         byte[] record = event.previousKeyValue();
         if (event.isCreate()) {

@@ -19,14 +19,14 @@ import java.util.stream.Collectors;
 public final class StateMachineFixture implements AutoCloseable {
     public FakeStateStore store = new FakeStateStore();
     public StateMachine state = StateMachine.open(store);
-    private long index;
+    private long lastLogIndex;
 
     public Result apply(Command command) {
         return state.apply(command, nextPosition());
     }
 
     public LogPosition nextPosition() {
-        return new LogPosition(++index, 1);
+        return new LogPosition(++lastLogIndex, 1);
     }
 
     public Result.Put put(String key, String value) {
@@ -88,19 +88,19 @@ public final class StateMachineFixture implements AutoCloseable {
     private void reopen() {
         state.close();
         state = StateMachine.open(store);
-        index = store.applied().index();
+        lastLogIndex = store.applied().index();
     }
 
     public void assertRejected(EtcdError error, Command command) {
         long revision = state.revision();
-        List<String> before = List.of(content(0), String.valueOf(state.compactRevision()));
+        List<String> stateBefore = List.of(content(0), String.valueOf(state.compactRevision()));
         LogPosition position = nextPosition();
         EtcdException exception =
                 assertThrows(EtcdException.class, () -> state.apply(command, position));
         assertEquals(error, exception.error());
         assertEquals(position, state.applied());
         assertEquals(revision, state.revision());
-        assertEquals(before, List.of(content(0), String.valueOf(state.compactRevision())));
+        assertEquals(stateBefore, List.of(content(0), String.valueOf(state.compactRevision())));
     }
 
     public void assertRejected(EtcdError error, Requests.QueryBuilder query) {

@@ -90,7 +90,7 @@ final class NodeTree {
             unregister(path, oldNode);
         }
         register(path, node, sink);
-        copyPath(ancestors, names, node);
+        rebuildAncestors(ancestors, names, node);
     }
 
     private V2Node.Directory newDirectory(String path, long index, V2RecordSink sink) {
@@ -120,14 +120,14 @@ final class NodeTree {
             names.add(name);
             current = ancestors.getLast().children().get(name);
         }
-        copyPath(ancestors, names, null);
+        rebuildAncestors(ancestors, names, null);
     }
 
     /**
      * Rebuilds the ancestors from the parent up to the root, with the node replaced, or removed if
      * it is null.
      */
-    private void copyPath(
+    private void rebuildAncestors(
             List<V2Node.Directory> ancestors, List<String> names, @Nullable V2Node node) {
         V2Node child = node;
         for (int i = ancestors.size() - 1; i >= 0; i--) {

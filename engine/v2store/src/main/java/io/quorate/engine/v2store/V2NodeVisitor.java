@@ -26,22 +26,24 @@ public interface V2NodeVisitor {
     default void traverse(String path, V2Node.Directory directory) {
         // A step without a name stands for the call to leave().
         record Step(String parent, @Nullable String name, V2Node node) {}
-        Deque<Step> pending = new ArrayDeque<>();
+        Deque<Step> pendingSteps = new ArrayDeque<>();
         List<Step> children = new ArrayList<>();
-        directory.children().forEach((name, node) -> pending.addLast(new Step(path, name, node)));
-        for (Step step = pending.poll(); step != null; step = pending.poll()) {
+        directory
+                .children()
+                .forEach((name, node) -> pendingSteps.addLast(new Step(path, name, node)));
+        for (Step step = pendingSteps.poll(); step != null; step = pendingSteps.poll()) {
             if (step.name == null) {
                 leave(step.node);
                 continue;
             }
             String nodePath = V2Path.child(step.parent, step.name);
             if (!enter(nodePath, step.name, step.node)) continue;
-            pending.push(new Step(nodePath, null, step.node));
+            pendingSteps.push(new Step(nodePath, null, step.node));
             if (step.node instanceof V2Node.Directory subdirectory) {
                 subdirectory
                         .children()
                         .forEach((name, node) -> children.add(new Step(nodePath, name, node)));
-                children.reversed().forEach(pending::push);
+                children.reversed().forEach(pendingSteps::push);
                 children.clear();
             }
         }

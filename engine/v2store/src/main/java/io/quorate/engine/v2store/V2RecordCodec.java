@@ -25,8 +25,8 @@ import java.util.zip.CRC32C;
 final class V2RecordCodec {
     private static final byte FILE = 1;
     private static final byte DIRECTORY = 2;
-    private static final int NODE_BYTES = 1 + 3 * Long.BYTES + Integer.BYTES;
-    private static final int EVENT_BYTES = 2 + 3 * Long.BYTES + 3 * Integer.BYTES;
+    private static final int NODE_FIXED_BYTES = 1 + 3 * Long.BYTES + Integer.BYTES;
+    private static final int EVENT_FIXED_BYTES = 2 + 3 * Long.BYTES + 3 * Integer.BYTES;
 
     /**
      * The maximum length of a path that is used as a key. Longer paths are hashed, because storage
@@ -48,15 +48,15 @@ final class V2RecordCodec {
 
     static byte[] key(String path) {
         byte[] bytes = utf8(path);
-        return bytes.length <= MAX_PATH_KEY_BYTES ? bytes : digest(bytes);
+        return bytes.length <= MAX_PATH_KEY_BYTES ? bytes : digestKey(bytes);
     }
 
-    private static byte[] digest(byte[] path) {
+    private static byte[] digestKey(byte[] path) {
         try {
-            MessageDigest sha = MessageDigest.getInstance("SHA-256");
-            return ByteBuffer.allocate(1 + sha.getDigestLength())
+            MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
+            return ByteBuffer.allocate(1 + sha256.getDigestLength())
                     .put(DIGEST_KEY_PREFIX)
-                    .put(sha.digest(path))
+                    .put(sha256.digest(path))
                     .array();
         } catch (NoSuchAlgorithmException e) {
             throw new AssertionError("every Java platform has SHA-256", e);
@@ -70,7 +70,7 @@ final class V2RecordCodec {
 
     private static byte[] encodeNode(byte[] path, V2Node node) {
         byte[] value = node instanceof V2Node.File file ? utf8(file.value()) : new byte[0];
-        return ByteBuffer.allocate(NODE_BYTES + path.length + value.length)
+        return ByteBuffer.allocate(NODE_FIXED_BYTES + path.length + value.length)
                 .put(node instanceof V2Node.File ? FILE : DIRECTORY)
                 .putLong(node.expires())
                 .putLong(node.modifiedIndex())
@@ -119,7 +119,8 @@ final class V2RecordCodec {
         byte[] path = utf8(event.path());
         byte[] current = embeddedNode(event.node());
         byte[] previous = embeddedNode(event.previous());
-        return ByteBuffer.allocate(EVENT_BYTES + path.length + current.length + previous.length)
+        return ByteBuffer.allocate(
+                        EVENT_FIXED_BYTES + path.length + current.length + previous.length)
                 .put((byte) event.action().ordinal())
                 .put((byte) (event.silent() ? 1 : 0))
                 .putLong(event.time())

@@ -29,7 +29,7 @@ public final class V2Statistics {
         }
     }
 
-    void increment(Operation operation, V2Result result) {
+    void recordOutcome(Operation operation, V2Result result) {
         Outcomes counters = outcomes(operation);
         (result instanceof V2Result.Rejection ? counters.failed : counters.succeeded).increment();
     }

@@ -73,7 +73,7 @@ public final class V2Store {
             nodes = loaded.nodes();
             snapshot = new Snapshot(nodes.root(), loaded.index());
             nextExpiry = nodes.nextExpiry();
-            watchHub.replace(loaded.index(), loaded.events());
+            watchHub.replace(loaded.index(), loaded.eventRecords());
         }
     }
 
@@ -102,19 +102,19 @@ public final class V2Store {
 
     /** Looks up a node. If it does not exist, the error names the first missing path segment. */
     public Lookup get(String path) {
-        Lookup result = find(V2Path.clean(path));
-        statistics.increment(V2Statistics.Operation.GET, result);
+        Lookup result = lookup(V2Path.clean(path));
+        statistics.recordOutcome(V2Statistics.Operation.GET, result);
         return result;
     }
 
     /** Like {@link #get}, but not counted in the statistics. For the server's internal reads. */
     public Lookup peek(String path) {
-        return find(V2Path.clean(path));
+        return lookup(V2Path.clean(path));
     }
 
-    private Lookup find(String path) {
+    private Lookup lookup(String path) {
         Snapshot current = snapshot;
-        return find(current.root, path, current.index);
+        return lookup(current.root, path, current.index);
     }
 
     /**
@@ -123,7 +123,7 @@ public final class V2Store {
      * @param path a normalized path
      * @param index the store index to put in the result
      */
-    static Lookup find(V2Node.Directory root, String path, long index) {
+    static Lookup lookup(V2Node.Directory root, String path, long index) {
         V2Node current = root;
         for (int start = 1; start < path.length(); ) {
             int slash = path.indexOf('/', start);
@@ -180,7 +180,7 @@ public final class V2Store {
      * event is not in the history.
      */
     public OptionalLong hash(long index) {
-        return watchHub.hash(index);
+        return watchHub.nodesHashAt(index);
     }
 
     /**
@@ -208,8 +208,8 @@ public final class V2Store {
         };
     }
 
-    private V2Result recordStatistics(V2Statistics.Operation kind, V2Result result) {
-        statistics.increment(kind, result);
+    private V2Result recordStatistics(V2Statistics.Operation operation, V2Result result) {
+        statistics.recordOutcome(operation, result);
         return result;
     }
 
@@ -279,7 +279,7 @@ public final class V2Store {
     private V2Result set(V2Command.Set set, V2RecordSink sink) {
         String path = V2Path.clean(set.path());
         V2Node previous = null;
-        switch (find(path)) {
+        switch (lookup(path)) {
             case Found found -> previous = found.node();
             case Rejection rejection -> {
                 if (set.refresh() || rejection.error() != V2StoreError.KEY_NOT_FOUND) {
@@ -293,9 +293,10 @@ public final class V2Store {
         if (previous instanceof V2Node.Directory) {
             return reject(V2StoreError.NOT_A_FILE, path);
         }
-        String value = set.refresh() ? value(previous) : set.value();
-        V2Node created = newNode(set.directory(), value, set.expires());
-        return put(Action.SET, path, created, previous, set.refresh(), set.time(), sink);
+        String value = set.refresh() ? valueOrEmpty(previous) : set.value();
+        V2Node createdNode = newNode(set.directory(), value, set.expires());
+        return putAndPublish(
+                Action.SET, path, createdNode, previous, set.refresh(), set.time(), sink);
     }
 
     private V2Result create(V2Command.Create create, V2RecordSink sink) {
@@ -306,13 +307,14 @@ public final class V2Store {
         if (READ_ONLY_PATHS.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
         }
-        return switch (find(path)) {
+        return switch (lookup(path)) {
             case Found existing -> reject(V2StoreError.KEY_EXISTS, path);
             case Rejection rejection when rejection.error() != V2StoreError.KEY_NOT_FOUND ->
                     rejection;
             case Rejection missing -> {
-                V2Node created = newNode(create.directory(), create.value(), create.expires());
-                yield put(Action.CREATE, path, created, null, false, create.time(), sink);
+                V2Node createdNode = newNode(create.directory(), create.value(), create.expires());
+                yield putAndPublish(
+                        Action.CREATE, path, createdNode, null, false, create.time(), sink);
             }
         };
     }
@@ -330,14 +332,15 @@ public final class V2Store {
         if (READ_ONLY_PATHS.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
         }
-        if (!(find(path) instanceof Found(var found, var node, var index))) {
-            return find(path);
+        if (!(lookup(path) instanceof Found(var found, var node, var index))) {
+            return lookup(path);
         }
         if (node instanceof V2Node.Directory && !update.value().isEmpty()) {
             return reject(V2StoreError.NOT_A_FILE, path);
         }
-        V2Node updated = updatedNode(node, update.value(), update.refresh(), update.expires());
-        return put(Action.UPDATE, path, updated, node, update.refresh(), update.time(), sink);
+        V2Node updatedNode = updatedNode(node, update.value(), update.refresh(), update.expires());
+        return putAndPublish(
+                Action.UPDATE, path, updatedNode, node, update.refresh(), update.time(), sink);
     }
 
     private V2Node updatedNode(V2Node node, String value, boolean refresh, long expires) {
@@ -365,7 +368,7 @@ public final class V2Store {
         }
         return switch (checkPrecondition(path, swap.precondition())) {
             case Found(var found, var node, var index) ->
-                    put(
+                    putAndPublish(
                             Action.COMPARE_AND_SWAP,
                             path,
                             updatedNode(node, swap.value(), swap.refresh(), swap.expires()),
@@ -378,8 +381,8 @@ public final class V2Store {
     }
 
     /** Returns the file at a path if it meets the precondition, and the error otherwise. */
-    private Lookup checkPrecondition(String path, V2Command.Precondition expected) {
-        Lookup result = find(path);
+    private Lookup checkPrecondition(String path, V2Command.Precondition precondition) {
+        Lookup result = lookup(path);
         if (!(result instanceof Found found)) {
             return result;
         }
@@ -387,14 +390,14 @@ public final class V2Store {
             return reject(V2StoreError.NOT_A_FILE, path);
         }
         String causes = "";
-        if (!expected.value().isEmpty() && !expected.value().equals(file.value())) {
-            causes = "[" + expected.value() + " != " + file.value() + "]";
+        if (!precondition.value().isEmpty() && !precondition.value().equals(file.value())) {
+            causes = "[" + precondition.value() + " != " + file.value() + "]";
         }
-        if (expected.index() != 0 && expected.index() != file.modifiedIndex()) {
+        if (precondition.index() != 0 && precondition.index() != file.modifiedIndex()) {
             causes += causes.isEmpty() ? "" : " ";
             causes +=
                     "["
-                            + Long.toUnsignedString(expected.index())
+                            + Long.toUnsignedString(precondition.index())
                             + " != "
                             + file.modifiedIndex()
                             + "]";
@@ -407,8 +410,8 @@ public final class V2Store {
         if (READ_ONLY_PATHS.contains(path)) {
             return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
         }
-        if (!(find(path) instanceof Found(var found, var node, var index))) {
-            return find(path);
+        if (!(lookup(path) instanceof Found(var found, var node, var index))) {
+            return lookup(path);
         }
         if (node instanceof V2Node.Directory directory && !delete.recursive()) {
             if (!delete.directory()) {
@@ -418,41 +421,41 @@ public final class V2Store {
                 return reject(V2StoreError.DIRECTORY_NOT_EMPTY, path);
             }
         }
-        return remove(Action.DELETE, path, node, delete.time(), sink);
+        return removeAndPublish(Action.DELETE, path, node, delete.time(), sink);
     }
 
     private V2Result delete(V2Command.CompareAndDelete delete, V2RecordSink sink) {
         String path = V2Path.clean(delete.path());
         return switch (checkPrecondition(path, delete.precondition())) {
             case Found(var found, var node, var index) ->
-                    remove(Action.COMPARE_AND_DELETE, path, node, delete.time(), sink);
+                    removeAndPublish(Action.COMPARE_AND_DELETE, path, node, delete.time(), sink);
             case Rejection rejection -> rejection;
         };
     }
 
     private V2Result expire(long time, V2RecordSink sink) {
-        int expired = 0;
+        int expiredCount = 0;
         for (Optional<String> path = nodes.firstExpired(time);
                 path.isPresent();
                 path = nodes.firstExpired(time)) {
-            if (find(path.get()) instanceof Found(var found, var node, var index)) {
-                remove(Action.EXPIRE, found, node, time, sink);
+            if (lookup(path.get()) instanceof Found(var foundPath, var node, var index)) {
+                removeAndPublish(Action.EXPIRE, foundPath, node, time, sink);
             }
-            expired++;
+            expiredCount++;
         }
-        statistics.recordExpired(expired);
-        return new Expired(expired, index());
+        statistics.recordExpired(expiredCount);
+        return new Expired(expiredCount, index());
     }
 
     private Rejection reject(V2StoreError error, String cause) {
         return new Rejection(error, cause, index());
     }
 
-    private static String value(@Nullable V2Node node) {
+    private static String valueOrEmpty(@Nullable V2Node node) {
         return node instanceof V2Node.File file ? file.value() : "";
     }
 
-    private V2StoreEvent put(
+    private V2StoreEvent putAndPublish(
             Action action,
             String path,
             V2Node node,
@@ -462,14 +465,21 @@ public final class V2Store {
             V2RecordSink sink) {
         long index = index() + 1;
         nodes.put(path, node, index, sink);
-        V2Node before = previous == null ? null : previous.withoutChildren();
+        V2Node previousWithoutChildren = previous == null ? null : previous.withoutChildren();
         return publish(
-                new V2StoreEvent(action, path, node.withoutChildren(), before, silent, time, index),
+                new V2StoreEvent(
+                        action,
+                        path,
+                        node.withoutChildren(),
+                        previousWithoutChildren,
+                        silent,
+                        time,
+                        index),
                 null,
                 sink);
     }
 
-    private V2StoreEvent remove(
+    private V2StoreEvent removeAndPublish(
             Action action, String path, V2Node node, long time, V2RecordSink sink) {
         nodes.remove(path, node, sink);
         V2StoreEvent event =
@@ -478,7 +488,8 @@ public final class V2Store {
         return publish(event, node, sink);
     }
 
-    private V2StoreEvent publish(V2StoreEvent event, @Nullable V2Node removed, V2RecordSink sink) {
+    private V2StoreEvent publish(
+            V2StoreEvent event, @Nullable V2Node removedNode, V2RecordSink sink) {
         sink.put(
                 V2RecordSink.Table.EVENTS,
                 V2RecordCodec.key(event.index()),
@@ -486,7 +497,7 @@ public final class V2Store {
         synchronized (watchHub) {
             snapshot = new Snapshot(nodes.root(), event.index());
             nextExpiry = nodes.nextExpiry();
-            watchHub.add(event, nodes.hash(), removed);
+            watchHub.add(event, nodes.hash(), removedNode);
         }
         return event;
     }

@@ -16,23 +16,26 @@ public final class V2StoreLoader {
 
     private final NodeTree nodes = new NodeTree();
     private final List<V2RecordCodec.NodeRecord> nodeRecords = new ArrayList<>();
-    private final List<V2RecordCodec.EventRecord> events = new ArrayList<>();
+    private final List<V2RecordCodec.EventRecord> eventRecords = new ArrayList<>();
     private long lastIndex;
 
     /** Adds a stored record. */
     public void add(V2RecordSink.Table table, byte[] key, byte[] record) {
         switch (table) {
             case NODES -> nodeRecords.add(V2RecordCodec.decodeNode(key, record));
-            case EVENTS -> events.add(V2RecordCodec.decodeEvent(record));
+            case EVENTS -> eventRecords.add(V2RecordCodec.decodeEvent(record));
         }
     }
 
-    /** Adds a node from another source, without its children. */
+    /** Adds a node that does not come from a stored record. Its children are not added. */
     public void add(String path, V2Node node) {
         nodeRecords.add(new V2RecordCodec.NodeRecord(path, node.withoutChildren()));
     }
 
-    /** Sets the store index, for cases in which no added event or node has it. */
+    /**
+     * Sets the store index. This is needed if it is higher than the index of every added event and
+     * node.
+     */
     public void setIndex(long index) {
         lastIndex = index;
     }
@@ -50,18 +53,18 @@ public final class V2StoreLoader {
             nodes.put(record.path(), record.node(), 0, V2RecordSink.DISCARD);
             index = Math.max(index, record.node().modifiedIndex());
         }
-        events.sort(Comparator.comparingLong(record -> record.event().index()));
-        if (events.isEmpty() || events.getLast().event().index() < index) {
+        eventRecords.sort(Comparator.comparingLong(record -> record.event().index()));
+        if (eventRecords.isEmpty() || eventRecords.getLast().event().index() < index) {
             return new LoadedState(nodes, index, List.of());
         }
-        if (events.getLast().nodesHash() != nodes.hash()) {
+        if (eventRecords.getLast().nodesHash() != nodes.hash()) {
             throw new IllegalArgumentException("the nodes do not match the hash in the last event");
         }
-        long lastEventIndex = events.getLast().event().index();
-        events.removeIf(record -> record.event().path().equals(INDEX_MARKER_PATH));
-        return new LoadedState(nodes, lastEventIndex, List.copyOf(events));
+        long lastEventIndex = eventRecords.getLast().event().index();
+        eventRecords.removeIf(record -> record.event().path().equals(INDEX_MARKER_PATH));
+        return new LoadedState(nodes, lastEventIndex, List.copyOf(eventRecords));
     }
 
     /** The loaded content of a store. */
-    record LoadedState(NodeTree nodes, long index, List<V2RecordCodec.EventRecord> events) {}
+    record LoadedState(NodeTree nodes, long index, List<V2RecordCodec.EventRecord> eventRecords) {}
 }

@@ -33,7 +33,7 @@ final class V2WatchHub {
     static final int HISTORY_SIZE = 1000;
 
     private final V2StoreEvent[] history = new V2StoreEvent[HISTORY_SIZE];
-    private final long[] hashes = new long[HISTORY_SIZE];
+    private final long[] nodesHashes = new long[HISTORY_SIZE];
 
     /**
      * Index of the oldest event in the history, or {@code lastIndex + 1} if the history is empty.
@@ -42,7 +42,7 @@ final class V2WatchHub {
 
     private long lastIndex;
 
-    private final NavigableMap<String, Set<V2Watcher>> watchers = new TreeMap<>();
+    private final NavigableMap<String, Set<V2Watcher>> watchersByPath = new TreeMap<>();
     private int watcherCount;
 
     /** Returns the index of the newest event. */
@@ -53,10 +53,10 @@ final class V2WatchHub {
     /**
      * Returns the hash of all nodes after the event at an index, if that event is in the history.
      */
-    synchronized OptionalLong hash(long index) {
+    synchronized OptionalLong nodesHashAt(long index) {
         return index < firstIndex || index > lastIndex
                 ? OptionalLong.empty()
-                : OptionalLong.of(hashes[slot(index)]);
+                : OptionalLong.of(nodesHashes[slot(index)]);
     }
 
     private static int slot(long index) {
@@ -67,16 +67,17 @@ final class V2WatchHub {
      * Adds an event to the history and notifies the matching watchers.
      *
      * @param hash the hash of all nodes after the event
-     * @param removed the deleted node with its descendants, or null if the event is not a deletion
+     * @param removedNode the deleted node with its descendants, or null if the event is not a
+     *     deletion
      */
-    synchronized void add(V2StoreEvent event, long hash, @Nullable V2Node removed) {
+    synchronized void add(V2StoreEvent event, long hash, @Nullable V2Node removedNode) {
         addToHistory(event, hash);
         if (watcherCount == 0 || event.silent() || event.action() == V2StoreEvent.Action.CLUSTER) {
             return;
         }
         String path = event.path();
-        if (removed != null) {
-            if (removed instanceof V2Node.Directory directory) {
+        if (removedNode != null) {
+            if (removedNode instanceof V2Node.Directory directory) {
                 notifyDescendants(event, directory);
             }
             notifyWatchers(path, event, watcher -> true);
@@ -96,16 +97,16 @@ final class V2WatchHub {
         lastIndex = event.index();
         firstIndex = Math.max(firstIndex, lastIndex - HISTORY_SIZE + 1);
         history[slot(lastIndex)] = event;
-        hashes[slot(lastIndex)] = hash;
+        nodesHashes[slot(lastIndex)] = hash;
     }
 
     /** Notifies the watchers of nodes that were deleted with their directory. */
-    private void notifyDescendants(V2StoreEvent event, V2Node.Directory removed) {
+    private void notifyDescendants(V2StoreEvent event, V2Node.Directory removedNode) {
         String path = event.path();
         // '0' follows '/' in ASCII, so this range contains exactly the descendant paths.
-        var descendantWatchers = watchers.subMap(path + "/", path + "0");
+        var descendantWatchers = watchersByPath.subMap(path + "/", path + "0");
         for (String watchedPath : List.copyOf(descendantWatchers.keySet())) {
-            if (V2Store.find(removed, watchedPath.substring(path.length()), 0)
+            if (V2Store.lookup(removedNode, watchedPath.substring(path.length()), 0)
                     instanceof V2Result.Found) {
                 notifyWatchers(watchedPath, event, watcher -> true);
             }
@@ -114,7 +115,7 @@ final class V2WatchHub {
 
     private void notifyWatchers(
             String watchedPath, V2StoreEvent event, Predicate<V2Watcher> filter) {
-        Set<V2Watcher> pathWatchers = watchers.get(watchedPath);
+        Set<V2Watcher> pathWatchers = watchersByPath.get(watchedPath);
         if (pathWatchers == null) {
             return;
         }
@@ -127,7 +128,7 @@ final class V2WatchHub {
             return finished;
         });
         if (pathWatchers.isEmpty()) {
-            watchers.remove(watchedPath);
+            watchersByPath.remove(watchedPath);
         }
     }
 
@@ -150,7 +151,7 @@ final class V2WatchHub {
         }
         var watcher = new V2Watcher(this, path, recursive, stream, from, lastIndex, listener);
         if (replay(watcher, from)) {
-            watchers.computeIfAbsent(path, key -> new LinkedHashSet<>(2)).add(watcher);
+            watchersByPath.computeIfAbsent(path, key -> new LinkedHashSet<>(2)).add(watcher);
             watcherCount++;
         }
         return watcher;
@@ -163,7 +164,9 @@ final class V2WatchHub {
     private boolean replay(V2Watcher watcher, long from) {
         for (long index = from; Long.compareUnsigned(index, lastIndex) <= 0; index++) {
             V2StoreEvent event = history[slot(index)];
-            if (!event.silent() && matchesHistoryEvent(event, watcher) && !watcher.replay(event)) {
+            if (!event.silent()
+                    && matchesHistoryEvent(event, watcher)
+                    && !watcher.offerFromHistory(event)) {
                 return false;
             }
         }
@@ -182,11 +185,11 @@ final class V2WatchHub {
     }
 
     synchronized void remove(V2Watcher watcher) {
-        Set<V2Watcher> pathWatchers = watchers.get(watcher.path);
+        Set<V2Watcher> pathWatchers = watchersByPath.get(watcher.path);
         if (pathWatchers != null && pathWatchers.remove(watcher)) {
             watcherCount--;
             if (pathWatchers.isEmpty()) {
-                watchers.remove(watcher.path);
+                watchersByPath.remove(watcher.path);
             }
         }
     }
@@ -208,14 +211,14 @@ final class V2WatchHub {
         lastIndex = index;
         firstIndex = records.isEmpty() ? index + 1 : records.getFirst().event().index();
         records.forEach(record -> addToHistory(record.event(), record.nodesHash()));
-        for (Set<V2Watcher> pathWatchers : List.copyOf(watchers.values())) {
+        for (Set<V2Watcher> pathWatchers : List.copyOf(watchersByPath.values())) {
             for (V2Watcher watcher : new ArrayList<>(pathWatchers)) {
-                catchUp(watcher, previousIndex + 1);
+                replayMissedEvents(watcher, previousIndex + 1);
             }
         }
     }
 
-    private void catchUp(V2Watcher watcher, long firstMissedIndex) {
+    private void replayMissedEvents(V2Watcher watcher, long firstMissedIndex) {
         long from =
                 Long.compareUnsigned(watcher.sinceIndex, firstMissedIndex) > 0
                         ? watcher.sinceIndex
@@ -230,8 +233,8 @@ final class V2WatchHub {
 
     /** Ends all watchers. */
     synchronized void close() {
-        watchers.values().forEach(pathWatchers -> pathWatchers.forEach(V2Watcher::end));
-        watchers.clear();
+        watchersByPath.values().forEach(pathWatchers -> pathWatchers.forEach(V2Watcher::end));
+        watchersByPath.clear();
         watcherCount = 0;
     }
 }

@@ -91,10 +91,10 @@ public final class V2Watcher implements V2WatchResult, AutoCloseable {
     }
 
     /**
-     * Like {@link #offer}, for an event from the history. It does not count against the queue
-     * limit, because the consumer has had no chance to poll it.
+     * Like {@link #offer}, for an event from the history. The event does not count against the
+     * queue limit, because the consumer has had no chance to poll it.
      */
-    boolean replay(V2StoreEvent event) {
+    boolean offerFromHistory(V2StoreEvent event) {
         synchronized (queue) {
             capacity++;
         }

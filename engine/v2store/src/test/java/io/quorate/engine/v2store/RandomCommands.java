@@ -27,7 +27,7 @@ final class RandomCommands {
      */
     static V2Command next(Random random, long index, long startTime) {
         long time = startTime + index * SECOND / 10;
-        long expires = random.nextInt(3) > 0 ? 0 : time + random.nextInt(60) * SECOND;
+        long expiryTime = random.nextInt(3) > 0 ? 0 : time + random.nextInt(60) * SECOND;
         String path = randomPath(random);
         String value = "" + random.nextInt(4);
         boolean flag = random.nextInt(4) == 0;
@@ -36,11 +36,11 @@ final class RandomCommands {
                         random.nextBoolean() ? value : "",
                         random.nextInt(3) == 0 ? index - random.nextInt(20) : 0);
         return switch (random.nextInt(12)) {
-            case 0, 1, 2, 3 -> new Set(path, value, flag, expires, random.nextInt(9) == 0, time);
-            case 4 -> new Create(path, value, flag, false, expires, time);
-            case 5 -> new Create(path, value, flag, true, expires, time);
-            case 6 -> new Update(path, flag ? "" : value, expires, flag, time);
-            case 7, 8 -> new CompareAndSwap(path, precondition, value, expires, flag, time);
+            case 0, 1, 2, 3 -> new Set(path, value, flag, expiryTime, random.nextInt(9) == 0, time);
+            case 4 -> new Create(path, value, flag, false, expiryTime, time);
+            case 5 -> new Create(path, value, flag, true, expiryTime, time);
+            case 6 -> new Update(path, flag ? "" : value, expiryTime, flag, time);
+            case 7, 8 -> new CompareAndSwap(path, precondition, value, expiryTime, flag, time);
             case 9 -> new Delete(path, random.nextBoolean(), flag, time);
             case 10 -> new CompareAndDelete(path, precondition, time);
             default -> new Expire(time);

@@ -42,12 +42,14 @@ final class ResultFormat {
         return content + " @" + node.modifiedIndex() + "," + node.createdIndex() + ttl;
     }
 
-    /** Formats all client nodes of a store. */
-    static List<String> allNodes(V2Store store) {
+    /** Formats all nodes in the client-visible key tree of a store. */
+    static List<String> formatAllNodes(V2Store store) {
         List<String> nodes = new ArrayList<>();
-        var keys = (V2Result.Found) store.get(V2Store.KEYS_ROOT);
+        var keysRoot = (V2Result.Found) store.get(V2Store.KEYS_ROOT);
         NodeTree.walk(
-                keys.path(), keys.node(), (path, node) -> nodes.add(path + formatNode(node, NOW)));
+                keysRoot.path(),
+                keysRoot.node(),
+                (path, node) -> nodes.add(path + formatNode(node, NOW)));
         return nodes;
     }
 }

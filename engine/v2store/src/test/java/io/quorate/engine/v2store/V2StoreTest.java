@@ -44,7 +44,7 @@ class V2StoreTest {
         return new Set(path, value, false, NOW + ttlSeconds * SECOND, false, NOW);
     }
 
-    private static Set directory(String path) {
+    private static Set setDirectory(String path) {
         return new Set(path, "", true, 0, false, NOW);
     }
 
@@ -62,8 +62,8 @@ class V2StoreTest {
         assertEquals("102 /1/a @2", applyAndFormat(set("/1/a", "z")));
         assertEquals("104 /1/a/b @2", applyAndFormat(set("/1/a/b/c", "z")));
         assertEquals("107 / @2", applyAndFormat(set("/1", "z")));
-        assertEquals("set /1/a/b/ @3,3 was y @2,2", applyAndFormat(directory("/1/a/b")));
-        assertEquals("102 /1/a/b @3", applyAndFormat(directory("/1/a/b")));
+        assertEquals("set /1/a/b/ @3,3 was y @2,2", applyAndFormat(setDirectory("/1/a/b")));
+        assertEquals("102 /1/a/b @3", applyAndFormat(setDirectory("/1/a/b")));
     }
 
     @Test
@@ -97,7 +97,7 @@ class V2StoreTest {
                 "update /1/a=y @2,1 was x @1,1 +100",
                 applyAndFormat(new Update("/1/a", "y", 0, false, NOW)));
         assertEquals("100 /1/b @2", applyAndFormat(new Update("/1/b", "y", 0, false, NOW)));
-        apply(directory("/1/d"));
+        apply(setDirectory("/1/d"));
         assertEquals("102 /1/d @3", applyAndFormat(new Update("/1/d", "y", 0, false, NOW)));
     }
 
@@ -139,7 +139,7 @@ class V2StoreTest {
                 "compareAndSwap /1/a=3 @3,1 was 2 @2,1",
                 applyAndFormat(compareAndSwap("/1/a", "2", 2, "3")));
         assertEquals("100 /1/b @3", applyAndFormat(compareAndSwap("/1/b", "2", 2, "3")));
-        apply(directory("/1/d"));
+        apply(setDirectory("/1/d"));
         assertEquals("102 /1/d @4", applyAndFormat(compareAndSwap("/1/d", "2", 0, "3")));
     }
 
@@ -205,11 +205,11 @@ class V2StoreTest {
                 "401 the requested history has been cleared [101/100] @1100",
                 ResultFormat.format(
                         (V2Result.Rejection) store.watch("/1/a", false, false, 100, () -> {})));
-        V2Watcher stream = watch("/1/a", false, true, 850);
+        V2Watcher streamingWatcher = watch("/1/a", false, true, 850);
         apply(set("/1/a", "new"));
         assertEquals(
                 List.of("900", "1000", "1100", "new"),
-                drain(stream).stream().map(V2StoreTest::value).toList());
+                drain(streamingWatcher).stream().map(V2StoreTest::value).toList());
         V2Watcher futureIndexWatcher = watch("/1/a", false, false, 1103);
         apply(set("/1/a", "too early"));
         apply(set("/1/a", "now"));
@@ -253,12 +253,12 @@ class V2StoreTest {
     @Test
     @Tag("V2-37")
     void streamingWatchEndsWhenQueueOverflows() {
-        V2Watcher stream = watch("/1/a", false, true, 0);
+        V2Watcher streamingWatcher = watch("/1/a", false, true, 0);
         for (int i = 0; i < 101; i++) {
             apply(set("/1/a", "" + i));
         }
-        assertTrue(stream.isEnded());
-        assertEquals(100, drain(stream).size());
+        assertTrue(streamingWatcher.isEnded());
+        assertEquals(100, drain(streamingWatcher).size());
         assertEquals(0, store.watcherCount());
     }
 
@@ -272,18 +272,26 @@ class V2StoreTest {
                 store.recordClusterChange(records);
             }
         }
-        V2Store reloaded = new V2Store(records.loader());
-        assertEquals(ResultFormat.allNodes(store), ResultFormat.allNodes(reloaded), "seed " + seed);
-        assertEquals(store.hash(), reloaded.hash(), "seed " + seed);
+        V2Store reloadedStore = new V2Store(records.loader());
         assertEquals(
-                store.hash().hash(), reloaded.hash(store.index()).orElseThrow(), "seed " + seed);
-        assertEquals(store.nextExpiry(), reloaded.nextExpiry(), "seed " + seed);
-        long since = Math.max(1, store.index() - 900);
-        assertEquals(history(store, since), history(reloaded, since), "seed " + seed);
+                ResultFormat.formatAllNodes(store),
+                ResultFormat.formatAllNodes(reloadedStore),
+                "seed " + seed);
+        assertEquals(store.hash(), reloadedStore.hash(), "seed " + seed);
+        assertEquals(
+                store.hash().hash(),
+                reloadedStore.hash(store.index()).orElseThrow(),
+                "seed " + seed);
+        assertEquals(store.nextExpiry(), reloadedStore.nextExpiry(), "seed " + seed);
+        long sinceIndex = Math.max(1, store.index() - 900);
+        assertEquals(
+                readHistory(store, sinceIndex),
+                readHistory(reloadedStore, sinceIndex),
+                "seed " + seed);
     }
 
-    private static List<V2StoreEvent> history(V2Store store, long since) {
-        return drain((V2Watcher) store.watch("/1", true, true, since, () -> {}));
+    private static List<V2StoreEvent> readHistory(V2Store store, long sinceIndex) {
+        return drain((V2Watcher) store.watch("/1", true, true, sinceIndex, () -> {}));
     }
 
     @Test
@@ -305,33 +313,33 @@ class V2StoreTest {
         assertTrue(
                 records.table(V2RecordSink.Table.NODES).keySet().stream()
                         .allMatch(key -> key.length <= 1000));
-        V2Store reloaded = new V2Store(records.loader());
-        assertEquals(store.get(deepPath + "/a"), reloaded.get(deepPath + "/a"));
+        V2Store reloadedStore = new V2Store(records.loader());
+        assertEquals(store.get(deepPath + "/a"), reloadedStore.get(deepPath + "/a"));
         apply(new Delete("/1/deep", false, true, NOW));
         assertTrue(records.table(V2RecordSink.Table.NODES).isEmpty());
     }
 
     @Test
     void watchReceivesMissedEventsAfterReplace() {
-        V2Watcher withinHistory = watch("/1/a", false, false, 0);
+        V2Watcher watcherWithinHistory = watch("/1/a", false, false, 0);
         InMemoryRecords leaderRecords = new InMemoryRecords();
-        V2Store leader = new V2Store();
-        leader.apply(set("/1/b", "x"), leaderRecords);
-        leader.apply(set("/1/a", "x"), leaderRecords);
+        V2Store leaderStore = new V2Store();
+        leaderStore.apply(set("/1/b", "x"), leaderRecords);
+        leaderStore.apply(set("/1/a", "x"), leaderRecords);
         store.replace(leaderRecords.loader());
-        assertEquals("set /1/a=x @2,2", pollFormatted(withinHistory));
-        V2Watcher beyondHistory = watch("/1/a", false, false, 0);
+        assertEquals("set /1/a=x @2,2", pollFormatted(watcherWithinHistory));
+        V2Watcher watcherBeyondHistory = watch("/1/a", false, false, 0);
         for (int i = 0; i < 1100; i++) {
-            leader.apply(set("/1/b", "x"), leaderRecords);
+            leaderStore.apply(set("/1/b", "x"), leaderRecords);
         }
         store.replace(leaderRecords.loader());
-        assertTrue(beyondHistory.isEnded());
-        assertEquals("", pollFormatted(beyondHistory));
-        assertEquals(leader.hash(), store.hash());
+        assertTrue(watcherBeyondHistory.isEnded());
+        assertEquals("", pollFormatted(watcherBeyondHistory));
+        assertEquals(leaderStore.hash(), store.hash());
     }
 
-    private V2Watcher watch(String path, boolean recursive, boolean stream, long since) {
-        return (V2Watcher) store.watch(path, recursive, stream, since, () -> {});
+    private V2Watcher watch(String path, boolean recursive, boolean stream, long sinceIndex) {
+        return (V2Watcher) store.watch(path, recursive, stream, sinceIndex, () -> {});
     }
 
     private static String pollFormatted(V2Watcher watcher) {

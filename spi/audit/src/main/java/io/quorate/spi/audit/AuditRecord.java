@@ -88,12 +88,15 @@ public record AuditRecord(
         if (!value.isEmpty()) json.add("\"" + name + "\":" + quote(value));
     }
 
-    /** Returns a JSON string (RFC 8259, section 7). The SPIs depend on no JSON library. */
+    /**
+     * Quotes and escapes a value as a JSON string (RFC 8259, section 7). This is implemented here
+     * so that the SPIs need no JSON library.
+     */
     private static String quote(String value) {
         StringBuilder quoted = new StringBuilder(value.length() + 2).append('"');
         for (char c : value.toCharArray()) {
-            int escape = "\"\\\b\f\n\r\t".indexOf(c);
-            if (escape >= 0) quoted.append('\\').append("\"\\bfnrt".charAt(escape));
+            int escapeIndex = "\"\\\b\f\n\r\t".indexOf(c);
+            if (escapeIndex >= 0) quoted.append('\\').append("\"\\bfnrt".charAt(escapeIndex));
             else if (c < ' ') quoted.append("\\u").append(HexFormat.of().toHexDigits(c));
             else quoted.append(c);
         }

@@ -17,5 +17,5 @@ public @interface Experimental {
     /**
      * The SPI version, such as {@code 1.1}, by which the API must be either stabilized or removed.
      */
-    String decideIn();
+    String until();
 }

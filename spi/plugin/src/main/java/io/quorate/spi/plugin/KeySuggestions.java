@@ -11,7 +11,10 @@ import java.util.Optional;
 final class KeySuggestions {
     private KeySuggestions() {}
 
-    /** Returns the first closest candidate, allowing one edit for every four characters. */
+    /**
+     * Returns the candidate with the smallest edit distance to the key, or the first such candidate
+     * in a tie. Allows one edit for every four characters of the key, and at least one.
+     */
     static Optional<String> closest(String key, Collection<String> candidates) {
         int maxEdits = Math.max(1, key.length() / 4);
         return candidates.stream()

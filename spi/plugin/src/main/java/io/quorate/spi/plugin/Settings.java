@@ -59,7 +59,7 @@ public final class Settings {
 
     /** Returns a string setting, or the default if it is not configured. */
     public String getString(String key, String defaultValue) {
-        String value = lookUp(key, defaultValue, "text");
+        String value = declareAndGet(key, defaultValue, "text");
         return value == null ? defaultValue : value;
     }
 
@@ -69,7 +69,7 @@ public final class Settings {
      * it out of its own errors and logs.
      */
     public String getSecret(String key) {
-        String value = lookUp(key, "", SECRET_RANGE);
+        String value = declareAndGet(key, "", SECRET_RANGE);
         return value == null ? "" : value;
     }
 
@@ -82,7 +82,7 @@ public final class Settings {
     }
 
     /** Declares a setting and returns its configured value, or null if it has none. */
-    private @Nullable String lookUp(String key, String displayedDefault, String range) {
+    private @Nullable String declareAndGet(String key, String displayedDefault, String range) {
         definitions.put(key, new Definition(key, displayedDefault, range));
         return values.get(key);
     }
@@ -94,7 +94,7 @@ public final class Settings {
      */
     public long getLong(String key, long defaultValue, long min, long max) {
         String range = min + " to " + max;
-        String text = lookUp(key, Long.toString(defaultValue), range);
+        String text = declareAndGet(key, Long.toString(defaultValue), range);
         if (text == null) return defaultValue;
         String expected = "a whole number from " + range;
         try {
@@ -112,7 +112,7 @@ public final class Settings {
      */
     public long getByteSize(String key, long defaultValue, long min, long max) {
         String range = formatSize(min) + " to " + formatSize(max);
-        String text = lookUp(key, formatSize(defaultValue), range);
+        String text = declareAndGet(key, formatSize(defaultValue), range);
         if (text == null) return defaultValue;
         String expected = "a size from " + range + ", such as 64MiB";
         Matcher matcher = SIZE_PATTERN.matcher(text.strip());
@@ -141,7 +141,7 @@ public final class Settings {
      */
     public Duration getDuration(String key, Duration defaultValue, Duration min, Duration max) {
         String range = formatDuration(min) + " to " + formatDuration(max);
-        String text = lookUp(key, formatDuration(defaultValue), range);
+        String text = declareAndGet(key, formatDuration(defaultValue), range);
         if (text == null) return defaultValue;
         String expected = "a duration from " + range + ", such as 100ms";
         Matcher matcher = DURATION_PATTERN.matcher(text.strip());
@@ -170,7 +170,7 @@ public final class Settings {
      * @throws IllegalArgumentException if the value is neither {@code true} nor {@code false}
      */
     public boolean getBoolean(String key, boolean defaultValue) {
-        String text = lookUp(key, Boolean.toString(defaultValue), "true or false");
+        String text = declareAndGet(key, Boolean.toString(defaultValue), "true or false");
         if (text == null) return defaultValue;
         return switch (text.strip()) {
             case "true" -> true;
@@ -191,7 +191,7 @@ public final class Settings {
             names.add(settingValue(constant));
         }
         String range = "one of " + String.join(", ", names);
-        String text = lookUp(key, settingValue(defaultValue), range);
+        String text = declareAndGet(key, settingValue(defaultValue), range);
         if (text == null) return defaultValue;
         int index = names.indexOf(text.strip());
         if (index < 0) throw invalidValue(key, text, range);
@@ -208,12 +208,12 @@ public final class Settings {
      * @throws IllegalArgumentException if there are such keys; the message lists the valid ones
      */
     public void rejectUnknown() {
-        Set<String> unknown = new TreeSet<>(values.keySet());
-        unknown.removeAll(definitions.keySet());
-        if (unknown.isEmpty()) return;
+        Set<String> unknownKeys = new TreeSet<>(values.keySet());
+        unknownKeys.removeAll(definitions.keySet());
+        if (unknownKeys.isEmpty()) return;
         StringBuilder message = new StringBuilder(owner).append(" has no setting ");
         String separator = "";
-        for (String key : unknown) {
+        for (String key : unknownKeys) {
             message.append(separator).append('"').append(key).append('"');
             KeySuggestions.closest(key, definitions.keySet())
                     .ifPresent(suggestion ->

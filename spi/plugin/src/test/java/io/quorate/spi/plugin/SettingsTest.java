@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 
 class SettingsTest {
-    private enum Sync {
+    private enum SyncPolicy {
         ALWAYS,
         NOW_AND_THEN
     }
@@ -32,7 +32,7 @@ class SettingsTest {
         assertEquals(3, emptySettings.getLong("a", 3, 0, 9));
         assertEquals(4096, emptySettings.getByteSize("a", 4096, 0, 9000));
         assertEquals(true, emptySettings.getBoolean("a", true));
-        assertEquals(Sync.ALWAYS, emptySettings.getEnum("a", Sync.ALWAYS));
+        assertEquals(SyncPolicy.ALWAYS, emptySettings.getEnum("a", SyncPolicy.ALWAYS));
         Duration oneSecond = Duration.ofSeconds(1);
         assertEquals(
                 oneSecond, emptySettings.getDuration("a", oneSecond, Duration.ZERO, oneSecond));
@@ -46,11 +46,11 @@ class SettingsTest {
         assertEquals(2L << 40, settingsWith("k", "2TiB").getByteSize("k", 0, 0, max));
         assertEquals(17, settingsWith("k", "17").getByteSize("k", 0, 0, max));
         assertEquals(17, settingsWith("k", "17B").getByteSize("k", 0, 0, max));
-        for (String invalid : List.of("64MB", "-1", "1.5GiB", "", "99999999999TiB", "MiB")) {
+        for (String invalidValue : List.of("64MB", "-1", "1.5GiB", "", "99999999999TiB", "MiB")) {
             assertThrows(
                     IllegalArgumentException.class,
-                    () -> settingsWith("k", invalid).getByteSize("k", 0, 0, max),
-                    invalid);
+                    () -> settingsWith("k", invalidValue).getByteSize("k", 0, 0, max),
+                    invalidValue);
         }
     }
 
@@ -75,11 +75,11 @@ class SettingsTest {
         assertEquals(
                 Duration.ofHours(1),
                 settingsWith("k", "1h").getDuration("k", max, Duration.ZERO, max));
-        for (String invalid : List.of("100", "3h", "1 day", "-1s")) {
+        for (String invalidValue : List.of("100", "3h", "1 day", "-1s")) {
             assertThrows(
                     IllegalArgumentException.class,
-                    () -> settingsWith("k", invalid).getDuration("k", max, Duration.ZERO, max),
-                    invalid);
+                    () -> settingsWith("k", invalidValue).getDuration("k", max, Duration.ZERO, max),
+                    invalidValue);
         }
     }
 
@@ -95,9 +95,10 @@ class SettingsTest {
                 errorMessage(() -> settingsWith("k", "yes").getBoolean("k", true))
                         .contains("true or false"));
         assertEquals(
-                Sync.NOW_AND_THEN, settingsWith("k", "now-and-then").getEnum("k", Sync.ALWAYS));
+                SyncPolicy.NOW_AND_THEN,
+                settingsWith("k", "now-and-then").getEnum("k", SyncPolicy.ALWAYS));
         assertTrue(
-                errorMessage(() -> settingsWith("k", "never").getEnum("k", Sync.ALWAYS))
+                errorMessage(() -> settingsWith("k", "never").getEnum("k", SyncPolicy.ALWAYS))
                         .contains("one of always, now-and-then"));
     }
 

@@ -21,7 +21,7 @@ import java.util.Arrays;
  *
  * @param <V> the type of the values, which must not be null
  */
-@Experimental(decideIn = "1.1")
+@Experimental(until = "1.1")
 public final class ByteTree<V> {
     /** Maximum number of entries in a leaf, or of children in a branch. */
     private static final int NODE_CAPACITY = 32;
@@ -72,7 +72,7 @@ public final class ByteTree<V> {
     private static <V> @Nullable V find(@Nullable Node<V> node, byte[] key) {
         while (node != null) {
             switch (node) {
-                case Branch<V> branch -> node = branch.child(branch.childFor(key));
+                case Branch<V> branch -> node = branch.child(branch.childIndexFor(key));
                 case Leaf<V> leaf -> {
                     int index = leaf.search(key);
                     return index < 0 ? null : leaf.value(index);
@@ -153,7 +153,7 @@ public final class ByteTree<V> {
         }
 
         private Node<V> putIntoBranch(Branch<V> branch, byte[] key, V value) {
-            int index = branch.childFor(key);
+            int index = branch.childIndexFor(key);
             Node<V> child = put(branch.child(index), key, value);
             Branch<V> copy = branch.mutableFor(owner);
             copy.slots[index] = child;
@@ -201,7 +201,7 @@ public final class ByteTree<V> {
         }
 
         private Node<V> removeFromBranch(Branch<V> branch, byte[] key) {
-            int index = branch.childFor(key);
+            int index = branch.childIndexFor(key);
             Node<V> child = remove(branch.child(index), key);
             if (previousValue == null) return branch;
             Branch<V> copy = branch.mutableFor(owner);
@@ -214,16 +214,17 @@ public final class ByteTree<V> {
         }
 
         /**
-         * Merges the child at {@code left} with its right sibling if the result has room to grow.
+         * Merges the child at {@code leftIndex} with its right sibling if the result has room to
+         * grow.
          */
-        private void mergeSiblings(Branch<V> parent, int left) {
-            Node<V> a = parent.child(left);
-            Node<V> b = parent.child(left + 1);
-            if (a.size + b.size > NODE_CAPACITY * 3 / 4) return;
-            Node<V> merged = a.mutableFor(owner);
-            merged.addAll(b, parent.keys[left + 1]);
-            parent.slots[left] = merged;
-            parent.delete(left + 1);
+        private void mergeSiblings(Branch<V> parent, int leftIndex) {
+            Node<V> leftChild = parent.child(leftIndex);
+            Node<V> rightChild = parent.child(leftIndex + 1);
+            if (leftChild.size + rightChild.size > NODE_CAPACITY * 3 / 4) return;
+            Node<V> merged = leftChild.mutableFor(owner);
+            merged.addAll(rightChild, parent.keys[leftIndex + 1]);
+            parent.slots[leftIndex] = merged;
+            parent.delete(leftIndex + 1);
         }
     }
 
@@ -327,13 +328,13 @@ public final class ByteTree<V> {
             }
             Node<V> node = root;
             while (node instanceof Branch<V> branch) {
-                int index = branch.childFor(start);
+                int index = branch.childIndexFor(start);
                 push(branch, descending ? index - 1 : index + 1);
                 node = branch.child(index);
             }
             int index = node.search(start);
-            int lower = index < 0 ? -index - 1 : index;
-            push(node, descending ? lower - 1 : lower);
+            int lowerBoundIndex = index < 0 ? -index - 1 : index;
+            push(node, descending ? lowerBoundIndex - 1 : lowerBoundIndex);
         }
     }
 
@@ -355,7 +356,7 @@ public final class ByteTree<V> {
 
         abstract Node<V> newEmpty(Object newOwner);
 
-        abstract Node<V> mutableFor(Object editor);
+        abstract Node<V> mutableFor(Object editorToken);
 
         /** Returns the index of {@code key}, or {@code -(insertion point) - 1} if it is absent. */
         final int search(byte[] key) {
@@ -402,11 +403,11 @@ public final class ByteTree<V> {
          * Appends the entries of the right sibling. In a branch, the parent's separator becomes the
          * key of the first appended child.
          */
-        final void addAll(Node<V> next, byte[] separator) {
-            System.arraycopy(next.keys, 0, keys, size, next.size);
-            System.arraycopy(next.slots, 0, slots, size, next.size);
-            if (next instanceof Branch<V>) keys[size] = separator;
-            size += next.size;
+        final void addAll(Node<V> rightSibling, byte[] separator) {
+            System.arraycopy(rightSibling.keys, 0, keys, size, rightSibling.size);
+            System.arraycopy(rightSibling.slots, 0, slots, size, rightSibling.size);
+            if (rightSibling instanceof Branch<V>) keys[size] = separator;
+            size += rightSibling.size;
         }
 
         final void copyInto(Node<V> copy) {
@@ -432,9 +433,9 @@ public final class ByteTree<V> {
         }
 
         @Override
-        Leaf<V> mutableFor(Object editor) {
-            if (owner == editor) return this;
-            Leaf<V> copy = newEmpty(editor);
+        Leaf<V> mutableFor(Object editorToken) {
+            if (owner == editorToken) return this;
+            Leaf<V> copy = newEmpty(editorToken);
             copyInto(copy);
             return copy;
         }
@@ -457,7 +458,7 @@ public final class ByteTree<V> {
         }
 
         /** Returns the index of the only child that can contain {@code key}. */
-        int childFor(byte[] key) {
+        int childIndexFor(byte[] key) {
             int index = search(key);
             return index >= 0 ? index : Math.max(0, -index - 2);
         }
@@ -468,9 +469,9 @@ public final class ByteTree<V> {
         }
 
         @Override
-        Branch<V> mutableFor(Object editor) {
-            if (owner == editor) return this;
-            Branch<V> copy = newEmpty(editor);
+        Branch<V> mutableFor(Object editorToken) {
+            if (owner == editorToken) return this;
+            Branch<V> copy = newEmpty(editorToken);
             copyInto(copy);
             return copy;
         }

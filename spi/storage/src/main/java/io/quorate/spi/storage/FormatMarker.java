@@ -43,9 +43,9 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
                 write(io, directory);
                 return format;
             }
-            FormatMarker found = read(io, path);
-            requireCompatible(found, directory);
-            return found.format;
+            FormatMarker storedMarker = read(io, path);
+            requireCompatible(storedMarker, directory);
+            return storedMarker.format;
         } catch (FileIo.DiskFullException e) {
             throw new StorageException.NoSpaceException(
                     "cannot write " + path + ": the disk or its quota is full; free space", e);
@@ -66,23 +66,27 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
         return io.exists(path) ? Optional.of(read(io, path)) : Optional.empty();
     }
 
-    private void requireCompatible(FormatMarker found, Path directory) {
+    private void requireCompatible(FormatMarker storedMarker, Path directory) {
         String origin =
-                directory + " was written by \"" + found.plugin + "\" format " + found.format;
-        if (!found.plugin.equals(plugin)) {
+                directory
+                        + " was written by \""
+                        + storedMarker.plugin
+                        + "\" format "
+                        + storedMarker.format;
+        if (!storedMarker.plugin.equals(plugin)) {
             throw new StorageException.IncompatibleFormatException(
                     origin + "; this server uses \"" + plugin + "\". See etcdutl migrate.");
         }
-        if (found.part != part) {
+        if (storedMarker.part != part) {
             throw new StorageException.IncompatibleFormatException(
                     directory
                             + " holds a "
-                            + name(found.part)
+                            + partName(storedMarker.part)
                             + ", not a "
-                            + name(part)
+                            + partName(part)
                             + "; check the data directories in the configuration.");
         }
-        if (found.format > format) {
+        if (storedMarker.format > format) {
             throw new StorageException.IncompatibleFormatException(
                     origin
                             + "; this server supports formats up to "
@@ -137,13 +141,14 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
     }
 
     private String serialize() {
-        String lines = "plugin=" + plugin + "\npart=" + name(part) + "\nformat=" + format + "\n";
+        String lines =
+                "plugin=" + plugin + "\npart=" + partName(part) + "\nformat=" + format + "\n";
         CRC32C crc = new CRC32C();
         crc.update(lines.getBytes(StandardCharsets.UTF_8));
         return lines + "crc=" + Long.toHexString(crc.getValue()) + "\n";
     }
 
-    private static String name(StorageProvider.Part part) {
+    private static String partName(StorageProvider.Part part) {
         return switch (part) {
             case LOG -> "log";
             case STATE -> "state";

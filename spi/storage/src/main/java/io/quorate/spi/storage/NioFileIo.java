@@ -44,7 +44,7 @@ public final class NioFileIo implements FileIo {
         try {
             return new NioChannel(path, mode);
         } catch (IOException e) {
-            throw translate(e);
+            throw translateDiskFull(e);
         }
     }
 
@@ -54,7 +54,7 @@ public final class NioFileIo implements FileIo {
             Files.move(
                     from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
-            throw translate(e);
+            throw translateDiskFull(e);
         }
     }
 
@@ -68,7 +68,7 @@ public final class NioFileIo implements FileIo {
         try {
             Files.createDirectory(path);
         } catch (IOException e) {
-            throw translate(e);
+            throw translateDiskFull(e);
         }
     }
 
@@ -143,7 +143,7 @@ public final class NioFileIo implements FileIo {
      * Converts a disk-full error to {@link DiskFullException}. Java has no exception type for it,
      * so the errno message has to be matched.
      */
-    private static IOException translate(IOException e) {
+    private static IOException translateDiskFull(IOException e) {
         String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
         boolean isDiskFull =
                 message.contains("no space left")
@@ -159,22 +159,22 @@ public final class NioFileIo implements FileIo {
     private static final class NioChannel implements Channel {
         private final Path path;
         // Null if the file is read-only.
-        private final @Nullable FileChannel writer;
+        private final @Nullable FileChannel writeChannel;
         // Opened lazily, and reopened after a reader was interrupted. Writes to the field are
         // guarded by this.
-        private volatile @Nullable FileChannel reader;
+        private volatile @Nullable FileChannel readChannel;
         private boolean closed;
 
         NioChannel(Path path, Mode mode) throws IOException {
             this.path = path;
             switch (mode) {
                 case READ -> {
-                    writer = null;
-                    reader = FileChannel.open(path, StandardOpenOption.READ);
+                    writeChannel = null;
+                    readChannel = FileChannel.open(path, StandardOpenOption.READ);
                 }
-                case READ_WRITE -> writer = FileChannel.open(path, StandardOpenOption.WRITE);
+                case READ_WRITE -> writeChannel = FileChannel.open(path, StandardOpenOption.WRITE);
                 case CREATE_NEW ->
-                        writer =
+                        writeChannel =
                                 FileChannel.open(
                                         path,
                                         StandardOpenOption.WRITE,
@@ -185,14 +185,14 @@ public final class NioFileIo implements FileIo {
 
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
-            return (int) withReader(channel -> channel.read(target, position));
+            return (int) withReadChannel(channel -> channel.read(target, position));
         }
 
-        private long withReader(ReadOperation operation) throws IOException {
+        private long withReadChannel(ReadOperation operation) throws IOException {
             boolean interrupted = Thread.interrupted();
             try {
                 while (true) {
-                    FileChannel current = reader;
+                    FileChannel current = readChannel;
                     try {
                         if (current != null) return operation.apply(current);
                     } catch (ClosedByInterruptException e) {
@@ -200,7 +200,7 @@ public final class NioFileIo implements FileIo {
                     } catch (ClosedChannelException e) {
                         // Another reader was interrupted, which closed the shared channel.
                     }
-                    reopen(current);
+                    reopenReadChannel(current);
                 }
             } finally {
                 if (interrupted) Thread.currentThread().interrupt();
@@ -211,28 +211,33 @@ public final class NioFileIo implements FileIo {
             long apply(FileChannel channel) throws IOException;
         }
 
-        private synchronized void reopen(@Nullable FileChannel closedChannel) throws IOException {
+        private synchronized void reopenReadChannel(@Nullable FileChannel closedChannel)
+                throws IOException {
             if (closed) throw new ClosedChannelException();
-            if (reader == closedChannel) reader = FileChannel.open(path, StandardOpenOption.READ);
+            if (readChannel == closedChannel) {
+                readChannel = FileChannel.open(path, StandardOpenOption.READ);
+            }
         }
 
-        private FileChannel writer() throws IOException {
-            if (writer == null) throw new NonWritableChannelException();
-            return writer;
+        private FileChannel requireWriteChannel() throws IOException {
+            if (writeChannel == null) throw new NonWritableChannelException();
+            return writeChannel;
         }
 
         @Override
         public void write(ByteBuffer source, long position) throws IOException {
             try {
-                while (source.hasRemaining()) position += writer().write(source, position);
+                while (source.hasRemaining()) {
+                    position += requireWriteChannel().write(source, position);
+                }
             } catch (IOException e) {
-                throw translate(e);
+                throw translateDiskFull(e);
             }
         }
 
         @Override
         public void sync(boolean metadata) throws IOException {
-            writer().force(metadata);
+            requireWriteChannel().force(metadata);
         }
 
         /**
@@ -264,21 +269,21 @@ public final class NioFileIo implements FileIo {
 
         @Override
         public long size() throws IOException {
-            return writer == null ? withReader(FileChannel::size) : writer.size();
+            return writeChannel == null ? withReadChannel(FileChannel::size) : writeChannel.size();
         }
 
         @Override
         public void truncate(long size) throws IOException {
-            writer().truncate(size);
+            requireWriteChannel().truncate(size);
         }
 
         @Override
         public synchronized void close() throws IOException {
             closed = true;
             try {
-                if (writer != null) writer.close();
+                if (writeChannel != null) writeChannel.close();
             } finally {
-                if (reader != null) reader.close();
+                if (readChannel != null) readChannel.close();
             }
         }
     }

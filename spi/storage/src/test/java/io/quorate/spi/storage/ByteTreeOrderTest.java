@@ -14,15 +14,15 @@ import java.util.TreeMap;
 
 /** Compares {@link ByteTree} with a {@link TreeMap} under different insertion orders. */
 class ByteTreeOrderTest {
-    private final ByteTree.Editor<Integer> tree = ByteTree.<Integer>empty().edit();
+    private final ByteTree.Editor<Integer> editor = ByteTree.<Integer>empty().edit();
     private final NavigableMap<byte[], Integer> model = new TreeMap<>(Arrays::compareUnsigned);
 
     private void put(int number) {
-        assertEquals(model.put(key(number), number), tree.put(key(number), number));
+        assertEquals(model.put(key(number), number), editor.put(key(number), number));
     }
 
     private void remove(int number) {
-        assertEquals(model.remove(key(number)), tree.remove(key(number)));
+        assertEquals(model.remove(key(number)), editor.remove(key(number)));
     }
 
     private static byte[] key(int number) {
@@ -30,7 +30,7 @@ class ByteTreeOrderTest {
     }
 
     private void assertMatchesModel() {
-        ByteTree<Integer> snapshot = tree.build();
+        ByteTree<Integer> snapshot = editor.build();
         assertEquals(model.size(), snapshot.size());
         ByteTree.RangeIterator<Integer> iterator = snapshot.iterator(null, null, false);
         for (var entry : model.entrySet()) {
@@ -55,20 +55,20 @@ class ByteTreeOrderTest {
 
     @Test
     void matchesModelWhileGrowingAndShrinking() {
-        long seed = Long.getLong("quorate.storage.seed", new Random().nextLong());
+        long seed = Long.getLong("storage.seed", new Random().nextLong());
         Random random = new Random(seed);
         try {
             for (int phase = 0; phase < 20; phase++) {
-                int range = 1 + random.nextInt(20_000);
+                int keyRange = 1 + random.nextInt(20_000);
                 int putPercent = 10 + random.nextInt(80);
                 for (int i = 0; i < 3000; i++) {
-                    if (random.nextInt(100) < putPercent) put(random.nextInt(range));
-                    else remove(random.nextInt(range));
+                    if (random.nextInt(100) < putPercent) put(random.nextInt(keyRange));
+                    else remove(random.nextInt(keyRange));
                 }
                 assertMatchesModel();
             }
         } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("replay with -Dquorate.storage.seed=" + seed, e);
+            throw new AssertionError("replay with -Dstorage.seed=" + seed, e);
         }
     }
 }

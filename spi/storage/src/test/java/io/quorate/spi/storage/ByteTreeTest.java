@@ -65,9 +65,9 @@ class ByteTreeTest {
             boolean growing = batch / 15 % 2 == 0;
             for (int i = random.nextInt(80); i >= 0; i--) {
                 byte[] key = randomKey(random, alphabetSize);
-                boolean put = random.nextInt(10) < (growing ? 8 : 2);
-                Integer expected = put ? model.put(key, i) : model.remove(key);
-                assertEquals(expected, put ? editor.put(key, i) : editor.remove(key));
+                boolean isPut = random.nextInt(10) < (growing ? 8 : 2);
+                Integer expected = isPut ? model.put(key, i) : model.remove(key);
+                assertEquals(expected, isPut ? editor.put(key, i) : editor.remove(key));
             }
             tree = editor.build();
             versions.add(tree);

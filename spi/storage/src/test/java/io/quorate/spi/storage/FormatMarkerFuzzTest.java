@@ -15,11 +15,11 @@ import java.util.zip.CRC32C;
 
 /** Fuzz target for the format marker of a data directory. */
 class FormatMarkerFuzzTest {
-    private final Path directory = FuzzInputs.scratchDirectory();
+    private final Path directory = FuzzInputs.createScratchDirectory();
 
     /** The input is the file without its checksum line. */
     @FuzzTarget(
-            rejects = {
+            allowedExceptions = {
                 StorageException.CorruptionException.class,
                 StorageException.IncompatibleFormatException.class
             },

@@ -61,11 +61,11 @@ class FormatMarkerTest {
         FormatMarker marker = new FormatMarker("file", Part.STATE, 1);
         marker.verifyOrCreate(io, directory);
         Path path = directory.resolve("STAMP");
-        byte[] original = Files.readAllBytes(path);
-        for (int bit = 0; bit < original.length * 8; bit++) {
-            byte[] corrupted = original.clone();
-            corrupted[bit / 8] ^= (byte) (1 << bit % 8);
-            Files.write(path, corrupted);
+        byte[] originalBytes = Files.readAllBytes(path);
+        for (int bit = 0; bit < originalBytes.length * 8; bit++) {
+            byte[] corruptedBytes = originalBytes.clone();
+            corruptedBytes[bit / 8] ^= (byte) (1 << bit % 8);
+            Files.write(path, corruptedBytes);
             assertThrows(
                     StorageException.CorruptionException.class,
                     () -> marker.verifyOrCreate(io, directory));

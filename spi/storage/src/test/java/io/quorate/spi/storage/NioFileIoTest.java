@@ -58,20 +58,20 @@ class NioFileIoTest {
         try (FileIo.Channel channel = io.open(createFile("hello"), FileIo.Mode.READ_WRITE)) {
             AtomicReference<IOException> failure = new AtomicReference<>();
             AtomicBoolean done = new AtomicBoolean();
-            CountDownLatch reading = new CountDownLatch(1);
+            CountDownLatch readStarted = new CountDownLatch(1);
             Thread reader =
                     Thread.ofPlatform()
                             .start(() -> {
                                 try {
                                     while (!done.get()) {
                                         channel.read(ByteBuffer.allocate(5), 0);
-                                        reading.countDown();
+                                        readStarted.countDown();
                                     }
                                 } catch (IOException e) {
                                     failure.set(e);
                                 }
                             });
-            reading.await();
+            readStarted.await();
             for (int i = 0; i < 20_000; i++) reader.interrupt();
             done.set(true);
             reader.join();
@@ -137,9 +137,9 @@ class NioFileIoTest {
 
     @Test
     void writeToFullDiskThrowsDiskFullException() throws IOException {
-        Path full = Path.of("/dev/full");
-        org.junit.jupiter.api.Assumptions.assumeTrue(Files.exists(full));
-        try (FileIo.Channel channel = io.open(full, FileIo.Mode.READ_WRITE)) {
+        Path fullDevice = Path.of("/dev/full");
+        org.junit.jupiter.api.Assumptions.assumeTrue(Files.exists(fullDevice));
+        try (FileIo.Channel channel = io.open(fullDevice, FileIo.Mode.READ_WRITE)) {
             assertThrows(
                     FileIo.DiskFullException.class,
                     () -> channel.write(ByteBuffer.allocate(10), 0));

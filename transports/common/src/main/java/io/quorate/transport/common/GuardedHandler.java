@@ -64,10 +64,10 @@ public final class GuardedHandler implements TransportHandler, AutoCloseable {
         invokeIfOpen(() -> handler.onRejected(memberId, reason, explanation));
     }
 
-    private void invokeIfOpen(Runnable call) {
+    private void invokeIfOpen(Runnable callback) {
         lock.readLock().lock();
         try {
-            if (!closed) call.run();
+            if (!closed) callback.run();
         } finally {
             lock.readLock().unlock();
         }

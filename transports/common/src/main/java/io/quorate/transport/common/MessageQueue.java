@@ -17,7 +17,7 @@ public final class MessageQueue {
     private final Deque<byte[]> messages = new ArrayDeque<>();
     private final long maxBytes;
     private final int maxMessages;
-    private long bytes;
+    private long queuedBytes;
     private boolean accepting = true;
     private boolean closed;
     private boolean wakeupRequested;
@@ -33,10 +33,10 @@ public final class MessageQueue {
         try {
             boolean full =
                     messages.size() >= maxMessages
-                            || bytes + message.length > maxBytes && !messages.isEmpty();
+                            || queuedBytes + message.length > maxBytes && !messages.isEmpty();
             if (!accepting || full) return false;
             messages.add(message);
-            bytes += message.length;
+            queuedBytes += message.length;
             notEmpty.signal();
             return true;
         } finally {
@@ -45,30 +45,30 @@ public final class MessageQueue {
     }
 
     /**
-     * Moves all messages to {@code target}, waiting up to {@code nanos} if there are none.
+     * Moves all messages to {@code target}, waiting up to {@code timeoutNanos} if there are none.
      *
      * @return false if the queue is closed
      */
-    public boolean drainTo(List<byte[]> target, long nanos) throws InterruptedException {
+    public boolean drainTo(List<byte[]> target, long timeoutNanos) throws InterruptedException {
         lock.lock();
         try {
-            await(nanos);
+            awaitMessage(timeoutNanos);
             target.addAll(messages);
             messages.clear();
-            bytes = 0;
+            queuedBytes = 0;
             return !closed;
         } finally {
             lock.unlock();
         }
     }
 
-    /** Waits up to {@code nanos} for a message, a {@link #wakeup}, or the queue to close. */
-    public void await(long nanos) throws InterruptedException {
+    /** Waits up to {@code timeoutNanos} for a message, a {@link #wakeup}, or the queue to close. */
+    public void awaitMessage(long timeoutNanos) throws InterruptedException {
         lock.lock();
         try {
-            long remaining = nanos;
-            while (messages.isEmpty() && !closed && !wakeupRequested && remaining > 0) {
-                remaining = notEmpty.awaitNanos(remaining);
+            long remainingNanos = timeoutNanos;
+            while (messages.isEmpty() && !closed && !wakeupRequested && remainingNanos > 0) {
+                remainingNanos = notEmpty.awaitNanos(remainingNanos);
             }
             wakeupRequested = false;
         } finally {
@@ -104,10 +104,10 @@ public final class MessageQueue {
         lock.lock();
         try {
             accepting = false;
-            int dropped = messages.size();
+            int droppedCount = messages.size();
             messages.clear();
-            bytes = 0;
-            return dropped;
+            queuedBytes = 0;
+            return droppedCount;
         } finally {
             lock.unlock();
         }
@@ -129,7 +129,7 @@ public final class MessageQueue {
             accepting = false;
             closed = true;
             messages.clear();
-            bytes = 0;
+            queuedBytes = 0;
             notEmpty.signalAll();
         } finally {
             lock.unlock();
@@ -137,14 +137,14 @@ public final class MessageQueue {
     }
 
     /** Sleeps for the given time or until the queue is closed. Returns false if it is closed. */
-    public boolean sleep(long nanos) throws InterruptedException {
+    public boolean sleepUnlessClosed(long timeoutNanos) throws InterruptedException {
         lock.lock();
         try {
-            long deadline = System.nanoTime() + nanos;
-            for (long remaining = nanos;
-                    !closed && remaining > 0;
-                    remaining = deadline - System.nanoTime()) {
-                notEmpty.await(remaining, TimeUnit.NANOSECONDS);
+            long deadline = System.nanoTime() + timeoutNanos;
+            for (long remainingNanos = timeoutNanos;
+                    !closed && remainingNanos > 0;
+                    remainingNanos = deadline - System.nanoTime()) {
+                notEmpty.await(remainingNanos, TimeUnit.NANOSECONDS);
             }
             return !closed;
         } finally {

@@ -58,35 +58,37 @@ public final class PeerListeners implements AutoCloseable {
     /** Starts accepting connections. Must be called once. */
     public void accept(Acceptor acceptor) {
         for (int i = 0; i < serverSockets.size(); i++) {
-            ServerSocket server = serverSockets.get(i);
+            ServerSocket serverSocket = serverSockets.get(i);
             boolean secure =
-                    server instanceof UnixServerSocket unix ? unix.secure() : env.secure(i);
+                    serverSocket instanceof UnixServerSocket unixSocket
+                            ? unixSocket.isSecure()
+                            : env.secure(i);
             acceptThreads.add(
                     Thread.ofVirtual()
-                            .name("peer-accept-" + server.getLocalPort())
-                            .start(() -> accept(server, secure, acceptor)));
+                            .name("peer-accept-" + serverSocket.getLocalPort())
+                            .start(() -> accept(serverSocket, secure, acceptor)));
         }
     }
 
     private static ServerSocket bind(InetSocketAddress address, boolean reusePort) {
-        ServerSocket server = null;
+        ServerSocket serverSocket = null;
         try {
-            server = new ServerSocket();
-            server.setReuseAddress(true);
-            if (reusePort) server.setOption(StandardSocketOptions.SO_REUSEPORT, true);
-            server.bind(address, 1024);
-            return server;
+            serverSocket = new ServerSocket();
+            serverSocket.setReuseAddress(true);
+            if (reusePort) serverSocket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+            serverSocket.bind(address, 1024);
+            return serverSocket;
         } catch (IOException e) {
-            if (server != null) closeQuietly(server);
+            if (serverSocket != null) closeQuietly(serverSocket);
             throw new TransportException(
                     "cannot listen for peers on " + address + ": " + e.getMessage(), e);
         }
     }
 
-    private void accept(ServerSocket server, boolean secure, Acceptor acceptor) {
+    private void accept(ServerSocket serverSocket, boolean secure, Acceptor acceptor) {
         while (!closed) {
             try {
-                acceptor.accept(server.accept(), secure);
+                acceptor.accept(serverSocket.accept(), secure);
             } catch (IOException e) {
                 if (closed) return;
                 // Usually too many open files; back off until some are closed.
@@ -99,8 +101,8 @@ public final class PeerListeners implements AutoCloseable {
     /** Returns the bound TCP addresses, with their actual ports. */
     public List<InetSocketAddress> addresses() {
         return serverSockets.stream()
-                .filter(server -> !(server instanceof UnixServerSocket))
-                .map(server -> (InetSocketAddress) server.getLocalSocketAddress())
+                .filter(serverSocket -> !(serverSocket instanceof UnixServerSocket))
+                .map(serverSocket -> (InetSocketAddress) serverSocket.getLocalSocketAddress())
                 .toList();
     }
 
@@ -125,9 +127,9 @@ public final class PeerListeners implements AutoCloseable {
         if (interrupted) Thread.currentThread().interrupt();
     }
 
-    private static void closeQuietly(ServerSocket server) {
+    private static void closeQuietly(ServerSocket serverSocket) {
         try {
-            server.close();
+            serverSocket.close();
         } catch (IOException e) {
             // The socket is unusable either way.
         }

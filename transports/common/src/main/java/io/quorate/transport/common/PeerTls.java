@@ -31,7 +31,7 @@ public final class PeerTls {
      * Performs the client handshake if the URL uses TLS; otherwise returns the socket unchanged.
      */
     public static Socket connect(
-            TransportEnv env, Socket rawSocket, MemberUrl url, List<String> protocols)
+            TransportEnv env, Socket rawSocket, MemberUrl url, List<String> alpnProtocols)
             throws IOException {
         if (!url.isSecure()) return rawSocket;
         String host = url.serverName();
@@ -53,7 +53,7 @@ public final class PeerTls {
             parameters.setServerNames(ServerNames.of(host));
         }
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
-        parameters.setApplicationProtocols(protocols.toArray(String[]::new));
+        parameters.setApplicationProtocols(alpnProtocols.toArray(String[]::new));
         tlsSocket.setSSLParameters(parameters);
         tlsSocket.startHandshake();
         return tlsSocket;
@@ -84,12 +84,12 @@ public final class PeerTls {
     }
 
     /** Performs the server handshake, and logs a warning if it fails. */
-    public static Socket accept(TransportEnv env, Socket rawSocket, String... protocols)
+    public static Socket accept(TransportEnv env, Socket rawSocket, String... alpnProtocols)
             throws IOException {
         TransportTls tls = env.tls().orElseThrow();
         SSLSocketFactory socketFactory = tls.server().getSocketFactory();
         SSLParameters parameters = tls.serverParameters();
-        parameters.setApplicationProtocols(protocols);
+        parameters.setApplicationProtocols(alpnProtocols);
         byte[] clientHello = {};
         try {
             clientHello = ServerNames.readFirstRecord(rawSocket.getInputStream());

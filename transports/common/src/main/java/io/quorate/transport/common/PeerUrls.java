@@ -29,47 +29,50 @@ public final class PeerUrls {
 
     /** Returns the valid URLs in their original order; possibly none. */
     public static List<MemberUrl> validUrls(Peer peer) {
-        return parse(peer, true, (url, error) -> {});
+        return parseUsableUrls(peer, true, (url, error) -> {});
     }
 
     /**
      * Returns the URLs that can be dialed, and logs a warning for each URL that is skipped.
      *
-     * @param unixSockets whether the transport can dial Unix domain sockets
+     * @param supportsUnixSockets whether the transport can dial Unix domain sockets
      */
-    public static List<MemberUrl> dialableUrls(Peer peer, boolean unixSockets) {
-        if (peer.urls().isEmpty()) warn(peer, "", "the member has no peer URL");
-        return parse(peer, unixSockets, (url, error) -> warn(peer, url, error));
+    public static List<MemberUrl> dialableUrls(Peer peer, boolean supportsUnixSockets) {
+        if (peer.urls().isEmpty()) logUnusableUrl(peer, "", "the member has no peer URL");
+        return parseUsableUrls(
+                peer, supportsUnixSockets, (url, error) -> logUnusableUrl(peer, url, error));
     }
 
     /** Returns the URLs that a member sends in a handshake: valid ones, of bounded total length. */
     public static List<String> advertisedUrls(Peer self) {
         List<String> advertisedUrls = new ArrayList<>();
-        int length = 0;
+        int totalLength = 0;
         for (MemberUrl url : validUrls(self)) {
-            // A URL has at least six characters, so fewer than 256 fit, and the handshake can
-            // encode their count in one byte.
+            // A URL has at least six characters and counts as two more, so fewer than 256 fit, and
+            // the handshake can encode their count in one byte.
             int urlLength = url.text().length() + 2;
             // A comma would split the URL in the header of etcd's protocol.
-            if (length + urlLength > MAX_ADVERTISED_CHARS || url.text().contains(",")) continue;
-            length += urlLength;
+            if (totalLength + urlLength > MAX_ADVERTISED_CHARS || url.text().contains(",")) {
+                continue;
+            }
+            totalLength += urlLength;
             advertisedUrls.add(url.text());
         }
         return advertisedUrls;
     }
 
-    /** Returns the failure of an attempt to reach a peer that has no URL to dial. */
+    /** Returns the exception to throw if a peer has no URL that can be dialed. */
     public static IOException noDialableUrlException() {
         return new IOException("the member has no usable peer URL");
     }
 
-    private static List<MemberUrl> parse(
-            Peer peer, boolean unixSockets, BiConsumer<String, String> onSkipped) {
+    private static List<MemberUrl> parseUsableUrls(
+            Peer peer, boolean supportsUnixSockets, BiConsumer<String, String> onSkipped) {
         List<MemberUrl> urls = new ArrayList<>();
         for (String text : peer.urls()) {
             try {
                 MemberUrl url = MemberUrl.parse(text);
-                if (unixSockets || !url.isUnixSocket()) urls.add(url);
+                if (supportsUnixSockets || !url.isUnixSocket()) urls.add(url);
                 else onSkipped.accept(text, "this transport does not support Unix domain sockets");
             } catch (InvalidValueException e) {
                 onSkipped.accept(text, e.getMessage());
@@ -78,7 +81,7 @@ public final class PeerUrls {
         return List.copyOf(urls);
     }
 
-    private static void warn(Peer peer, String url, String error) {
+    private static void logUnusableUrl(Peer peer, String url, String error) {
         String id = Long.toHexString(peer.memberId());
         LOG.log(
                 WARNING,

@@ -39,7 +39,7 @@ public final class SocketDeadlines implements AutoCloseable {
      * Runs a task periodically, each time on a new virtual thread, until the returned handle is
      * closed.
      */
-    public Handle repeat(Duration period, Runnable task) {
+    public Handle scheduleAtFixedRate(Duration period, Runnable task) {
         long nanos = period.toNanos();
         Runnable asyncTask = () -> Thread.ofVirtual().start(task);
         try {
@@ -55,7 +55,8 @@ public final class SocketDeadlines implements AutoCloseable {
         try {
             target.close();
         } catch (IOException e) {
-            // The thread that uses the target will notice.
+            // The target is unusable either way; the thread that uses it fails on its next
+            // operation.
         }
     }
 

@@ -35,20 +35,25 @@ public record TransportSettings(
      * @throws IllegalArgumentException if a key is unknown or a value is out of range
      */
     public static TransportSettings of(Settings settings) {
-        Duration min = Duration.ofMillis(1);
-        Duration max = Duration.ofMinutes(10);
-        TransportSettings parsed =
+        Duration minDuration = Duration.ofMillis(1);
+        Duration maxDuration = Duration.ofMinutes(10);
+        TransportSettings transportSettings =
                 new TransportSettings(
-                        settings.getDuration("connect-timeout", Duration.ofSeconds(2), min, max),
-                        settings.getDuration("ping-interval", Duration.ofSeconds(1), min, max),
-                        settings.getDuration("idle-timeout", Duration.ofSeconds(5), min, max),
-                        settings.getDuration("backoff-min", Duration.ofMillis(50), min, max),
-                        settings.getDuration("backoff-max", Duration.ofSeconds(1), min, max),
+                        settings.getDuration(
+                                "connect-timeout", Duration.ofSeconds(2), minDuration, maxDuration),
+                        settings.getDuration(
+                                "ping-interval", Duration.ofSeconds(1), minDuration, maxDuration),
+                        settings.getDuration(
+                                "idle-timeout", Duration.ofSeconds(5), minDuration, maxDuration),
+                        settings.getDuration(
+                                "backoff-min", Duration.ofMillis(50), minDuration, maxDuration),
+                        settings.getDuration(
+                                "backoff-max", Duration.ofSeconds(1), minDuration, maxDuration),
                         settings.getByteSize("queue-bytes", 64 << 20, 1 << 10, 1L << 40),
                         (int) settings.getLong("queue-messages", 4096, 1, 1 << 24),
                         (int) settings.getLong("incoming-max", 1024, 1, 1 << 20));
         settings.rejectUnknown();
-        return parsed;
+        return transportSettings;
     }
 
     /**
@@ -56,9 +61,9 @@ public record TransportSettings(
      * exponential with jitter, so that members that failed together do not reconnect in lockstep.
      */
     public long backoffNanos(int failures) {
-        long min = minBackoff().toNanos();
-        long max = maxBackoff().toNanos();
-        long backoff = Math.min(max, min << Math.min(failures - 1, 20));
+        long minNanos = minBackoff().toNanos();
+        long maxNanos = maxBackoff().toNanos();
+        long backoff = Math.min(maxNanos, minNanos << Math.min(failures - 1, 20));
         return backoff / 2 + ThreadLocalRandom.current().nextLong(backoff / 2 + 1);
     }
 }

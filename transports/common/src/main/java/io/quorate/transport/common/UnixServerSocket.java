@@ -45,7 +45,7 @@ final class UnixServerSocket extends ServerSocket {
         }
     }
 
-    boolean secure() {
+    boolean isSecure() {
         return url.isSecure();
     }
 

@@ -54,26 +54,26 @@ record Frame(long to, Kind kind, ByteBuffer content) {
     }
 
     static byte[] closedFrame(long to) {
-        return header(to, Kind.CLOSED, 0).array();
+        return allocateWithHeader(to, Kind.CLOSED, 0).array();
     }
 
-    static byte[] of(long to, Kind kind, String text) {
+    static byte[] textFrame(long to, Kind kind, String text) {
         byte[] content = text.getBytes(StandardCharsets.UTF_8);
-        return header(to, kind, content.length).put(content).array();
+        return allocateWithHeader(to, kind, content.length).put(content).array();
     }
 
-    static byte[] creditFrame(long to, int count) {
-        return header(to, Kind.READ, Integer.BYTES).putInt(count).array();
+    static byte[] creditFrame(long to, int consumedBytes) {
+        return allocateWithHeader(to, Kind.READ, Integer.BYTES).putInt(consumedBytes).array();
     }
 
     static byte[] dataFrame(long to, int sequence, byte[] bytes, int offset, int length) {
-        return header(to, Kind.DATA, Integer.BYTES + length)
+        return allocateWithHeader(to, Kind.DATA, Integer.BYTES + length)
                 .putInt(sequence)
                 .put(bytes, offset, length)
                 .array();
     }
 
-    private static ByteBuffer header(long to, Kind kind, int length) {
+    private static ByteBuffer allocateWithHeader(long to, Kind kind, int length) {
         return ByteBuffer.allocate(HEADER_BYTES + length).putLong(to).put((byte) kind.ordinal());
     }
 }

@@ -40,15 +40,15 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
                             + " members");
         }
         List<String> memberAddresses = Stream.of(members.strip().split("\\s*,\\s*")).toList();
-        memberAddresses.forEach(HazelcastSettings::parse);
-        parse(listen);
+        memberAddresses.forEach(HazelcastSettings::parseAddress);
+        parseAddress(listen);
         return new HazelcastSettings(listen, memberAddresses, name);
     }
 
-    private static MemberUrl parse(String address) {
+    private static MemberUrl parseAddress(String address) {
         try {
-            MemberUrl parsed = MemberUrl.parse("http://" + address);
-            if (!parsed.host().isEmpty() && parsed.port() > 0) return parsed;
+            MemberUrl url = MemberUrl.parse("http://" + address);
+            if (!url.host().isEmpty() && url.port() > 0) return url;
         } catch (InvalidValueException e) {
             // Reported below, like an address without a port.
         }
@@ -64,9 +64,9 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
      *
      * @throws TransportException if Hazelcast fails to start
      */
-    HazelcastInstance start() {
+    HazelcastInstance startHazelcast() {
         try {
-            return Hazelcast.newHazelcastInstance(config());
+            return Hazelcast.newHazelcastInstance(createConfig());
         } catch (RuntimeException e) {
             throw new TransportException(
                     "cannot start Hazelcast at "
@@ -80,7 +80,7 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
         }
     }
 
-    private Config config() {
+    private Config createConfig() {
         Config config = new Config().setClusterName(clusterName);
         // A lite member has no partitions, so it stores no data.
         config.setLiteMember(true);
@@ -109,7 +109,7 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
 
     /** Listens on one address and discovers members only from the configured list. */
     private void configureNetwork(Config config) {
-        MemberUrl listenUrl = parse(listen);
+        MemberUrl listenUrl = parseAddress(listen);
         InetAddress host = resolve(listenUrl);
         if (host instanceof Inet6Address) {
             config.setProperty("hazelcast.prefer.ipv4.stack", "false");

@@ -52,28 +52,28 @@ public final class HazelcastTransportProvider implements TransportProvider {
         // The Hazelcast settings and the common transport settings are read from one Settings
         // object, so that it rejects only the keys that neither declares.
         Settings settings = env.settings();
-        HazelcastInstance member = HazelcastSettings.of(settings).start();
-        return open(env, settings, handler, member, member::shutdown);
+        HazelcastInstance hazelcast = HazelcastSettings.of(settings).startHazelcast();
+        return open(env, settings, handler, hazelcast, hazelcast::shutdown);
     }
 
     /**
      * Opens the transport on a running Hazelcast member.
      *
-     * @param member may be shared with other transports
+     * @param hazelcast may be shared with other transports
      * @param onClose called once when the transport is closed or fails to open
      */
     static Transport open(
             TransportEnv env,
             Settings settings,
             TransportHandler handler,
-            HazelcastInstance member,
+            HazelcastInstance hazelcast,
             Runnable onClose) {
-        TopicNetwork network = new TopicNetwork(member, onClose);
+        TopicNetwork network = new TopicNetwork(hazelcast, onClose);
         try {
             rejectTls(env);
             FramedTransport transport =
                     FramedTransport.open(env, settings, handler, new TopicPipeFactory(network));
-            network.accept(addresses(env, transport), transport::accept);
+            network.listen(localAddresses(env, transport), transport::accept);
             return transport;
         } catch (RuntimeException e) {
             network.close();
@@ -94,15 +94,16 @@ public final class HazelcastTransportProvider implements TransportProvider {
      * Returns the addresses by which peers may refer to this member: the advertised and the bound
      * ones.
      */
-    private static Set<String> addresses(TransportEnv env, Transport transport) {
+    private static Set<String> localAddresses(TransportEnv env, Transport transport) {
         Set<String> addresses = new TreeSet<>();
         for (MemberUrl url : PeerUrls.validUrls(env.self())) {
             if (url.isUnixSocket()) continue;
-            addresses.add(TopicNetwork.address(url.host(), url.port()));
+            addresses.add(TopicNetwork.canonicalAddress(url.host(), url.port()));
         }
-        for (InetSocketAddress bound : transport.addresses()) {
+        for (InetSocketAddress boundAddress : transport.addresses()) {
             addresses.add(
-                    TopicNetwork.address(bound.getAddress().getHostAddress(), bound.getPort()));
+                    TopicNetwork.canonicalAddress(
+                            boundAddress.getAddress().getHostAddress(), boundAddress.getPort()));
         }
         return addresses;
     }

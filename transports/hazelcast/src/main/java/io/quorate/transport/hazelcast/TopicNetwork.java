@@ -51,11 +51,11 @@ final class TopicNetwork implements AutoCloseable {
         this.onClose = onClose;
         this.membershipListenerId =
                 hazelcast.getCluster().addMembershipListener(new MemberRemovalListener());
-        subscribe(privateTopic, message -> handle(message, socket -> {}));
+        subscribe(privateTopic, message -> handleMessage(message, socket -> {}));
     }
 
     /** Returns the canonical form of an address, which both sides use in the topic name. */
-    static String address(String host, int port) {
+    static String canonicalAddress(String host, int port) {
         String name = host.toLowerCase(Locale.ROOT);
         if (name.equals("localhost")) name = "127.0.0.1";
         name =
@@ -66,9 +66,9 @@ final class TopicNetwork implements AutoCloseable {
     }
 
     /** Starts accepting connections to these addresses. */
-    void accept(Collection<String> addresses, Consumer<Socket> acceptor) {
+    void listen(Collection<String> addresses, Consumer<Socket> acceptor) {
         for (String address : addresses) {
-            subscribe("quorate/" + address, message -> handle(message, acceptor));
+            subscribe("quorate/" + address, message -> handleMessage(message, acceptor));
         }
     }
 
@@ -78,10 +78,10 @@ final class TopicNetwork implements AutoCloseable {
     }
 
     /** Sends an OPEN frame and returns the connection ID. The reply is delivered to the socket. */
-    long open(TopicSocket socket, String address) throws IOException {
+    long openConnection(TopicSocket socket, String address) throws IOException {
         long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
         sockets.put(id, socket);
-        publish("quorate/" + address, Frame.of(-id, Frame.Kind.OPEN, privateTopic));
+        publish("quorate/" + address, Frame.textFrame(-id, Frame.Kind.OPEN, privateTopic));
         return id;
     }
 
@@ -103,14 +103,14 @@ final class TopicNetwork implements AutoCloseable {
     }
 
     /** Runs on a Hazelcast event thread and must not block. */
-    private void handle(Message<byte[]> message, Consumer<Socket> acceptor) {
+    private void handleMessage(Message<byte[]> message, Consumer<Socket> acceptor) {
         try {
             Frame frame = Frame.parse(message.getMessageObject());
             TopicSocket socket = sockets.get(frame.to());
             if (frame.kind() == Frame.Kind.OPEN) {
                 acceptConnection(frame, message.getPublishingMember(), acceptor);
             } else if (socket != null) {
-                socket.handle(frame, message.getPublishingMember());
+                socket.handleFrame(frame, message.getPublishingMember());
             } else if (frame.kind() == Frame.Kind.OPENED) {
                 // The connect attempt has been abandoned.
                 publish(frame.text(), Frame.closedFrame(-frame.to()));
@@ -125,7 +125,7 @@ final class TopicNetwork implements AutoCloseable {
         String replyTopic = frame.text();
         TopicSocket socket = new TopicSocket(this, frame.to(), replyTopic, from);
         sockets.put(frame.to(), socket);
-        publish(replyTopic, Frame.of(-frame.to(), Frame.Kind.OPENED, privateTopic));
+        publish(replyTopic, Frame.textFrame(-frame.to(), Frame.Kind.OPENED, privateTopic));
         acceptor.accept(socket);
     }
 

@@ -37,8 +37,8 @@ final class TopicPipeFactory implements PipeFactory {
     }
 
     @Override
-    public boolean matchesPrefix(byte[] head) {
-        return Arrays.equals(head, PREFIX);
+    public boolean matchesPrefix(byte[] prefix) {
+        return Arrays.equals(prefix, PREFIX);
     }
 
     @Override
@@ -55,19 +55,19 @@ final class TopicPipeFactory implements PipeFactory {
     }
 
     @Override
-    public Pipe accept(Socket raw, InputStream in, OutputStream out) throws IOException {
-        if (!(raw instanceof TopicSocket)) {
+    public Pipe accept(Socket rawSocket, InputStream in, OutputStream out) throws IOException {
+        if (!(rawSocket instanceof TopicSocket)) {
             throw new IOException("the connection did not arrive through Hazelcast");
         }
         in.readNBytes(PREFIX.length);
-        return new SocketPipe(raw, in, out);
+        return new SocketPipe(rawSocket, in, out);
     }
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url)
+    public Pipe connect(Socket rawSocket, InputStream in, OutputStream out, MemberUrl url)
             throws IOException {
         out.write(PREFIX);
-        return new SocketPipe(raw, in, out);
+        return new SocketPipe(rawSocket, in, out);
     }
 
     @Override

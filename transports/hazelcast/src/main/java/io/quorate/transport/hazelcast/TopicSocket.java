@@ -32,7 +32,7 @@ final class TopicSocket extends Socket {
     static final int WINDOW_BYTES = 4 << 20;
 
     /** The maximum payload of a frame, so that frames of other connections can interleave. */
-    private static final int FRAME_BYTES = 128 << 10;
+    private static final int MAX_FRAME_PAYLOAD_BYTES = 128 << 10;
 
     private final TopicNetwork network;
     private final InputStream in = new SocketInputStream();
@@ -47,10 +47,15 @@ final class TopicSocket extends Socket {
     private int timeoutMillis;
     private int nextSendSequence;
     private int nextReceiveSequence;
+
+    /** The number of bytes sent for which the peer has not yet returned credit. */
     private int unacknowledgedBytes;
+
+    /** The number of bytes read for which this end has not yet returned credit. */
     private int uncreditedBytes;
+
     private boolean peerClosed;
-    private @Nullable String failure;
+    private @Nullable String failureReason;
     private volatile boolean closed;
 
     /** Creates an unconnected client socket. */
@@ -74,14 +79,15 @@ final class TopicSocket extends Socket {
     @Override
     public void connect(SocketAddress address, int millis) throws IOException {
         InetSocketAddress target = (InetSocketAddress) address;
-        String name = TopicNetwork.address(target.getHostString(), target.getPort());
+        String targetAddress =
+                TopicNetwork.canonicalAddress(target.getHostString(), target.getPort());
         lock.lock();
         try {
             remoteAddress = address;
-            id = network.open(this, name);
+            id = network.openConnection(this, targetAddress);
             long remainingNanos = TimeUnit.MILLISECONDS.toNanos(millis);
             while (peerTopic == null && !closed && remainingNanos > 0) {
-                remainingNanos = await(remainingNanos);
+                remainingNanos = awaitStateChange(remainingNanos);
             }
             if (closed) throw new SocketException("Socket closed");
             if (peerTopic != null) return;
@@ -90,13 +96,13 @@ final class TopicSocket extends Socket {
         }
         throw new SocketTimeoutException(
                 "no member is listening as "
-                        + name
+                        + targetAddress
                         + " in the Hazelcast cluster; start all members with the same --transport,"
                         + " hazelcast.members and hazelcast.cluster-name");
     }
 
     /** Handles a frame on a Hazelcast event thread. */
-    void handle(Frame frame, Member from) {
+    void handleFrame(Frame frame, Member from) {
         lock.lock();
         try {
             switch (frame.kind()) {
@@ -108,7 +114,7 @@ final class TopicSocket extends Socket {
                 }
                 case DATA -> {
                     if (frame.content().getInt() != nextReceiveSequence++) {
-                        failure = "a frame was lost";
+                        failureReason = "a frame was lost";
                     }
                     receiveBuffer.add(frame.content());
                 }
@@ -123,18 +129,18 @@ final class TopicSocket extends Socket {
     }
 
     /** Breaks the connection if its peer is the given Hazelcast member. */
-    void onMemberLeft(UUID member) {
+    void onMemberLeft(UUID memberUuid) {
         lock.lock();
         try {
-            if (!member.equals(peerUuid)) return;
-            failure = "the other member has left the Hazelcast cluster";
+            if (!memberUuid.equals(peerUuid)) return;
+            failureReason = "the other member has left the Hazelcast cluster";
             stateChanged.signalAll();
         } finally {
             lock.unlock();
         }
     }
 
-    private long await(long nanos) throws IOException {
+    private long awaitStateChange(long nanos) throws IOException {
         try {
             return stateChanged.awaitNanos(nanos);
         } catch (InterruptedException e) {
@@ -143,10 +149,12 @@ final class TopicSocket extends Socket {
         }
     }
 
-    /** The caller must hold the lock. */
+    /**
+     * Throws if the socket is closed or the connection has failed. The caller must hold the lock.
+     */
     private void requireOpen() throws IOException {
         if (closed) throw new SocketException("Socket closed");
-        if (failure != null) throw new SocketException(failure);
+        if (failureReason != null) throw new SocketException(failureReason);
     }
 
     @Override
@@ -215,14 +223,14 @@ final class TopicSocket extends Socket {
             requireOpen();
             while (receiveBuffer.isEmpty() && !peerClosed) {
                 if (remainingNanos <= 0) throw new SocketTimeoutException("Read timed out");
-                remainingNanos = await(remainingNanos);
+                remainingNanos = awaitStateChange(remainingNanos);
                 requireOpen();
             }
             if (receiveBuffer.isEmpty()) return -1;
-            ByteBuffer first = receiveBuffer.getFirst();
-            count = Math.min(length, first.remaining());
-            first.get(target, offset, count);
-            if (!first.hasRemaining()) receiveBuffer.removeFirst();
+            ByteBuffer firstBuffer = receiveBuffer.getFirst();
+            count = Math.min(length, firstBuffer.remaining());
+            firstBuffer.get(target, offset, count);
+            if (!firstBuffer.hasRemaining()) receiveBuffer.removeFirst();
             uncreditedBytes += count;
             if (uncreditedBytes >= WINDOW_BYTES / 4) {
                 credit = uncreditedBytes;
@@ -235,14 +243,17 @@ final class TopicSocket extends Socket {
         return count;
     }
 
-    /** Only one thread writes at a time, so frames are published in sequence order. */
+    /**
+     * Publishes one data frame, blocking while the window is full. Only one thread writes at a
+     * time, so frames are published in sequence order.
+     */
     private void write(byte[] bytes, int offset, int length) throws IOException {
         int sequence;
         lock.lock();
         try {
             requireOpen();
             while (unacknowledgedBytes + length > WINDOW_BYTES && !peerClosed) {
-                await(Long.MAX_VALUE);
+                awaitStateChange(Long.MAX_VALUE);
                 requireOpen();
             }
             if (peerClosed) throw new SocketException("the other end has closed the connection");
@@ -258,8 +269,8 @@ final class TopicSocket extends Socket {
     private final class SocketInputStream extends InputStream {
         @Override
         public int read() throws IOException {
-            byte[] single = new byte[1];
-            return read(single, 0, 1) < 0 ? -1 : single[0] & 0xff;
+            byte[] singleByte = new byte[1];
+            return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
         }
 
         @Override
@@ -281,8 +292,8 @@ final class TopicSocket extends Socket {
 
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
-            for (int position = 0; position < length; position += FRAME_BYTES) {
-                int count = Math.min(FRAME_BYTES, length - position);
+            for (int position = 0; position < length; position += MAX_FRAME_PAYLOAD_BYTES) {
+                int count = Math.min(MAX_FRAME_PAYLOAD_BYTES, length - position);
                 TopicSocket.this.write(bytes, offset + position, count);
             }
         }

@@ -5,9 +5,9 @@ import io.quorate.fuzz.FuzzTarget;
 import java.io.IOException;
 import java.util.List;
 
-/** Fuzz target for what is published on the transport's topics. */
+/** Fuzz target for parsing the frames that are published on the transport's topics. */
 class FrameFuzzTest {
-    @FuzzTarget(rejects = IOException.class, maxLength = 64)
+    @FuzzTarget(allowedExceptions = IOException.class, maxLength = 64)
     void frame(byte[] input) throws IOException {
         Frame frame = Frame.parse(input);
         // Reads the content as TopicSocket does.
@@ -20,7 +20,7 @@ class FrameFuzzTest {
 
     static List<byte[]> frameSeeds() {
         return List.of(
-                Frame.of(-1, Frame.Kind.OPEN, "topic"),
+                Frame.textFrame(-1, Frame.Kind.OPEN, "topic"),
                 Frame.dataFrame(1, 0, new byte[3], 0, 3),
                 Frame.creditFrame(1, 3),
                 Frame.closedFrame(1));

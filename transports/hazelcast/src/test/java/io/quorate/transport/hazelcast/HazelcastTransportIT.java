@@ -12,11 +12,11 @@ import java.util.Map;
 final class HazelcastTransportIT extends TransportContract {
     @Override
     protected TransportProvider provider() {
-        return onSharedCluster();
+        return sharedClusterProvider();
     }
 
     /** Returns a provider that uses the already running Hazelcast members. */
-    static TransportProvider onSharedCluster() {
+    static TransportProvider sharedClusterProvider() {
         return new SharedClusterProvider();
     }
 
@@ -63,12 +63,12 @@ final class HazelcastTransportIT extends TransportContract {
 
         @Override
         public Transport open(TransportEnv env, TransportHandler handler) {
-            boolean odd = env.self().memberId() % 2 != 0;
+            boolean hasOddMemberId = env.self().memberId() % 2 != 0;
             return HazelcastTransportProvider.open(
                     env,
                     env.settings(),
                     handler,
-                    odd ? SharedHazelcastCluster.FIRST : SharedHazelcastCluster.SECOND,
+                    hasOddMemberId ? SharedHazelcastCluster.FIRST : SharedHazelcastCluster.SECOND,
                     () -> {});
         }
     }

@@ -25,7 +25,7 @@ final class SharedHazelcastCluster {
         String members = "127.0.0.1:" + PORTS.getFirst() + ",127.0.0.1:" + PORTS.getLast();
         Map<String, String> settings =
                 Map.of("listen", "127.0.0.1:" + PORTS.get(index), "members", members);
-        return HazelcastSettings.of(new Settings("transport hazelcast", settings)).start();
+        return HazelcastSettings.of(new Settings("transport hazelcast", settings)).startHazelcast();
     }
 
     private static int freePort() {

@@ -46,7 +46,7 @@ class TopicNetworkTest {
     void open() {
         client = new TopicNetwork(SharedHazelcastCluster.FIRST, () -> {});
         server = new TopicNetwork(SharedHazelcastCluster.SECOND, () -> {});
-        server.accept(List.of("10.9.9.9:2380"), acceptedSockets::add);
+        server.listen(List.of("10.9.9.9:2380"), acceptedSockets::add);
     }
 
     @AfterEach
@@ -68,9 +68,9 @@ class TopicNetworkTest {
         Socket reader = acceptedSockets.take();
         byte[] bytes = new byte[3 * TopicSocket.WINDOW_BYTES];
         new Random(1).nextBytes(bytes);
-        AtomicInteger written = new AtomicInteger();
+        AtomicInteger writtenBytes = new AtomicInteger();
         CompletableFuture<Void> writeDone = new CompletableFuture<>();
-        Thread thread =
+        Thread writerThread =
                 Thread.ofPlatform()
                         .start(() -> {
                             try {
@@ -78,7 +78,7 @@ class TopicNetworkTest {
                                         position < bytes.length;
                                         position += 1 << 16) {
                                     writer.getOutputStream().write(bytes, position, 1 << 16);
-                                    written.addAndGet(1 << 16);
+                                    writtenBytes.addAndGet(1 << 16);
                                 }
                                 writer.close();
                                 writeDone.complete(null);
@@ -86,11 +86,11 @@ class TopicNetworkTest {
                                 writeDone.completeExceptionally(e);
                             }
                         });
-        while (thread.getState() != Thread.State.WAITING
-                && thread.getState() != Thread.State.TIMED_WAITING) {
+        while (writerThread.getState() != Thread.State.WAITING
+                && writerThread.getState() != Thread.State.TIMED_WAITING) {
             Thread.onSpinWait();
         }
-        assertTrue(written.get() <= TopicSocket.WINDOW_BYTES, "written: " + written);
+        assertTrue(writtenBytes.get() <= TopicSocket.WINDOW_BYTES, "written: " + writtenBytes);
         assertArrayEquals(bytes, reader.getInputStream().readNBytes(bytes.length));
         assertEquals(-1, reader.getInputStream().read());
         writeDone.join();
@@ -116,21 +116,21 @@ class TopicNetworkTest {
 
     @Test
     void listensOnlyOnConfiguredAddresses() throws IOException {
-        Path net = Path.of("/proc/self/net");
-        assumeTrue(Files.isDirectory(net));
+        Path procNetDirectory = Path.of("/proc/self/net");
+        assumeTrue(Files.isDirectory(procNetDirectory));
         connect().close();
         Set<String> expected =
                 SharedHazelcastCluster.PORTS.stream()
                         .map("tcp %04X"::formatted)
                         .collect(Collectors.toCollection(TreeSet::new));
-        assertEquals(expected, listeningSockets(net));
+        assertEquals(expected, listeningSockets(procNetDirectory));
     }
 
     /**
      * Returns the listening sockets of this process as {@code tcp PORT} or {@code udp PORT}, with
      * hexadecimal ports.
      */
-    private static Set<String> listeningSockets(Path net) throws IOException {
+    private static Set<String> listeningSockets(Path procNetDirectory) throws IOException {
         Set<String> socketInodes = new TreeSet<>();
         try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
             for (Path file : files.toList()) {
@@ -138,16 +138,16 @@ class TopicNetworkTest {
                 socketInodes.add(Files.readSymbolicLink(file).toString().replaceAll("\\D", ""));
             }
         }
-        Set<String> found = new TreeSet<>();
+        Set<String> listeningSockets = new TreeSet<>();
         for (String table : List.of("tcp", "tcp6", "udp", "udp6")) {
-            for (String line : Files.readAllLines(net.resolve(table))) {
+            for (String line : Files.readAllLines(procNetDirectory.resolve(table))) {
                 String[] fields = line.strip().split("\\s+");
                 boolean listens = table.startsWith("udp") || fields[3].equals("0A");
                 if (!listens || !socketInodes.contains(fields[9])) continue;
-                found.add(table.substring(0, 3) + " " + fields[1].replaceAll(".*:", ""));
+                listeningSockets.add(table.substring(0, 3) + " " + fields[1].replaceAll(".*:", ""));
             }
         }
-        return found;
+        return listeningSockets;
     }
 
     record Payload(int value) implements Serializable {}

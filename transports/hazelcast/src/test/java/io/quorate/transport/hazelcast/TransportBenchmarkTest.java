@@ -33,33 +33,33 @@ import java.util.concurrent.Semaphore;
  */
 @EnabledIfSystemProperty(named = "transport.figures", matches = "true")
 final class TransportBenchmarkTest {
-    private static final int MESSAGES = 5_000;
+    private static final int MESSAGE_COUNT = 5_000;
     private static final int SNAPSHOT_MIB = 512;
 
     @Test
     void comparesRoundTripsAndSnapshotsWithTcp() throws Exception {
         System.out.println("transport   p50 us   p99 us   CPU us   snapshot MiB/s");
         for (int round = 0; round < 4; round++) {
-            measure(HazelcastTransportIT.onSharedCluster());
+            measure(HazelcastTransportIT.sharedClusterProvider());
             measure(new TcpTransportProvider());
         }
     }
 
     private static void measure(TransportProvider provider) throws Exception {
-        TestMember first = new TestMember(1);
-        TestMember second = new TestMember(2);
-        try (Transport a = provider.open(first, first);
-                Transport b = provider.open(second, second)) {
-            a.putPeer(second.asPeer(b));
-            b.putPeer(first.asPeer(a));
-            second.responder = () -> b.send(1, new byte[20]);
+        TestMember firstMember = new TestMember(1);
+        TestMember secondMember = new TestMember(2);
+        try (Transport a = provider.open(firstMember, firstMember);
+                Transport b = provider.open(secondMember, secondMember)) {
+            a.putPeer(secondMember.asPeer(b));
+            b.putPeer(firstMember.asPeer(a));
+            secondMember.responder = () -> b.send(1, new byte[20]);
             while (a.connectedSince(2).isEmpty() || b.connectedSince(1).isEmpty()) Thread.sleep(10);
-            long[] latencyNanos = new long[MESSAGES];
-            for (int warmup = 0; warmup < MESSAGES; warmup++) roundTrip(a, first);
+            long[] latencyNanos = new long[MESSAGE_COUNT];
+            for (int warmup = 0; warmup < MESSAGE_COUNT; warmup++) roundTrip(a, firstMember);
             long cpuNanos = processCpuNanos();
-            for (int i = 0; i < MESSAGES; i++) {
+            for (int i = 0; i < MESSAGE_COUNT; i++) {
                 long start = System.nanoTime();
-                roundTrip(a, first);
+                roundTrip(a, firstMember);
                 latencyNanos[i] = System.nanoTime() - start;
             }
             cpuNanos = processCpuNanos() - cpuNanos;
@@ -70,9 +70,9 @@ final class TransportBenchmarkTest {
             System.out.printf(
                     "%-9s %8d %8d %8d %16.0f%n",
                     provider.name(),
-                    latencyNanos[MESSAGES / 2] / 1000,
-                    latencyNanos[MESSAGES * 99 / 100] / 1000,
-                    cpuNanos / MESSAGES / 1000,
+                    latencyNanos[MESSAGE_COUNT / 2] / 1000,
+                    latencyNanos[MESSAGE_COUNT * 99 / 100] / 1000,
+                    cpuNanos / MESSAGE_COUNT / 1000,
                     SNAPSHOT_MIB / seconds);
         }
     }
@@ -80,7 +80,7 @@ final class TransportBenchmarkTest {
     private static void roundTrip(Transport transport, TestMember member)
             throws InterruptedException {
         transport.send(2, new byte[300]);
-        member.arrivals.acquire();
+        member.receivedMessages.acquire();
     }
 
     private static long processCpuNanos() {
@@ -99,7 +99,7 @@ final class TransportBenchmarkTest {
 
     /** The environment and handler of one member. */
     private static final class TestMember implements TransportEnv, TransportHandler {
-        final Semaphore arrivals = new Semaphore(0);
+        final Semaphore receivedMessages = new Semaphore(0);
         private final long id;
         volatile Runnable responder = () -> {};
 
@@ -154,7 +154,7 @@ final class TransportBenchmarkTest {
 
         @Override
         public void onMessage(long from, byte[] message) {
-            arrivals.release();
+            receivedMessages.release();
             responder.run();
         }
 

@@ -34,8 +34,8 @@ final class GrpcCallPipe implements Pipe {
     private final OutputStream out = new CallOutputStream();
     // Guarded by lock.
     private final Deque<byte[]> chunks = new ArrayDeque<>();
-    private boolean complete;
-    private @Nullable String failure;
+    private boolean inputCompleted;
+    private @Nullable String failureReason;
     private volatile int timeoutMillis;
 
     GrpcCallPipe(Call call) {
@@ -48,7 +48,7 @@ final class GrpcCallPipe implements Pipe {
         void send(byte[] chunk);
 
         /** Requests more inbound chunks. */
-        void request(int chunks);
+        void request(int chunkCount);
 
         /** Aborts the connection. Idempotent. */
         void abort();
@@ -69,7 +69,7 @@ final class GrpcCallPipe implements Pipe {
     void onCompleted() {
         lock.lock();
         try {
-            complete = true;
+            inputCompleted = true;
             stateChanged.signalAll();
         } finally {
             lock.unlock();
@@ -80,7 +80,7 @@ final class GrpcCallPipe implements Pipe {
     void onFailure(String reason) {
         lock.lock();
         try {
-            if (failure == null) failure = reason;
+            if (failureReason == null) failureReason = reason;
             stateChanged.signalAll();
         } finally {
             lock.unlock();
@@ -114,7 +114,7 @@ final class GrpcCallPipe implements Pipe {
         try {
             int millis = timeoutMillis;
             long remainingNanos = millis == 0 ? Long.MAX_VALUE : millis * 1_000_000L;
-            while (chunks.isEmpty() && !complete && failure == null) {
+            while (chunks.isEmpty() && !inputCompleted && failureReason == null) {
                 if (remainingNanos <= 0) {
                     throw new SocketTimeoutException("read timed out after " + millis + " ms");
                 }
@@ -122,7 +122,7 @@ final class GrpcCallPipe implements Pipe {
             }
             // Data received before a failure is still delivered.
             if (!chunks.isEmpty()) return chunks.poll();
-            if (failure != null) throw new IOException(failure);
+            if (failureReason != null) throw new IOException(failureReason);
             return EMPTY;
         } catch (InterruptedException e) {
             throw new AssertionError("unexpected interrupt", e);
@@ -134,7 +134,7 @@ final class GrpcCallPipe implements Pipe {
     private void requireOpen() throws IOException {
         lock.lock();
         try {
-            if (failure != null) throw new IOException(failure);
+            if (failureReason != null) throw new IOException(failureReason);
         } finally {
             lock.unlock();
         }

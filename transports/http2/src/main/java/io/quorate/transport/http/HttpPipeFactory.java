@@ -45,27 +45,33 @@ final class HttpPipeFactory implements PipeFactory {
     private static final String PATH = SERVICE + "/Connect";
     private static final byte[] PREFACE_PREFIX = "PRI ".getBytes(StandardCharsets.US_ASCII);
 
-    /** A server's first frame is a SETTINGS frame on stream 0 (RFC 9113 §4.1, §6.5). */
+    /**
+     * The size of an HTTP/2 frame header. A server's first frame must be a SETTINGS frame on stream
+     * 0, so its header identifies the protocol (RFC 9113 §4.1, §6.5).
+     */
     private static final int FRAME_HEADER_BYTES = 9;
 
     private static final int FRAME_TYPE_OFFSET = 3;
-    private static final int SETTINGS = 4;
+    private static final int SETTINGS_FRAME_TYPE = 4;
 
-    private static final int READ_BYTES = 64 << 10;
+    private static final int READ_BUFFER_BYTES = 64 << 10;
     private static final int WINDOW_BYTES = 1 << 20;
     private static final int BUFFER_BYTES = 8 << 20;
     private static final int QUEUE_BYTES = 256 << 10;
 
-    private static final Attributes.Key<AcceptedConnection> ACCEPTED =
+    private static final Attributes.Key<AcceptedConnection> ACCEPTED_CONNECTION_KEY =
             Attributes.Key.create("accepted");
 
-    private static final MethodDescriptor<byte[], byte[]> CONNECT =
+    private static final MethodDescriptor<byte[], byte[]> CONNECT_METHOD =
             MethodDescriptor.newBuilder(ChunkMarshaller.INSTANCE, ChunkMarshaller.INSTANCE)
                     .setType(MethodType.BIDI_STREAMING)
                     .setFullMethodName(PATH)
                     .build();
 
-    /** Never rejects a task: connections still cancel their calls after {@link #close}. */
+    /**
+     * An executor that never rejects a task, because connections still cancel their calls after
+     * {@link #close}.
+     */
     private final Executor executor = Thread::startVirtualThread;
 
     private final ScheduledExecutorService timer =
@@ -98,8 +104,8 @@ final class HttpPipeFactory implements PipeFactory {
     }
 
     @Override
-    public boolean matchesPrefix(byte[] head) {
-        return Arrays.equals(head, PREFACE_PREFIX);
+    public boolean matchesPrefix(byte[] prefix) {
+        return Arrays.equals(prefix, PREFACE_PREFIX);
     }
 
     @Override
@@ -118,36 +124,39 @@ final class HttpPipeFactory implements PipeFactory {
 
     @Override
     public Pipe accept(Socket rawSocket, InputStream in, OutputStream out) throws IOException {
-        AcceptedConnection accepted = new AcceptedConnection(new CompletableFuture<>());
-        Attributes attributes = Attributes.newBuilder().set(ACCEPTED, accepted).build();
+        AcceptedConnection acceptedConnection = new AcceptedConnection(new CompletableFuture<>());
+        Attributes attributes =
+                Attributes.newBuilder().set(ACCEPTED_CONNECTION_KEY, acceptedConnection).build();
         GrpcServerConnection connection = server.open(new SocketSink(rawSocket, out), attributes);
         rawSocket.setSoTimeout(0);
         executor.execute(() -> {
             String closeReason = readLoop(in, connection::receive, connection::readComplete);
             connection.disconnected();
-            accepted.call.completeExceptionally(new IOException(closeReason));
+            acceptedConnection.pipeFuture.completeExceptionally(new IOException(closeReason));
         });
         try {
-            return accepted.call.join();
+            return acceptedConnection.pipeFuture.join();
         } catch (CompletionException e) {
-            throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
+            throw e.getCause() instanceof IOException ioException
+                    ? ioException
+                    : new IOException(e.getCause());
         }
     }
 
     /** An accepted connection that is waiting for its only call. */
-    private record AcceptedConnection(CompletableFuture<GrpcCallPipe> call) {}
+    private record AcceptedConnection(CompletableFuture<GrpcCallPipe> pipeFuture) {}
 
     private static ServerServiceDefinition service() {
         return ServerServiceDefinition.builder(SERVICE)
-                .addMethod(CONNECT, (call, headers) -> onCallStarted(call))
+                .addMethod(CONNECT_METHOD, (call, headers) -> onCallStarted(call))
                 .build();
     }
 
     private static ServerCall.Listener<byte[]> onCallStarted(ServerCall<byte[], byte[]> call) {
-        GrpcCallPipe pipe = new GrpcCallPipe(new ServerSide(call));
+        GrpcCallPipe pipe = new GrpcCallPipe(new ServerCallAdapter(call));
         call.sendHeaders(new Metadata());
         call.request(GrpcCallPipe.PREFETCH_CHUNKS);
-        if (!call.getAttributes().get(ACCEPTED).call.complete(pipe)) {
+        if (!call.getAttributes().get(ACCEPTED_CONNECTION_KEY).pipeFuture.complete(pipe)) {
             call.close(
                     Status.RESOURCE_EXHAUSTED.withDescription(
                             "only one stream per connection is allowed"),
@@ -171,15 +180,15 @@ final class HttpPipeFactory implements PipeFactory {
         };
     }
 
-    private record ServerSide(ServerCall<byte[], byte[]> call) implements GrpcCallPipe.Call {
+    private record ServerCallAdapter(ServerCall<byte[], byte[]> call) implements GrpcCallPipe.Call {
         @Override
         public void send(byte[] chunk) {
             call.sendMessage(chunk);
         }
 
         @Override
-        public void request(int chunks) {
-            call.request(chunks);
+        public void request(int chunkCount) {
+            call.request(chunkCount);
         }
 
         /** Does nothing: the code that accepted the socket closes it, which ends the call. */
@@ -209,15 +218,17 @@ final class HttpPipeFactory implements PipeFactory {
             throw new EOFException("the connection was closed before any data was received");
         }
         if (firstFrameHeader.length < FRAME_HEADER_BYTES
-                || firstFrameHeader[FRAME_TYPE_OFFSET] != SETTINGS) {
+                || firstFrameHeader[FRAME_TYPE_OFFSET] != SETTINGS_FRAME_TYPE) {
             connection.disconnected("not HTTP/2");
             throw new OtherProtocolException(firstFrameHeader);
         }
         rawSocket.setSoTimeout(0);
-        ClientSide clientSide = new ClientSide(connection, connection.newCall(CONNECT, options()));
-        GrpcCallPipe pipe = new GrpcCallPipe(clientSide);
-        clientSide.call.start(new ResponseListener(pipe), new Metadata());
-        clientSide.call.request(GrpcCallPipe.PREFETCH_CHUNKS);
+        ClientCallAdapter callAdapter =
+                new ClientCallAdapter(
+                        connection, connection.newCall(CONNECT_METHOD, callOptions()));
+        GrpcCallPipe pipe = new GrpcCallPipe(callAdapter);
+        callAdapter.call.start(new ResponseListener(pipe), new Metadata());
+        callAdapter.call.request(GrpcCallPipe.PREFETCH_CHUNKS);
         executor.execute(() -> {
             connection.receive(firstFrameHeader, 0, firstFrameHeader.length);
             connection.disconnected(readLoop(in, connection::receive, connection::readComplete));
@@ -225,11 +236,12 @@ final class HttpPipeFactory implements PipeFactory {
         return pipe;
     }
 
-    private static CallOptions options() {
+    private static CallOptions callOptions() {
         return CallOptions.DEFAULT;
     }
 
-    private record ClientSide(GrpcClientConnection connection, ClientCall<byte[], byte[]> call)
+    private record ClientCallAdapter(
+            GrpcClientConnection connection, ClientCall<byte[], byte[]> call)
             implements GrpcCallPipe.Call {
         @Override
         public void send(byte[] chunk) {
@@ -237,8 +249,8 @@ final class HttpPipeFactory implements PipeFactory {
         }
 
         @Override
-        public void request(int chunks) {
-            call.request(chunks);
+        public void request(int chunkCount) {
+            call.request(chunkCount);
         }
 
         @Override
@@ -274,7 +286,7 @@ final class HttpPipeFactory implements PipeFactory {
 
     /** Passes all input to a connection, and returns the reason why it ended. */
     private static String readLoop(InputStream in, Receiver receiver, Runnable onReadComplete) {
-        byte[] buffer = new byte[READ_BYTES];
+        byte[] buffer = new byte[READ_BUFFER_BYTES];
         try {
             int count = in.read(buffer);
             while (count >= 0 && receiver.receive(buffer, 0, count)) {

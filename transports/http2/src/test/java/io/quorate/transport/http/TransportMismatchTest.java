@@ -38,33 +38,37 @@ final class TransportMismatchTest {
     private static void assertBothReportMismatch(
             TransportProvider clientProvider, TransportProvider serverProvider)
             throws InterruptedException {
-        Member client = new Member(1);
-        Member server = new Member(2);
-        try (Transport a = clientProvider.open(client, client);
-                Transport b = serverProvider.open(server, server)) {
-            a.putPeer(new Peer(2, List.of(server.url(b))));
+        TestMember client = new TestMember(1);
+        TestMember server = new TestMember(2);
+        try (Transport clientTransport = clientProvider.open(client, client);
+                Transport serverTransport = serverProvider.open(server, server)) {
+            clientTransport.putPeer(new Peer(2, List.of(server.url(serverTransport))));
             Rejection clientRejection = client.rejections.take();
             assertEquals(RejectionReason.OTHER_TRANSPORT, clientRejection.reason);
             assertEquals(2, clientRejection.memberId);
             assertTrue(
-                    clientRejection.text.contains("\"" + clientProvider.name() + "\""),
-                    clientRejection.text);
-            assertTrue(clientRejection.text.contains("same --transport"), clientRejection.text);
+                    clientRejection.explanation.contains("\"" + clientProvider.name() + "\""),
+                    clientRejection.explanation);
+            assertTrue(
+                    clientRejection.explanation.contains("same --transport"),
+                    clientRejection.explanation);
             Rejection serverRejection = server.rejections.take();
             assertEquals(RejectionReason.OTHER_TRANSPORT, serverRejection.reason);
             assertTrue(
-                    serverRejection.text.contains("\"" + serverProvider.name() + "\""),
-                    serverRejection.text);
-            assertTrue(serverRejection.text.contains("same --transport"), serverRejection.text);
-            assertTrue(a.connectedSince(2).isEmpty());
+                    serverRejection.explanation.contains("\"" + serverProvider.name() + "\""),
+                    serverRejection.explanation);
+            assertTrue(
+                    serverRejection.explanation.contains("same --transport"),
+                    serverRejection.explanation);
+            assertTrue(clientTransport.connectedSince(2).isEmpty());
         }
     }
 
-    private record Rejection(long memberId, RejectionReason reason, String text) {}
+    private record Rejection(long memberId, RejectionReason reason, String explanation) {}
 
-    private record Member(long id, BlockingQueue<Rejection> rejections)
+    private record TestMember(long id, BlockingQueue<Rejection> rejections)
             implements TransportEnv, TransportHandler {
-        Member(long id) {
+        TestMember(long id) {
             this(id, new LinkedBlockingQueue<>());
         }
 

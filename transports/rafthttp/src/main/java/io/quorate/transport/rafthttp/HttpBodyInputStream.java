@@ -31,14 +31,16 @@ final class HttpBodyInputStream extends InputStream {
     private long bytesRead;
 
     HttpBodyInputStream(HttpMessageHead head, InputStream in) throws IOException {
-        String coding = head.field("Transfer-Encoding");
-        String length = head.field("Content-Length");
+        String transferEncoding = head.header("Transfer-Encoding");
+        String length = head.header("Content-Length");
         InputStream source = new EofRejectingInputStream(in);
-        if (coding.isEmpty()) {
+        if (transferEncoding.isEmpty()) {
             content =
                     new ContentLengthInputStream(
-                            HttpMessageHead.newUnbufferedInput(), source, parseSize(length));
-        } else if (coding.equalsIgnoreCase("chunked") && length.isEmpty()) {
+                            HttpMessageHead.newUnbufferedInput(),
+                            source,
+                            parseContentLength(length));
+        } else if (transferEncoding.equalsIgnoreCase("chunked") && length.isEmpty()) {
             content =
                     new ChunkedInputStream(
                             HttpMessageHead.newUnbufferedInput(), source, TRAILER_LIMITS);
@@ -66,15 +68,15 @@ final class HttpBodyInputStream extends InputStream {
     public int read(byte[] target, int offset, int length) throws IOException {
         if (length == 0) return 0;
         try {
-            int read = content.read(target, offset, length);
-            if (read > 0) bytesRead += read;
-            return read;
+            int count = content.read(target, offset, length);
+            if (count > 0) bytesRead += count;
+            return count;
         } catch (MalformedChunkCodingException | MessageConstraintException e) {
             throw new ProtocolException(e.getMessage());
         }
     }
 
-    private static long parseSize(String digits) throws ProtocolException {
+    private static long parseContentLength(String digits) throws ProtocolException {
         try {
             long size = digits.isEmpty() ? 0 : Long.parseLong(digits);
             if (size >= 0) return size;
@@ -95,9 +97,9 @@ final class HttpBodyInputStream extends InputStream {
 
         @Override
         public int read(byte[] target, int offset, int length) throws IOException {
-            int read = in.read(target, offset, length);
-            if (read < 0) throw new EOFException("the connection ended inside a body");
-            return read;
+            int count = in.read(target, offset, length);
+            if (count < 0) throw new EOFException("the connection ended inside a body");
+            return count;
         }
     }
 }

@@ -30,10 +30,10 @@ import java.util.TreeMap;
 /**
  * The start line and header fields of an HTTP/1.1 request or response.
  *
- * @param line the start line
+ * @param startLine the start line
  * @param fields the values by name; case-insensitive in a head that was read
  */
-record HttpMessageHead(String line, Map<String, String> fields) {
+record HttpMessageHead(String startLine, Map<String, String> fields) {
     /** The maximum line length, which also bounds the buffer for re-reading the start line. */
     static final int MAX_LINE_BYTES = 8 << 10;
 
@@ -51,22 +51,22 @@ record HttpMessageHead(String line, Map<String, String> fields) {
     }
 
     /** Returns a copy with an additional field. */
-    HttpMessageHead with(String name, Object value) {
-        Map<String, String> extended = new LinkedHashMap<>(fields);
-        extended.put(name, value.toString());
-        return new HttpMessageHead(line, extended);
+    HttpMessageHead withHeader(String name, Object value) {
+        Map<String, String> extendedFields = new LinkedHashMap<>(fields);
+        extendedFields.put(name, value.toString());
+        return new HttpMessageHead(startLine, extendedFields);
     }
 
     /** Returns the value of a field, or the empty string. */
-    String field(String name) {
+    String header(String name) {
         return fields.getOrDefault(name, "");
     }
 
     /** Returns the status code, or 0 if this is not a response. */
     int status() {
-        if (!line.startsWith("HTTP/1.")) return 0;
-        var buffer = new CharArrayBuffer(line.length());
-        buffer.append(line);
+        if (!startLine.startsWith("HTTP/1.")) return 0;
+        var buffer = new CharArrayBuffer(startLine.length());
+        buffer.append(startLine);
         try {
             return LazyLineParser.INSTANCE.parseStatusLine(buffer).getStatusCode();
         } catch (ParseException | IllegalArgumentException e) {
@@ -74,8 +74,8 @@ record HttpMessageHead(String line, Map<String, String> fields) {
         }
     }
 
-    byte[] bytes() {
-        StringBuilder text = new StringBuilder(line).append("\r\n");
+    byte[] encode() {
+        StringBuilder text = new StringBuilder(startLine).append("\r\n");
         fields.forEach((name, value) -> text.append(name + ": " + value + "\r\n"));
         return text.append("\r\n").toString().getBytes(ISO_8859_1);
     }
@@ -85,20 +85,20 @@ record HttpMessageHead(String line, Map<String, String> fields) {
      * with {@code finish} and {@code flush}, and never closes the stream: that would mark a
      * truncated body as complete.
      */
-    ChunkedOutputStream writeChunked(OutputStream out) throws IOException {
-        out.write(with("Transfer-Encoding", "chunked").bytes());
+    ChunkedOutputStream startChunkedBody(OutputStream out) throws IOException {
+        out.write(withHeader("Transfer-Encoding", "chunked").encode());
         var buffer = new SessionOutputBufferImpl(CHUNK_HEADER_BYTES);
         return new ChunkedOutputStream(buffer, out, PeerConnection.BUFFER_BYTES);
     }
 
     static HttpMessageHead read(InputStream in) throws IOException {
-        String line = readLine(in);
+        String startLine = readLine(in);
         Map<String, String> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         try {
             for (Header header :
                     AbstractMessageParser.parseHeaders(
                             newUnbufferedInput(),
-                            new TextInput(in),
+                            new TextOnlyInputStream(in),
                             MAX_FIELDS + 1,
                             MAX_LINE_BYTES,
                             LazyLineParser.INSTANCE)) {
@@ -107,17 +107,17 @@ record HttpMessageHead(String line, Map<String, String> fields) {
         } catch (HttpException | MessageConstraintException e) {
             throw new ProtocolException(e.getMessage());
         }
-        return new HttpMessageHead(line, fields);
+        return new HttpMessageHead(startLine, fields);
     }
 
     static String readLine(InputStream in) throws IOException {
-        var line = new CharArrayBuffer(64);
+        var startLine = new CharArrayBuffer(64);
         try {
-            newUnbufferedInput().readLine(line, new TextInput(in));
+            newUnbufferedInput().readLine(startLine, new TextOnlyInputStream(in));
         } catch (MessageConstraintException e) {
             throw new ProtocolException("line longer than " + MAX_LINE_BYTES + " bytes");
         }
-        return line.toString().stripTrailing();
+        return startLine.toString().stripTrailing();
     }
 
     /**
@@ -130,8 +130,8 @@ record HttpMessageHead(String line, Map<String, String> fields) {
     }
 
     /** Fails at the end of the stream, and at the first byte of a binary protocol such as TLS. */
-    private static final class TextInput extends FilterInputStream {
-        TextInput(InputStream in) {
+    private static final class TextOnlyInputStream extends FilterInputStream {
+        TextOnlyInputStream(InputStream in) {
             super(in);
         }
 

@@ -73,8 +73,8 @@ final class InboundHttpConnection implements Runnable {
     @Override
     public void run() {
         try (rawSocket;
-                PeerConnection accepted = accept()) {
-            connection = accepted;
+                PeerConnection acceptedConnection = accept()) {
+            connection = acceptedConnection;
             try {
                 while (serveRequest()) {}
             } catch (ProtocolException e) {
@@ -114,11 +114,11 @@ final class InboundHttpConnection implements Runnable {
         if (raftRequest.isEmpty()) return delegateToFallback();
         HttpMessageHead request = raftRequest.get();
         try {
-            return serve(requestLine.group(1), requestLine.group(2), request)
-                    && !request.field("Connection").equalsIgnoreCase("close");
+            return serveRaftRequest(requestLine.group(1), requestLine.group(2), request)
+                    && !request.header("Connection").equalsIgnoreCase("close");
         } catch (PeerRejectedException e) {
             context.handler().onRejected(PeerHeaders.senderId(request), e.reason(), e.getMessage());
-            return reject(e.reason(), requestLine.group(2));
+            return respondWithRejection(e.reason(), requestLine.group(2));
         }
     }
 
@@ -163,22 +163,24 @@ final class InboundHttpConnection implements Runnable {
         return false;
     }
 
-    private boolean serve(String method, String path, HttpMessageHead request) throws IOException {
+    private boolean serveRaftRequest(String method, String path, HttpMessageHead request)
+            throws IOException {
         // Reject browsers. With DNS rebinding, a web page can forge a member's headers, but it
         // cannot omit these two.
-        if (!request.field("Origin").isEmpty() || !request.field("Accept-Language").isEmpty()) {
+        if (!request.header("Origin").isEmpty() || !request.header("Accept-Language").isEmpty()) {
             return respondAndClose(
                     HttpMessageHead.response(HTTP_BAD_REQUEST),
                     "peer URLs do not serve browsers; use a client URL");
         }
-        boolean isPost = path.equals(Pipeline.MESSAGE_PATH) || path.equals(SnapshotUpload.PATH);
-        String allowed = isPost ? "POST" : "GET";
-        if (!method.equals(allowed)) {
+        boolean requiresPost =
+                path.equals(Pipeline.MESSAGE_PATH) || path.equals(SnapshotUpload.PATH);
+        String allowedMethod = requiresPost ? "POST" : "GET";
+        if (!method.equals(allowedMethod)) {
             return respondAndClose(
-                    HttpMessageHead.response(HTTP_BAD_METHOD).with("Allow", allowed),
+                    HttpMessageHead.response(HTTP_BAD_METHOD).withHeader("Allow", allowedMethod),
                     "Method Not Allowed");
         }
-        HttpBodyInputStream body = connection.body(request);
+        HttpBodyInputStream body = connection.openBody(request);
         return switch (path) {
             case Pipeline.PROBE_PATH -> serveProbe(body);
             case Pipeline.MESSAGE_PATH -> serveMessage(validateSender(request), body);
@@ -192,9 +194,9 @@ final class InboundHttpConnection implements Runnable {
      * ID.
      */
     private long validateSender(HttpMessageHead request) throws IOException {
-        PeerHeaders.requireSameCluster(context, request);
-        PeerHeaders.requireThisMember(context, request);
-        Peer sender = PeerHeaders.sender(request);
+        PeerHeaders.requireSameClusterAndMajorVersion(context, request);
+        PeerHeaders.requireAddressedToThisMember(context, request);
+        Peer sender = PeerHeaders.parseSender(request);
         Optional<RejectionReason> rejection = context.handler().admit(sender);
         if (rejection.isEmpty()) return sender.memberId();
         throw new PeerRejectedException(
@@ -243,31 +245,31 @@ final class InboundHttpConnection implements Runnable {
                         .filter(type -> type.path(from).equals(path))
                         .findAny();
         if (streamType.isEmpty()) return respondAndClose(HTTP_NOT_FOUND, "invalid path");
-        Optional<RemotePeer> remote = peerLookup.apply(from);
-        if (remote.isEmpty()) return respondAndClose(HTTP_NOT_FOUND, "error sender not found");
-        remote.get().serveStream(streamType.get(), connection);
+        Optional<RemotePeer> remotePeer = peerLookup.apply(from);
+        if (remotePeer.isEmpty()) return respondAndClose(HTTP_NOT_FOUND, "error sender not found");
+        remotePeer.get().serveStream(streamType.get(), connection);
         return false;
     }
 
-    private boolean reject(RejectionReason reason, String path) throws IOException {
+    private boolean respondWithRejection(RejectionReason reason, String path) throws IOException {
         int removedStatus = path.startsWith(STREAM_PREFIX) ? HTTP_GONE : HTTP_FORBIDDEN;
         int status = reason == RejectionReason.REMOVED ? removedStatus : HTTP_PRECON_FAILED;
         return respondAndClose(status, PeerHeaders.rejectionBody(reason));
     }
 
     private boolean respondNoContent() throws IOException {
-        connection.send(PeerHeaders.response(context, HTTP_NO_CONTENT), new byte[0]);
+        connection.send(PeerHeaders.responseHead(context, HTTP_NO_CONTENT), new byte[0]);
         return true;
     }
 
     private boolean respondAndClose(int status, String text) throws IOException {
-        return respondAndClose(PeerHeaders.response(context, status), text);
+        return respondAndClose(PeerHeaders.responseHead(context, status), text);
     }
 
     /** Responds and closes the connection, because the request body may be unread. */
     private boolean respondAndClose(HttpMessageHead head, String text) throws IOException {
         try (var _ = startDeadline()) {
-            respond(head.with("Connection", "close"), text);
+            respond(head.withHeader("Connection", "close"), text);
             socket.shutdownOutput();
             connection.awaitPeerClose();
         }
@@ -276,7 +278,7 @@ final class InboundHttpConnection implements Runnable {
 
     private void respond(HttpMessageHead head, String text) throws IOException {
         connection.send(
-                head.with("Content-Type", "text/plain; charset=utf-8"),
+                head.withHeader("Content-Type", "text/plain; charset=utf-8"),
                 (text + "\n").getBytes(UTF_8));
     }
 

@@ -17,8 +17,8 @@ import java.net.ProtocolException;
  * 2  a complete length-prefixed message
  * </pre>
  *
- * This transport writes only complete messages. Type 1 would require parsing each message, and is
- * larger from a handful of entries onward.
+ * This transport writes appends only as type 2. Type 1 would require parsing each message, and is
+ * larger once an append has more than a few entries.
  */
 final class MsgAppV2Decoder implements StreamType.Decoder {
     static final int KEEP_ALIVE = 0;
@@ -43,12 +43,12 @@ final class MsgAppV2Decoder implements StreamType.Decoder {
 
     @Override
     public byte[] next() throws IOException {
-        int kind = in.readUnsignedByte();
-        while (kind == KEEP_ALIVE) kind = in.readUnsignedByte();
-        return switch (kind) {
+        int frameType = in.readUnsignedByte();
+        while (frameType == KEEP_ALIVE) frameType = in.readUnsignedByte();
+        return switch (frameType) {
             case FULL_MESSAGE -> readFullMessage();
             case APP_ENTRIES -> readAppEntries();
-            default -> throw new ProtocolException("unknown frame type " + kind);
+            default -> throw new ProtocolException("unknown frame type " + frameType);
         };
     }
 
@@ -65,20 +65,20 @@ final class MsgAppV2Decoder implements StreamType.Decoder {
         if (term == 0) throw new ProtocolException("continuation frame without a preceding append");
         var message = new ByteArrayOutputStream(BUFFER_BYTES);
         CodedOutputStream out = CodedOutputStream.newInstance(message, BUFFER_BYTES);
-        out.writeEnum(RaftMessageFraming.TYPE, RaftMessageFraming.APPEND);
-        out.writeUInt64(RaftMessageFraming.TO, to);
-        out.writeUInt64(RaftMessageFraming.FROM, from);
-        out.writeUInt64(RaftMessageFraming.TERM, term);
-        out.writeUInt64(RaftMessageFraming.LOG_TERM, term);
-        out.writeUInt64(RaftMessageFraming.INDEX, index);
-        for (long remaining = in.readLong(); remaining != 0; remaining--) {
+        out.writeEnum(RaftMessageFraming.TYPE_FIELD, RaftMessageFraming.MSG_APP);
+        out.writeUInt64(RaftMessageFraming.TO_FIELD, to);
+        out.writeUInt64(RaftMessageFraming.FROM_FIELD, from);
+        out.writeUInt64(RaftMessageFraming.TERM_FIELD, term);
+        out.writeUInt64(RaftMessageFraming.LOG_TERM_FIELD, term);
+        out.writeUInt64(RaftMessageFraming.INDEX_FIELD, index);
+        for (long remainingEntries = in.readLong(); remainingEntries != 0; remainingEntries--) {
             out.writeByteArray(
-                    RaftMessageFraming.ENTRIES,
+                    RaftMessageFraming.ENTRIES_FIELD,
                     RaftMessageFraming.read(
                             in, RaftMessageFraming.MAX_MESSAGE_BYTES - message.size()));
             index++;
         }
-        out.writeUInt64(RaftMessageFraming.COMMIT, in.readLong());
+        out.writeUInt64(RaftMessageFraming.COMMIT_FIELD, in.readLong());
         out.flush();
         return message.toByteArray();
     }

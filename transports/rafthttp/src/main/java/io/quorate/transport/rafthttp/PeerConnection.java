@@ -57,7 +57,8 @@ final class PeerConnection implements Closeable {
         this.out =
                 new BufferedOutputStream(
                         new ProgressTrackingOutputStream(socket.getOutputStream()), BUFFER_BYTES);
-        this.watchdog = context.deadlines().repeat(idleTimeout, this::closeIfWriteStalled);
+        this.watchdog =
+                context.deadlines().scheduleAtFixedRate(idleTimeout, this::closeIfWriteStalled);
     }
 
     /** Tries each address of the host, because the peer may listen on only one. */
@@ -99,8 +100,10 @@ final class PeerConnection implements Closeable {
     /** Sends a message with a body of known length. */
     void send(HttpMessageHead head, byte[] body) throws IOException {
         out.write(
-                (head.status() == HTTP_NO_CONTENT ? head : head.with("Content-Length", body.length))
-                        .bytes());
+                (head.status() == HTTP_NO_CONTENT
+                                ? head
+                                : head.withHeader("Content-Length", body.length))
+                        .encode());
         out.write(body);
         out.flush();
     }
@@ -115,7 +118,7 @@ final class PeerConnection implements Closeable {
         }
     }
 
-    HttpBodyInputStream body(HttpMessageHead head) throws IOException {
+    HttpBodyInputStream openBody(HttpMessageHead head) throws IOException {
         return new HttpBodyInputStream(head, in);
     }
 

@@ -29,32 +29,33 @@ final class PeerHeaders {
     private PeerHeaders() {}
 
     /** Returns the head of a request from this member to a peer. */
-    static HttpMessageHead request(
+    static HttpMessageHead requestHead(
             TransportContext context, String method, String path, long to, MemberUrl url) {
         List<String> urls = PeerUrls.advertisedUrls(context.env().self());
         return withClusterHeaders(context, HttpMessageHead.request(method, path, url))
-                .with(FROM_HEADER, Long.toHexString(context.localMemberId()))
-                .with(TO_HEADER, Long.toHexString(to))
-                .with(MIN_CLUSTER_VERSION_HEADER, majorVersion(context.env().version()) + ".0.0")
-                .with(PEER_URLS_HEADER, String.join(",", urls));
+                .withHeader(FROM_HEADER, Long.toHexString(context.localMemberId()))
+                .withHeader(TO_HEADER, Long.toHexString(to))
+                .withHeader(
+                        MIN_CLUSTER_VERSION_HEADER, majorVersion(context.env().version()) + ".0.0")
+                .withHeader(PEER_URLS_HEADER, String.join(",", urls));
     }
 
     /** Returns the head of a response from this member. */
-    static HttpMessageHead response(TransportContext context, int status) {
+    static HttpMessageHead responseHead(TransportContext context, int status) {
         return withClusterHeaders(context, HttpMessageHead.response(status));
     }
 
     private static HttpMessageHead withClusterHeaders(
             TransportContext context, HttpMessageHead head) {
-        return head.with(CLUSTER_ID_HEADER, clusterIdHex(context))
-                .with(VERSION_HEADER, context.env().version());
+        return head.withHeader(CLUSTER_ID_HEADER, clusterIdHex(context))
+                .withHeader(VERSION_HEADER, context.env().version());
     }
 
     /** Returns the sender of a request, according to its headers. */
-    static Peer sender(HttpMessageHead request) throws ProtocolException {
+    static Peer parseSender(HttpMessageHead request) throws ProtocolException {
         try {
-            long id = Long.parseUnsignedLong(request.field(FROM_HEADER), 16);
-            Peer sender = new Peer(id, List.of(request.field(PEER_URLS_HEADER).split(",")));
+            long id = Long.parseUnsignedLong(request.header(FROM_HEADER), 16);
+            Peer sender = new Peer(id, List.of(request.header(PEER_URLS_HEADER).split(",")));
             if (id != 0 && !PeerUrls.validUrls(sender).isEmpty()) return sender;
         } catch (IllegalArgumentException e) {
             // Rejected below, like a missing header.
@@ -64,18 +65,18 @@ final class PeerHeaders {
     }
 
     /** Rejects a request or response from another cluster or another major version. */
-    static void requireSameCluster(TransportContext context, HttpMessageHead head)
+    static void requireSameClusterAndMajorVersion(TransportContext context, HttpMessageHead head)
             throws PeerRejectedException {
-        String version = head.field(VERSION_HEADER);
+        String version = head.header(VERSION_HEADER);
         if (!majorVersion(version).equals(majorVersion(context.env().version()))) {
             throw incompatibleVersion(context, head);
         }
-        if (!head.field(CLUSTER_ID_HEADER).equals(clusterIdHex(context))) {
+        if (!head.header(CLUSTER_ID_HEADER).equals(clusterIdHex(context))) {
             throw new PeerRejectedException(
                     RejectionReason.CLUSTER_ID_MISMATCH,
                     "the peer belongs to cluster %s, but member %x to cluster %s; check the peer URLs and --initial-cluster-token of both, and whether one has the data directory of another cluster"
                             .formatted(
-                                    head.field(CLUSTER_ID_HEADER),
+                                    head.header(CLUSTER_ID_HEADER),
                                     context.localMemberId(),
                                     clusterIdHex(context)));
         }
@@ -84,9 +85,9 @@ final class PeerHeaders {
     /**
      * Rejects a request that is addressed to another member. etcd's POST requests name no receiver.
      */
-    static void requireThisMember(TransportContext context, HttpMessageHead request)
+    static void requireAddressedToThisMember(TransportContext context, HttpMessageHead request)
             throws PeerRejectedException {
-        String to = request.field(TO_HEADER);
+        String to = request.header(TO_HEADER);
         if (to.isEmpty() || to.equals(Long.toHexString(context.localMemberId()))) return;
         throw new PeerRejectedException(
                 RejectionReason.MEMBER_ID_MISMATCH,
@@ -96,11 +97,14 @@ final class PeerHeaders {
 
     /** Returns the sender ID of a request for logging, or 0 if it has none. */
     static long senderId(HttpMessageHead request) {
-        String id = request.field(FROM_HEADER);
+        String id = request.header(FROM_HEADER);
         return id.matches("\\p{XDigit}{1,16}") ? Long.parseUnsignedLong(id, 16) : 0;
     }
 
-    /** Returns the body of a rejection. etcd compares it exactly. */
+    /**
+     * Returns the response body for a rejection. The text must not change, because etcd compares it
+     * with its own error messages.
+     */
     static String rejectionBody(RejectionReason reason) {
         return switch (reason) {
             case CLUSTER_ID_MISMATCH -> "cluster ID mismatch";
@@ -122,13 +126,13 @@ final class PeerHeaders {
             HttpBodyInputStream body,
             MemberUrl url)
             throws IOException {
-        if (response.field(CLUSTER_ID_HEADER).isEmpty()) {
+        if (response.header(CLUSTER_ID_HEADER).isEmpty()) {
             throw new PeerRejectedException(
                     RejectionReason.OTHER_TRANSPORT,
                     "the server at %s responded with \"%s\" and does not speak etcd's peer protocol; start all members of a cluster with the same --transport, and check the peer URL and its scheme"
-                            .formatted(url, response.line()));
+                            .formatted(url, response.startLine()));
         }
-        requireSameCluster(context, response);
+        requireSameClusterAndMajorVersion(context, response);
         switch (response.status()) {
             case HTTP_OK, HTTP_NOT_FOUND -> {}
             case HTTP_GONE ->
@@ -159,7 +163,7 @@ final class PeerHeaders {
                 RejectionReason.INCOMPATIBLE_VERSION,
                 "the peer runs release \"%s\", which is incompatible with release %s of member %x; run the same major version on all members"
                         .formatted(
-                                head.field(VERSION_HEADER),
+                                head.header(VERSION_HEADER),
                                 context.env().version(),
                                 context.localMemberId()));
     }

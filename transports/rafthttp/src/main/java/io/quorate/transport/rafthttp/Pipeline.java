@@ -28,14 +28,14 @@ final class Pipeline implements Runnable {
     static final String PROBE_PATH = "/raft/probing";
 
     private final TransportContext context;
-    private final long to;
+    private final long peerId;
     private final Runnable onConnected;
     private final Consumer<String> onFailure;
     private final MessageQueue queue;
     private final ReconnectingDialer dialer;
-    private final CountDownLatch firstAttempt = new CountDownLatch(1);
+    private final CountDownLatch firstStreamAttempt = new CountDownLatch(1);
     private volatile Optional<MemberUrl> verifiedUrl = Optional.empty();
-    private int failures;
+    private int consecutiveFailures;
 
     /**
      * Creates a pipeline.
@@ -43,9 +43,13 @@ final class Pipeline implements Runnable {
      * @param onConnected called for each successful connection
      * @param onFailure receives the reason when a connection fails or cannot be established
      */
-    Pipeline(TransportContext context, long to, Runnable onConnected, Consumer<String> onFailure) {
+    Pipeline(
+            TransportContext context,
+            long peerId,
+            Runnable onConnected,
+            Consumer<String> onFailure) {
         this.context = context;
-        this.to = to;
+        this.peerId = peerId;
         this.onConnected = onConnected;
         this.onFailure = onFailure;
         this.queue = context.newQueue();
@@ -64,7 +68,7 @@ final class Pipeline implements Runnable {
     void setVerifiedUrl(Optional<MemberUrl> url) {
         boolean changed = url.isPresent() && !url.equals(verifiedUrl);
         verifiedUrl = url;
-        firstAttempt.countDown();
+        firstStreamAttempt.countDown();
         if (changed) dialer.wake();
     }
 
@@ -72,22 +76,22 @@ final class Pipeline implements Runnable {
     void close() {
         dialer.close();
         queue.close();
-        firstAttempt.countDown();
+        firstStreamAttempt.countDown();
     }
 
     @Override
     public void run() {
         try {
-            firstAttempt.await();
+            firstStreamAttempt.await();
             while (!dialer.isClosed()) {
                 try {
                     serve(
                             verifiedUrl.orElseThrow(() ->
                                     new IOException("the peer does not accept stream requests")));
                 } catch (IOException | RuntimeException e) {
-                    context.metrics().sendFailed(to, queue.suspend());
+                    context.metrics().sendFailed(peerId, queue.suspend());
                     onFailure.accept(e.getMessage());
-                    dialer.backOff(++failures);
+                    dialer.backOff(++consecutiveFailures);
                 }
             }
         } catch (InterruptedException e) {
@@ -96,22 +100,24 @@ final class Pipeline implements Runnable {
     }
 
     private void serve(MemberUrl url) throws IOException, InterruptedException {
-        HttpMessageHead post =
-                PeerHeaders.request(context, "POST", MESSAGE_PATH, to, url)
-                        .with("Content-Type", "application/protobuf");
+        HttpMessageHead postRequest =
+                PeerHeaders.requestHead(context, "POST", MESSAGE_PATH, peerId, url)
+                        .withHeader("Content-Type", "application/protobuf");
         try (PeerConnection connection = dialer.dial(url)) {
-            long nextProbe = probe(connection, url);
-            failures = 0;
+            long nextProbeNanos = probe(connection, url);
+            consecutiveFailures = 0;
             queue.resume();
             onConnected.run();
             List<byte[]> batch = new ArrayList<>();
-            while (queue.drainTo(batch, nextProbe - System.nanoTime())) {
+            while (queue.drainTo(batch, nextProbeNanos - System.nanoTime())) {
                 for (byte[] message : batch) {
-                    context.metrics().sent(to, message.length);
-                    exchange(connection, post, message, HTTP_NO_CONTENT);
+                    context.metrics().sent(peerId, message.length);
+                    exchange(connection, postRequest, message, HTTP_NO_CONTENT);
                 }
                 batch.clear();
-                if (System.nanoTime() - nextProbe >= 0) nextProbe = probe(connection, url);
+                if (System.nanoTime() - nextProbeNanos >= 0) {
+                    nextProbeNanos = probe(connection, url);
+                }
             }
         }
     }
@@ -120,7 +126,7 @@ final class Pipeline implements Runnable {
     private long probe(PeerConnection connection, MemberUrl url) throws IOException {
         long start = System.nanoTime();
         exchange(connection, HttpMessageHead.request("GET", PROBE_PATH, url), new byte[0], HTTP_OK);
-        context.metrics().roundTrip(to, System.nanoTime() - start);
+        context.metrics().roundTrip(peerId, System.nanoTime() - start);
         return start + context.settings().pingInterval().toNanos();
     }
 
@@ -128,7 +134,7 @@ final class Pipeline implements Runnable {
             PeerConnection connection, HttpMessageHead request, byte[] body, int expectedStatus)
             throws IOException {
         HttpMessageHead response = connection.exchange(request, body);
-        String text = connection.body(response).readText();
+        String text = connection.openBody(response).readText();
         if (response.status() != expectedStatus) throw PeerHeaders.unexpectedStatus(response, text);
     }
 }

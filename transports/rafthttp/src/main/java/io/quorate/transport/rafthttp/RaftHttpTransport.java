@@ -26,10 +26,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * receiver of messages dials: it sends a GET, and the response is an endless stream.
  *
  * <pre>
- * request                      carries                   client          server
+ * request                      payload                   client          server
  *
  * GET  /raft/stream/msgapp/ID  appends to the client     StreamReader    StreamWriter
- * GET  /raft/stream/message/ID other messages to it      StreamReader    StreamWriter
+ * GET  /raft/stream/message/ID all other messages        StreamReader    StreamWriter
  * POST /raft                   one message, if no stream Pipeline        InboundHttpConnection
  * GET  /raft/probing           the server's time         Pipeline        InboundHttpConnection
  * POST /raft/snapshot          a message and a database  SnapshotUpload  InboundHttpConnection

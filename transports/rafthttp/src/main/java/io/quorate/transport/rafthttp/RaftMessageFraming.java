@@ -18,21 +18,21 @@ final class RaftMessageFraming {
     static final int MAX_MESSAGE_BYTES = 512 << 20;
 
     // Field numbers.
-    static final int TYPE = 1;
-    static final int TO = 2;
-    static final int FROM = 3;
-    static final int TERM = 4;
-    static final int LOG_TERM = 5;
-    static final int INDEX = 6;
-    static final int ENTRIES = 7;
-    static final int COMMIT = 8;
+    static final int TYPE_FIELD = 1;
+    static final int TO_FIELD = 2;
+    static final int FROM_FIELD = 3;
+    static final int TERM_FIELD = 4;
+    static final int LOG_TERM_FIELD = 5;
+    static final int INDEX_FIELD = 6;
+    static final int ENTRIES_FIELD = 7;
+    static final int COMMIT_FIELD = 8;
 
     // Message types.
-    static final int APPEND = 3;
-    static final int HEARTBEAT = 8;
+    static final int MSG_APP = 3;
+    static final int MSG_HEARTBEAT = 8;
 
     /** The keep-alive of a stream: a heartbeat without a receiver. */
-    static final byte[] KEEP_ALIVE = {TYPE << 3, HEARTBEAT};
+    static final byte[] KEEP_ALIVE = {TYPE_FIELD << 3, MSG_HEARTBEAT};
 
     private RaftMessageFraming() {}
 
@@ -44,7 +44,7 @@ final class RaftMessageFraming {
      */
     record Summary(long type, long to, long term, long lastIndex) {
         boolean isKeepAlive() {
-            return type == HEARTBEAT && to == 0;
+            return type == MSG_HEARTBEAT && to == 0;
         }
     }
 
@@ -53,19 +53,19 @@ final class RaftMessageFraming {
         long to = 0;
         long term = 0;
         long index = 0;
-        long entries = 0;
+        long entryCount = 0;
         CodedInputStream in = CodedInputStream.newInstance(message);
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case TYPE << 3 -> type = in.readUInt64();
-                case TO << 3 -> to = in.readUInt64();
-                case TERM << 3 -> term = in.readUInt64();
-                case INDEX << 3 -> index = in.readUInt64();
+                case TYPE_FIELD << 3 -> type = in.readUInt64();
+                case TO_FIELD << 3 -> to = in.readUInt64();
+                case TERM_FIELD << 3 -> term = in.readUInt64();
+                case INDEX_FIELD << 3 -> index = in.readUInt64();
                 default -> in.skipField(tag);
             }
-            if (WireFormat.getTagFieldNumber(tag) == ENTRIES) entries++;
+            if (WireFormat.getTagFieldNumber(tag) == ENTRIES_FIELD) entryCount++;
         }
-        return new Summary(type, to, term, index + entries);
+        return new Summary(type, to, term, index + entryCount);
     }
 
     /**
@@ -73,7 +73,7 @@ final class RaftMessageFraming {
      * first.
      */
     static boolean hasType(int type, byte[] message) {
-        return message.length >= 2 && message[0] == TYPE << 3 && message[1] == type;
+        return message.length >= 2 && message[0] == TYPE_FIELD << 3 && message[1] == type;
     }
 
     /** Writes a message with an eight-byte length prefix. */

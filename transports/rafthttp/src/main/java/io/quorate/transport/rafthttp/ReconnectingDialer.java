@@ -51,7 +51,7 @@ final class ReconnectingDialer {
     void close() {
         closed = true;
         wake();
-        PeerConnection current = connection;
-        if (current != null) current.close();
+        PeerConnection activeConnection = connection;
+        if (activeConnection != null) activeConnection.close();
     }
 }

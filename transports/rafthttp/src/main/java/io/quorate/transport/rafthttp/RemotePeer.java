@@ -32,12 +32,12 @@ final class RemotePeer {
     private final TransportContext context;
     private final Peer peer;
     private final List<MemberUrl> urls;
-    private final long id;
+    private final long peerId;
     private final Pipeline pipeline;
     private final List<ReconnectingDialer> readerDialers;
     private final Map<StreamType, StreamWriter> writers = new ConcurrentHashMap<>();
     private final Set<SnapshotUpload> snapshots = ConcurrentHashMap.newKeySet();
-    private volatile boolean dropping;
+    private volatile boolean lastMessageDropped;
 
     // Written under the monitor, which is never held while the handler is called.
     private volatile OptionalLong connectedSince = OptionalLong.empty();
@@ -47,8 +47,8 @@ final class RemotePeer {
         this.context = context;
         this.peer = peer;
         this.urls = PeerUrls.dialableUrls(peer, false);
-        this.id = peer.memberId();
-        this.pipeline = new Pipeline(context, id, this::onConnected, this::onFailure);
+        this.peerId = peer.memberId();
+        this.pipeline = new Pipeline(context, peerId, this::onConnected, this::onFailure);
         this.readerDialers =
                 List.of(
                         startReader(StreamType.MESSAGES, pipeline::setVerifiedUrl),
@@ -60,13 +60,13 @@ final class RemotePeer {
             StreamType streamType, Consumer<Optional<MemberUrl>> onAttempt) {
         var dialer = new ReconnectingDialer(context);
         startThread(
-                "peer-" + streamType.name().toLowerCase(Locale.ROOT) + "-of-",
+                "peer-" + streamType.name().toLowerCase(Locale.ROOT) + "-reader-",
                 new StreamReader(context, peer, urls, streamType, dialer, onAttempt));
         return dialer;
     }
 
-    private void startThread(String name, Runnable task) {
-        Thread.ofPlatform().daemon().name(name + Long.toHexString(id)).start(task);
+    private void startThread(String namePrefix, Runnable task) {
+        Thread.ofPlatform().daemon().name(namePrefix + Long.toHexString(peerId)).start(task);
     }
 
     Peer peer() {
@@ -79,16 +79,16 @@ final class RemotePeer {
 
     void send(byte[] message) {
         StreamWriter writer =
-                RaftMessageFraming.hasType(RaftMessageFraming.APPEND, message)
+                RaftMessageFraming.hasType(RaftMessageFraming.MSG_APP, message)
                         ? writers.get(StreamType.APPENDS)
                         : null;
         if (writer == null) writer = writers.get(StreamType.MESSAGES);
         boolean dropped = !(writer == null ? pipeline.offer(message) : writer.offer(message));
-        if (dropped) context.metrics().sendFailed(id, 1);
+        if (dropped) context.metrics().sendFailed(peerId, 1);
         // Notify Raft once per series of drops.
-        if (dropped == dropping) return;
-        dropping = dropped;
-        if (dropped && connectedSince.isPresent()) context.handler().onUnreachable(id);
+        if (dropped == lastMessageDropped) return;
+        lastMessageDropped = dropped;
+        if (dropped && connectedSince.isPresent()) context.handler().onUnreachable(peerId);
     }
 
     CompletableFuture<Void> sendSnapshot(byte[] header, SnapshotBody body) {
@@ -105,10 +105,10 @@ final class RemotePeer {
      * that type.
      */
     void serveStream(StreamType streamType, PeerConnection connection) throws IOException {
-        var writer = new StreamWriter(context, id, streamType, connection);
+        var writer = new StreamWriter(context, peerId, streamType, connection);
         onConnected();
-        StreamWriter previous = writers.put(streamType, writer);
-        if (previous != null) previous.close();
+        StreamWriter previousWriter = writers.put(streamType, writer);
+        if (previousWriter != null) previousWriter.close();
         readerDialers.forEach(ReconnectingDialer::wake);
         try {
             // Checked after the put, so that a concurrent close() cannot miss the writer.
@@ -116,37 +116,42 @@ final class RemotePeer {
         } finally {
             writers.remove(streamType, writer);
             writer.close();
-            if (!closed) context.handler().onUnreachable(id);
+            if (!closed) context.handler().onUnreachable(peerId);
         }
     }
 
     private synchronized void onConnected() {
         if (closed || connectedSince.isPresent()) return;
         connectedSince = OptionalLong.of(System.nanoTime());
-        context.metrics().connected(id);
-        LOG.log(INFO, "connected to peer " + Long.toHexString(id));
+        context.metrics().connected(peerId);
+        LOG.log(INFO, "connected to peer " + Long.toHexString(peerId));
     }
 
     private void onFailure(String reason) {
-        if (disconnect()) {
-            LOG.log(WARNING, "lost the connection to peer " + Long.toHexString(id) + ": " + reason);
+        if (markDisconnected()) {
+            LOG.log(
+                    WARNING,
+                    "lost the connection to peer " + Long.toHexString(peerId) + ": " + reason);
         }
-        if (!closed) context.handler().onUnreachable(id);
+        if (!closed) context.handler().onUnreachable(peerId);
     }
 
-    /** Marks the peer as disconnected. Returns false if it already was. */
-    private synchronized boolean disconnect() {
+    /**
+     * Cancels the snapshot uploads and marks the peer as disconnected. Returns false if it was
+     * already disconnected.
+     */
+    private synchronized boolean markDisconnected() {
         snapshots.forEach(SnapshotUpload::cancel);
         if (connectedSince.isEmpty()) return false;
         connectedSince = OptionalLong.empty();
-        context.metrics().disconnected(id);
+        context.metrics().disconnected(peerId);
         return true;
     }
 
     /** Closes all connections. Their threads exit shortly afterwards. */
     synchronized void close() {
         closed = true;
-        disconnect();
+        markDisconnected();
         pipeline.close();
         readerDialers.forEach(ReconnectingDialer::close);
         writers.values().forEach(StreamWriter::close);

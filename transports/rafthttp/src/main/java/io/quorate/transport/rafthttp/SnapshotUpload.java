@@ -119,12 +119,13 @@ final class SnapshotUpload extends OutputStream {
         connection.disableReadTimeout();
         connection.disableWriteTimeout();
         Thread.ofVirtual()
-                .name("snapshot-answer-of-" + Long.toHexString(peer.memberId()))
+                .name("snapshot-response-reader-" + Long.toHexString(peer.memberId()))
                 .start(() -> readResponse(connection));
-        HttpMessageHead request = PeerHeaders.request(context, "POST", PATH, peer.memberId(), url);
+        HttpMessageHead request =
+                PeerHeaders.requestHead(context, "POST", PATH, peer.memberId(), url);
         chunkedBody =
-                request.with("Content-Type", "application/octet-stream")
-                        .writeChunked(connection.out());
+                request.withHeader("Content-Type", "application/octet-stream")
+                        .startChunkedBody(connection.out());
         RaftMessageFraming.write(new DataOutputStream(chunkedBody), header);
     }
 
@@ -132,7 +133,7 @@ final class SnapshotUpload extends OutputStream {
         try {
             HttpMessageHead head = HttpMessageHead.read(connection.in());
             if (head.status() != HTTP_NO_CONTENT) {
-                throw PeerHeaders.unexpectedStatus(head, connection.body(head).readText());
+                throw PeerHeaders.unexpectedStatus(head, connection.openBody(head).readText());
             }
             response.complete(Optional.empty());
         } catch (IOException e) {

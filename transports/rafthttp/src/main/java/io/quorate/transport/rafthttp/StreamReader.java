@@ -27,7 +27,7 @@ final class StreamReader implements Runnable {
     private final StreamType streamType;
     private final ReconnectingDialer dialer;
     private final Consumer<Optional<MemberUrl>> onAttempt;
-    private int failures;
+    private int consecutiveFailures;
     private String lastError = "";
 
     /**
@@ -67,7 +67,7 @@ final class StreamReader implements Runnable {
                 if (!dialer.isClosed()) reportFailure(url, e);
                 urlIndex = (urlIndex + 1) % urls.size();
             }
-            dialer.backOff(++failures);
+            dialer.backOff(++consecutiveFailures);
         }
     }
 
@@ -77,18 +77,18 @@ final class StreamReader implements Runnable {
      */
     private void readStream(PeerConnection connection, MemberUrl url) throws IOException {
         HttpMessageHead request =
-                PeerHeaders.request(
+                PeerHeaders.requestHead(
                         context,
                         "GET",
                         streamType.path(context.localMemberId()),
                         peer.memberId(),
                         url);
         HttpMessageHead response = connection.exchange(request, new byte[0]);
-        HttpBodyInputStream body = connection.body(response);
+        HttpBodyInputStream body = connection.openBody(response);
         PeerHeaders.checkStreamResponse(context, response, body, url);
         onAttempt.accept(Optional.of(url));
         if (response.status() != HTTP_OK) return;
-        failures = 0;
+        consecutiveFailures = 0;
         lastError = "";
         StreamType.Decoder decoder =
                 streamType.decoder(body, peer.memberId(), context.localMemberId());
@@ -104,8 +104,9 @@ final class StreamReader implements Runnable {
      * logged twice in a row.
      */
     private void reportFailure(MemberUrl url, Exception e) {
-        if (e instanceof PeerRejectedException rejected) {
-            context.handler().onRejected(peer.memberId(), rejected.reason(), rejected.getMessage());
+        if (e instanceof PeerRejectedException rejection) {
+            context.handler()
+                    .onRejected(peer.memberId(), rejection.reason(), rejection.getMessage());
             return;
         }
         String error = Objects.requireNonNullElse(e.getMessage(), "end of stream");

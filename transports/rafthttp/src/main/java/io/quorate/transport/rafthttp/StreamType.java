@@ -13,10 +13,10 @@ enum StreamType {
     /** Appends, in the format that {@link MsgAppV2Decoder} describes. */
     APPENDS("/raft/stream/msgapp/");
 
-    private final String prefix;
+    private final String pathPrefix;
 
-    StreamType(String prefix) {
-        this.prefix = prefix;
+    StreamType(String pathPrefix) {
+        this.pathPrefix = pathPrefix;
     }
 
     /** Decodes the messages of one stream. */
@@ -26,8 +26,8 @@ enum StreamType {
     }
 
     /** Returns the path at which a member requests this stream. */
-    String path(long receiver) {
-        return prefix + Long.toHexString(receiver);
+    String path(long receiverId) {
+        return pathPrefix + Long.toHexString(receiverId);
     }
 
     Decoder decoder(InputStream body, long from, long to) {
@@ -41,7 +41,7 @@ enum StreamType {
     private static byte[] nextMessage(DataInputStream in) throws IOException {
         while (true) {
             byte[] message = RaftMessageFraming.read(in, RaftMessageFraming.MAX_MESSAGE_BYTES);
-            if (!RaftMessageFraming.hasType(RaftMessageFraming.HEARTBEAT, message)
+            if (!RaftMessageFraming.hasType(RaftMessageFraming.MSG_HEARTBEAT, message)
                     || !RaftMessageFraming.summarize(message).isKeepAlive()) {
                 return message;
             }

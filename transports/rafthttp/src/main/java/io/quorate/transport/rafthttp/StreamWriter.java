@@ -12,15 +12,18 @@ import java.util.List;
 /** Writes queued messages to a stream that a peer has requested. */
 final class StreamWriter {
     private final TransportContext context;
-    private final long to;
+    private final long peerId;
     private final StreamType streamType;
     private final PeerConnection connection;
     private final MessageQueue queue;
 
     StreamWriter(
-            TransportContext context, long to, StreamType streamType, PeerConnection connection) {
+            TransportContext context,
+            long peerId,
+            StreamType streamType,
+            PeerConnection connection) {
         this.context = context;
-        this.to = to;
+        this.peerId = peerId;
         this.streamType = streamType;
         this.connection = connection;
         this.queue = context.newQueue();
@@ -36,13 +39,14 @@ final class StreamWriter {
         // The peer sends nothing more, but a read detects a disconnect sooner than a write.
         connection.disableReadTimeout();
         Thread.ofVirtual()
-                .name("peer-end-of-" + Long.toHexString(to))
+                .name("peer-eof-reader-" + Long.toHexString(peerId))
                 .start(() -> {
                     connection.awaitPeerClose();
                     close();
                 });
-        var chunks = PeerHeaders.response(context, HTTP_OK).writeChunked(connection.out());
-        var out = new DataOutputStream(chunks);
+        var chunkedBody =
+                PeerHeaders.responseHead(context, HTTP_OK).startChunkedBody(connection.out());
+        var out = new DataOutputStream(chunkedBody);
         out.flush();
         List<byte[]> batch = new ArrayList<>();
         try {
@@ -63,12 +67,12 @@ final class StreamWriter {
             bytes += message.length;
         }
         out.flush();
-        context.metrics().sent(to, bytes);
+        context.metrics().sent(peerId, bytes);
     }
 
     /** Drops the queued messages and closes the connection. Thread-safe. */
     void close() {
-        context.metrics().sendFailed(to, queue.suspend());
+        context.metrics().sendFailed(peerId, queue.suspend());
         queue.close();
         connection.close();
     }

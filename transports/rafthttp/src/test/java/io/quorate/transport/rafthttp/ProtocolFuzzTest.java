@@ -15,7 +15,7 @@ import java.util.List;
 
 /** Fuzz targets for HTTP heads, bodies and the two stream formats. */
 class ProtocolFuzzTest {
-    @FuzzTarget(rejects = IOException.class, saveGenerated = false)
+    @FuzzTarget(allowedExceptions = IOException.class, saveGeneratedInputs = false)
     void request(byte[] input) throws IOException {
         InputStream in = new ByteArrayInputStream(input);
         HttpMessageHead head = HttpMessageHead.read(in);
@@ -23,15 +23,15 @@ class ProtocolFuzzTest {
         PeerHeaders.senderId(head);
         byte[] body = new HttpBodyInputStream(head, in).readAllBytes();
         assertArrayEquals(body, assertDoesNotThrow(() -> chunkedRoundTrip(body)));
-        PeerHeaders.sender(head);
+        PeerHeaders.parseSender(head);
     }
 
     static List<String> requestSeeds() {
-        String sender = "X-Server-From: a1\r\nX-PeerURLs: http://a:1,https://[::1]:2\r\n";
+        String senderHeaders = "X-Server-From: a1\r\nX-PeerURLs: http://a:1,https://[::1]:2\r\n";
         return List.of(
-                "POST /raft HTTP/1.1\r\n" + sender + "Content-Length: 2\r\n\r\nab",
+                "POST /raft HTTP/1.1\r\n" + senderHeaders + "Content-Length: 2\r\n\r\nab",
                 "HTTP/1.1 200 OK\r\n"
-                        + sender
+                        + senderHeaders
                         + "Transfer-Encoding: chunked\r\n\r\n"
                         + "1;x\r\n"
                         + "a\r\n"
@@ -43,7 +43,7 @@ class ProtocolFuzzTest {
 
     private static byte[] chunkedRoundTrip(byte[] body) throws IOException {
         var out = new ByteArrayOutputStream();
-        var chunks = HttpMessageHead.response(200).writeChunked(out);
+        var chunks = HttpMessageHead.response(200).startChunkedBody(out);
         chunks.write(body);
         chunks.finish();
         chunks.flush();
@@ -52,7 +52,7 @@ class ProtocolFuzzTest {
     }
 
     /** The first byte selects the stream. */
-    @FuzzTarget(rejects = IOException.class, saveGenerated = false)
+    @FuzzTarget(allowedExceptions = IOException.class, saveGeneratedInputs = false)
     void stream(byte[] input) throws IOException {
         InputStream in = new ByteArrayInputStream(input);
         StreamType.Decoder decoder =
@@ -61,14 +61,14 @@ class ProtocolFuzzTest {
     }
 
     static List<byte[]> streamSeeds() throws IOException {
-        byte[] append = {8, 3, 16, 2, 24, 1, 32, 2, 40, 2, 48, 3, 58, 4, 16, 2, 24, 4};
+        byte[] appendMessage = {8, 3, 16, 2, 24, 1, 32, 2, 40, 2, 48, 3, 58, 4, 16, 2, 24, 4};
         List<byte[]> seeds = new ArrayList<>();
         for (StreamType streamType : StreamType.values()) {
             var bytes = new ByteArrayOutputStream();
             var out = new DataOutputStream(bytes);
             out.write(streamType.ordinal());
             streamType.writeKeepAlive(out);
-            streamType.write(out, append);
+            streamType.write(out, appendMessage);
             if (streamType == StreamType.APPENDS) {
                 out.write(MsgAppV2Decoder.APP_ENTRIES);
                 out.writeLong(1);

@@ -42,13 +42,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 /** Tests the wire format. The test acts as etcd member b2, and the transport is member a1. */
 @Timeout(120)
 final class ProtocolTest {
-    private static final String APPEND = "0803 10b201 18a101 2005";
-    private static final String VOTE = "0805 10b201 18a101 2005";
+    private static final String APPEND_HEX = "0803 10b201 18a101 2005";
+    private static final String VOTE_HEX = "0805 10b201 18a101 2005";
     private static final String CLUSTER_HEADERS =
             "X-Etcd-Cluster-Id: c1\r\nX-Server-Version: 3.5.9\r\n";
 
     private final List<Closeable> openSockets = new ArrayList<>();
-    private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> handlerEvents = new LinkedBlockingQueue<>();
     private final ServerSocket etcdServerSocket =
             new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final Transport transport =
@@ -71,12 +71,12 @@ final class ProtocolTest {
     @Tag("PE-11")
     void streamRequestHasIdentityHeaders() throws Exception {
         HttpMessageHead request = acceptRequest("/raft/stream/message/a1").head();
-        assertEquals("a1", request.field("X-Server-From"));
-        assertEquals("b2", request.field("X-Raft-To"));
-        assertEquals("c1", request.field("X-Etcd-Cluster-ID"));
-        assertEquals("3.7.1", request.field("X-Server-Version"));
-        assertEquals("3.0.0", request.field("X-Min-Cluster-Version"));
-        assertEquals("http://one:1,http://two:2", request.field("X-PeerURLs"));
+        assertEquals("a1", request.header("X-Server-From"));
+        assertEquals("b2", request.header("X-Raft-To"));
+        assertEquals("c1", request.header("X-Etcd-Cluster-ID"));
+        assertEquals("3.7.1", request.header("X-Server-Version"));
+        assertEquals("3.0.0", request.header("X-Min-Cluster-Version"));
+        assertEquals("http://one:1,http://two:2", request.header("X-PeerURLs"));
     }
 
     @Test
@@ -86,11 +86,11 @@ final class ProtocolTest {
         serveStream(
                 "/raft/stream/msgapp/a1",
                 "00 02"
-                        + framed(fullMessage)
+                        + lengthPrefixed(fullMessage)
                         + "01"
                         + hexLong(2)
-                        + framed("10051809")
-                        + framed("1005180a")
+                        + lengthPrefixed("10051809")
+                        + lengthPrefixed("1005180a")
                         + hexLong(8)
                         + "00 01"
                         + hexLong(0)
@@ -105,42 +105,45 @@ final class ProtocolTest {
     void keepAlivesAreNotDeliveredToRaft() throws Exception {
         serveStream(
                 "/raft/stream/message/a1",
-                framed("0808") + framed("0808 1000 1800 2000") + framed("0808 10a101 18b201"));
+                lengthPrefixed("0808")
+                        + lengthPrefixed("0808 1000 1800 2000")
+                        + lengthPrefixed("0808 10a101 18b201"));
         assertReceived("0808 10a101 18b201");
     }
 
     @Test
     @Tag("PE-05")
     void idleStreamsAreKeptAlive() throws Exception {
-        assertArrayEquals(bytes(framed("0808")), requestStream("message").body().readNBytes(10));
+        assertArrayEquals(
+                parseHex(lengthPrefixed("0808")), requestStream("message").body().readNBytes(10));
         assertEquals(0, requestStream("msgapp").body().read());
     }
 
     @Test
     @Tag("PE-05")
     void appendsUseMsgAppStreamOnceOpen() throws Exception {
-        StreamType.Decoder messages =
+        StreamType.Decoder messageDecoder =
                 StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
-        transport.send(0xb2, bytes(APPEND));
-        assertArrayEquals(bytes(APPEND), messages.next());
+        transport.send(0xb2, parseHex(APPEND_HEX));
+        assertArrayEquals(parseHex(APPEND_HEX), messageDecoder.next());
 
-        StreamType.Decoder appends =
+        StreamType.Decoder appendDecoder =
                 StreamType.APPENDS.decoder(requestStream("msgapp").body(), 0xa1, 0xb2);
-        transport.send(0xb2, bytes(APPEND));
-        transport.send(0xb2, bytes(VOTE));
-        assertArrayEquals(bytes(VOTE), messages.next());
-        assertArrayEquals(bytes(APPEND), appends.next());
+        transport.send(0xb2, parseHex(APPEND_HEX));
+        transport.send(0xb2, parseHex(VOTE_HEX));
+        assertArrayEquals(parseHex(VOTE_HEX), messageDecoder.next());
+        assertArrayEquals(parseHex(APPEND_HEX), appendDecoder.next());
     }
 
     @Test
     void blockedAppendStreamDoesNotDelayVotes() throws Exception {
         requestStream("msgapp");
-        StreamType.Decoder messages =
+        StreamType.Decoder messageDecoder =
                 StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
-        byte[] largeAppend = Arrays.copyOf(bytes(APPEND), 1 << 20);
+        byte[] largeAppend = Arrays.copyOf(parseHex(APPEND_HEX), 1 << 20);
         for (int i = 0; i < 1000; i++) transport.send(0xb2, largeAppend);
-        transport.send(0xb2, bytes(VOTE));
-        assertArrayEquals(bytes(VOTE), messages.next());
+        transport.send(0xb2, parseHex(VOTE_HEX));
+        assertArrayEquals(parseHex(VOTE_HEX), messageDecoder.next());
     }
 
     @Test
@@ -150,8 +153,8 @@ final class ProtocolTest {
         StreamType.Decoder newStream =
                 StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
         assertThrows(EOFException.class, oldStream::next);
-        transport.send(0xb2, bytes(VOTE));
-        assertArrayEquals(bytes(VOTE), newStream.next());
+        transport.send(0xb2, parseHex(VOTE_HEX));
+        assertArrayEquals(parseHex(VOTE_HEX), newStream.next());
     }
 
     @Test
@@ -174,12 +177,12 @@ final class ProtocolTest {
     @Test
     @Tag("PE-06")
     void snapshotIsAcceptedOnlyWithLastChunk() throws Exception {
-        String fields = senderHeaders("b2") + "Transfer-Encoding: chunked\r\n";
+        String headers = senderHeaders("b2") + "Transfer-Encoding: chunked\r\n";
         String chunks = "b\r\n\0\0\0\0\0\0\0\1mfi\r\n2\r\nle\r\n";
-        assertEquals(500, sendRequest("POST /raft/snapshot", fields, chunks).head().status());
-        assertNull(received.poll());
-        assertResponse("204 ", sendRequest("POST /raft/snapshot", fields, chunks + "0\r\n\r\n"));
-        assertEquals("snapshot m of file", received.take());
+        assertEquals(500, sendRequest("POST /raft/snapshot", headers, chunks).head().status());
+        assertNull(handlerEvents.poll());
+        assertResponse("204 ", sendRequest("POST /raft/snapshot", headers, chunks + "0\r\n\r\n"));
+        assertEquals("snapshot m of file", handlerEvents.take());
     }
 
     @Test
@@ -188,30 +191,38 @@ final class ProtocolTest {
     @Tag("PE-14")
     @Tag("PE-15")
     void rejectionsUseEtcdStatusCodesAndBodies() throws Exception {
-        String get = "GET /raft/stream/message/";
+        String streamRequestPrefix = "GET /raft/stream/message/";
         assertResponse(
                 "412 cluster ID mismatch",
-                sendRequest(get + "b2", senderHeaders("b2").replace("c1", "c2"), ""));
+                sendRequest(
+                        streamRequestPrefix + "b2", senderHeaders("b2").replace("c1", "c2"), ""));
         assertResponse(
                 "412 incompatible version",
-                sendRequest(get + "b2", senderHeaders("b2").replace("3.5", "2.3"), ""));
+                sendRequest(
+                        streamRequestPrefix + "b2", senderHeaders("b2").replace("3.5", "2.3"), ""));
         assertResponse(
                 "412 to field mismatch",
-                sendRequest(get + "b2", senderHeaders("b2") + "X-Raft-To: a2\r\n", ""));
+                sendRequest(
+                        streamRequestPrefix + "b2", senderHeaders("b2") + "X-Raft-To: a2\r\n", ""));
         assertResponse(
-                "404 error sender not found", sendRequest(get + "b3", senderHeaders("b3"), ""));
-        assertResponse("404 invalid path", sendRequest(get + "b2", senderHeaders("b3"), ""));
-        assertResponse("410 removed member", sendRequest(get + "dead", senderHeaders("dead"), ""));
+                "404 error sender not found",
+                sendRequest(streamRequestPrefix + "b3", senderHeaders("b3"), ""));
+        assertResponse(
+                "404 invalid path",
+                sendRequest(streamRequestPrefix + "b2", senderHeaders("b3"), ""));
+        assertResponse(
+                "410 removed member",
+                sendRequest(streamRequestPrefix + "dead", senderHeaders("dead"), ""));
         assertEquals(403, sendRequest("POST /raft", senderHeaders("dead"), "").head().status());
     }
 
     @Test
     void removalIsAcceptedOnlyFromOwnCluster() throws Exception {
         acceptRequest("/raft/stream/message/a1").write("HTTP/1.1 410 Gone\r\n\r\n");
-        assertEquals("OTHER_TRANSPORT", received.take());
+        assertEquals("OTHER_TRANSPORT", handlerEvents.take());
         acceptRequest("/raft/stream/message/a1")
                 .write("HTTP/1.1 410 Gone\r\n" + CLUSTER_HEADERS + "\r\n");
-        assertEquals("REMOVED", received.take());
+        assertEquals("REMOVED", handlerEvents.take());
     }
 
     /** A connection whose first message head has been read. */
@@ -234,7 +245,7 @@ final class ProtocolTest {
     private Exchange acceptRequest(String path) throws IOException {
         while (true) {
             Exchange exchange = readExchange(etcdServerSocket.accept());
-            if (exchange.head().line().equals("GET " + path + " HTTP/1.1")) return exchange;
+            if (exchange.head().startLine().equals("GET " + path + " HTTP/1.1")) return exchange;
         }
     }
 
@@ -243,7 +254,7 @@ final class ProtocolTest {
         Exchange exchange = acceptRequest(path);
         exchange.write(
                 "HTTP/1.1 200 OK\r\n" + CLUSTER_HEADERS + "Transfer-Encoding: chunked\r\n\r\n");
-        for (byte b : bytes(hex)) exchange.write("1\r\n" + (char) (b & 0xff) + "\r\n");
+        for (byte b : parseHex(hex)) exchange.write("1\r\n" + (char) (b & 0xff) + "\r\n");
     }
 
     private Exchange requestStream(String streamType) throws IOException {
@@ -253,11 +264,14 @@ final class ProtocolTest {
                 "");
     }
 
-    private Exchange sendRequest(String line, String fields, String body) throws IOException {
+    private Exchange sendRequest(String methodAndPath, String headers, String body)
+            throws IOException {
         InetSocketAddress address = transport.addresses().getFirst();
         Socket socket = new Socket(address.getAddress(), address.getPort());
         socket.getOutputStream()
-                .write((line + " HTTP/1.1\r\n" + fields + "\r\n" + body).getBytes(ISO_8859_1));
+                .write(
+                        (methodAndPath + " HTTP/1.1\r\n" + headers + "\r\n" + body)
+                                .getBytes(ISO_8859_1));
         if (!body.isEmpty()) socket.shutdownOutput();
         return readExchange(socket);
     }
@@ -271,18 +285,18 @@ final class ProtocolTest {
     }
 
     private void assertReceived(String hex) throws InterruptedException {
-        assertEquals("b2: " + hex.replace(" ", ""), received.take());
+        assertEquals("b2: " + hex.replace(" ", ""), handlerEvents.take());
     }
 
-    private static String framed(String hex) {
-        return hexLong(bytes(hex).length) + hex;
+    private static String lengthPrefixed(String hex) {
+        return hexLong(parseHex(hex).length) + hex;
     }
 
     private static String hexLong(long number) {
         return "%016x".formatted(number);
     }
 
-    private static byte[] bytes(String hex) {
+    private static byte[] parseHex(String hex) {
         return HexFormat.of().parseHex(hex.replace(" ", ""));
     }
 
@@ -335,12 +349,12 @@ final class ProtocolTest {
 
         @Override
         public void onMessage(long from, byte[] message) {
-            received.add(Long.toHexString(from) + ": " + HexFormat.of().formatHex(message));
+            handlerEvents.add(Long.toHexString(from) + ": " + HexFormat.of().formatHex(message));
         }
 
         @Override
         public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
-            received.add(
+            handlerEvents.add(
                     "snapshot %s of %s"
                             .formatted(
                                     new String(header, UTF_8),
@@ -352,7 +366,7 @@ final class ProtocolTest {
 
         @Override
         public void onRejected(long memberId, RejectionReason reason, String explanation) {
-            received.add(reason.name());
+            handlerEvents.add(reason.name());
         }
     }
 }

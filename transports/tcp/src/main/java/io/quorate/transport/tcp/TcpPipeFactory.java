@@ -24,8 +24,8 @@ final class TcpPipeFactory implements PipeFactory {
     }
 
     @Override
-    public boolean matchesPrefix(byte[] head) {
-        return Preface.matches(head);
+    public boolean matchesPrefix(byte[] prefix) {
+        return Preface.matches(prefix);
     }
 
     @Override
@@ -39,12 +39,12 @@ final class TcpPipeFactory implements PipeFactory {
     }
 
     @Override
-    public Pipe accept(Socket raw, InputStream in, OutputStream out) {
-        return new SocketPipe(raw, in, out);
+    public Pipe accept(Socket rawSocket, InputStream in, OutputStream out) {
+        return new SocketPipe(rawSocket, in, out);
     }
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) {
-        return new SocketPipe(raw, in, out);
+    public Pipe connect(Socket rawSocket, InputStream in, OutputStream out, MemberUrl url) {
+        return new SocketPipe(rawSocket, in, out);
     }
 }

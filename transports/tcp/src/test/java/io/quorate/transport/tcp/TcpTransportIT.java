@@ -23,8 +23,9 @@ final class TcpTransportIT extends TransportContract {
 
     @Override
     protected Map<String, String> smallQueueSettings() {
-        // This transport writes on the sender's thread. Long intervals ensure that no timeout frees
-        // a blocked sender and no ping forces messages into the queue.
+        // This transport writes on the sender's thread. With these long intervals, no timeout can
+        // hide a blocked sender by closing its connection, and no ping forces messages into the
+        // queue.
         return Map.of(
                 "queue-bytes",
                 "1MiB",

@@ -72,7 +72,7 @@ public record ClientConfig(
     }
 
     public ClientConfig {
-        // Lists built by scripts often have a trailing comma.
+        // Ignores blank entries, because lists built by scripts often have a trailing comma.
         endpoints = endpoints.stream().filter(endpoint -> !endpoint.isBlank()).toList();
         Objects.requireNonNull(tls, "tls");
         Objects.requireNonNull(credentials, "credentials");
@@ -124,30 +124,31 @@ public record ClientConfig(
 
     /** Returns a copy with the given endpoints. */
     public ClientConfig withEndpoints(List<String> newEndpoints) {
-        return with(builder -> builder.endpoints = newEndpoints);
+        return copyWith(builder -> builder.endpoints = newEndpoints);
     }
 
     /** Returns a copy with the given TLS configuration. */
-    public ClientConfig withTls(ClientTlsConfig settings) {
-        return with(builder -> builder.tls = Optional.of(settings));
+    public ClientConfig withTls(ClientTlsConfig tlsConfig) {
+        return copyWith(builder -> builder.tls = Optional.of(tlsConfig));
     }
 
     /** Returns a copy that authenticates as the given user. */
     public ClientConfig withCredentials(String user, String password) {
-        return with(builder -> builder.credentials = Optional.of(new Credentials(user, password)));
+        return copyWith(
+                builder -> builder.credentials = Optional.of(new Credentials(user, password)));
     }
 
     /** Returns a copy with the given {@link #connectTimeout} and {@link #callTimeout}. */
-    public ClientConfig withTimeouts(Duration connect, Duration call) {
-        return with(builder -> {
-            builder.connectTimeout = connect;
-            builder.callTimeout = call;
+    public ClientConfig withTimeouts(Duration newConnectTimeout, Duration newCallTimeout) {
+        return copyWith(builder -> {
+            builder.connectTimeout = newConnectTimeout;
+            builder.callTimeout = newCallTimeout;
         });
     }
 
     /** Returns a copy with the given {@link #keepAliveInterval} and {@link #keepAliveTimeout}. */
     public ClientConfig withKeepAlive(Duration interval, Duration timeout) {
-        return with(builder -> {
+        return copyWith(builder -> {
             builder.keepAliveInterval = interval;
             builder.keepAliveTimeout = timeout;
         });
@@ -155,12 +156,12 @@ public record ClientConfig(
 
     /** Returns a copy with the given {@link #keepAliveWithoutCalls}. */
     public ClientConfig withKeepAliveWithoutCalls(boolean enabled) {
-        return with(builder -> builder.keepAliveWithoutCalls = enabled);
+        return copyWith(builder -> builder.keepAliveWithoutCalls = enabled);
     }
 
     /** Returns a copy with the given {@link #maxSendBytes} and {@link #maxReceiveBytes}. */
     public ClientConfig withMaxMessageBytes(int sendBytes, int receiveBytes) {
-        return with(builder -> {
+        return copyWith(builder -> {
             builder.maxSendBytes = sendBytes;
             builder.maxReceiveBytes = receiveBytes;
         });
@@ -168,12 +169,12 @@ public record ClientConfig(
 
     /** Returns a copy with the given {@link #requireLeader}. */
     public ClientConfig withRequireLeader(boolean require) {
-        return with(builder -> builder.requireLeader = require);
+        return copyWith(builder -> builder.requireLeader = require);
     }
 
     /** Returns a copy with the given {@link #retries} and {@link #retryBackoff}. */
     public ClientConfig withRetries(int maxRetries, Duration backoff) {
-        return with(builder -> {
+        return copyWith(builder -> {
             builder.retries = maxRetries;
             builder.retryBackoff = backoff;
         });
@@ -181,10 +182,10 @@ public record ClientConfig(
 
     /** Returns a copy with the given thread factory. */
     public ClientConfig withThreadFactory(ThreadFactory factory) {
-        return with(builder -> builder.threadFactory = factory);
+        return copyWith(builder -> builder.threadFactory = factory);
     }
 
-    private ClientConfig with(Consumer<Builder> change) {
+    private ClientConfig copyWith(Consumer<Builder> change) {
         Builder builder = new Builder(this);
         change.accept(builder);
         return builder.build();

@@ -102,7 +102,8 @@ record ClientEndpoint(String host, int port, boolean tls, Optional<Path> unixSoc
 
     /** Returns the value of the {@code :authority} pseudo-header. */
     String authority() {
-        // A file name may contain any character, and servers ignore the authority.
+        // Uses a fixed value, because a file name may contain characters that are invalid in an
+        // authority, and servers ignore the authority.
         if (unixSocket.isPresent()) return "localhost";
         return MemberUrl.hostPort(serverName(), port);
     }

@@ -38,18 +38,18 @@ public record ClientTlsConfig(
     }
 
     /** Returns a configuration that trusts the CA certificates in the given file. */
-    public static ClientTlsConfig trusting(Path ca) {
+    public static ClientTlsConfig trusting(Path caFile) {
         return new ClientTlsConfig(
-                Optional.of(ca), Optional.empty(), Optional.empty(), false, Optional.empty());
+                Optional.of(caFile), Optional.empty(), Optional.empty(), false, Optional.empty());
     }
 
     /**
-     * Returns a configuration for mutual TLS that trusts {@code ca} and presents the given client
-     * certificate.
+     * Returns a configuration for mutual TLS that trusts {@code caFile} and presents the given
+     * client certificate.
      */
-    public static ClientTlsConfig mutual(Path ca, Path certificate, Path key) {
+    public static ClientTlsConfig mutual(Path caFile, Path certificate, Path key) {
         return new ClientTlsConfig(
-                Optional.of(ca),
+                Optional.of(caFile),
                 Optional.of(certificate),
                 Optional.of(key),
                 false,

@@ -15,13 +15,13 @@ import java.util.regex.Pattern;
  * exception. The JDK reports TLS alerts only in exception messages.
  */
 final class ConnectionFailures {
-    private static final Pattern WRONG_HOST =
+    private static final Pattern HOST_NAME_MISMATCH_PATTERN =
             Pattern.compile("is valid for |not valid for any names|any IP SANs|legacy Common Name");
-    private static final Pattern CERTIFICATE_ALERT =
+    private static final Pattern CERTIFICATE_ALERT_PATTERN =
             Pattern.compile("Received fatal alert: (\\w*certificate|unknown_ca)");
-    private static final Pattern NOT_TLS =
+    private static final Pattern NOT_TLS_PATTERN =
             Pattern.compile("(?i)unrecognized (SSL message|record version)|plaintext connection");
-    private static final Pattern CLOSED =
+    private static final Pattern CONNECTION_CLOSED_PATTERN =
             Pattern.compile("(?i)terminated the handshake|connection reset|broken pipe");
 
     private ConnectionFailures() {}
@@ -30,35 +30,39 @@ final class ConnectionFailures {
     static ConnectionException fromDial(ClientEndpoint endpoint, Exception e) {
         Reason reason =
                 e instanceof UnknownHostException ? Reason.UNKNOWN_HOST : Reason.UNREACHABLE;
-        return new ConnectionException(endpoint, reason, message(e), e);
+        return new ConnectionException(endpoint, reason, messageOf(e), e);
     }
 
     /**
      * Classifies a failure of the TLS handshake.
      *
-     * @param negotiated whether the server had already selected an application protocol. A server
-     *     that closes the connection after that has rejected the client's part of the handshake
+     * @param alpnNegotiated whether the server had already selected an application protocol. A
+     *     server that closes the connection after that has rejected the client's part of the
+     *     handshake
      */
     static ConnectionException fromHandshake(
             ClientEndpoint endpoint,
             Optional<ClientTlsConfig> tls,
-            boolean negotiated,
+            boolean alpnNegotiated,
             IOException e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateException) {
-                String message = message(cause);
+                String message = messageOf(cause);
                 return new ConnectionException(
                         endpoint, classifyServerCertificateError(message), message, e);
             }
         }
-        String message = message(e);
+        String message = messageOf(e);
         Reason reason = Reason.HANDSHAKE_FAILED;
         if (e instanceof SocketTimeoutException) reason = Reason.UNREACHABLE;
-        else if (CERTIFICATE_ALERT.matcher(message).find()) {
+        else if (CERTIFICATE_ALERT_PATTERN.matcher(message).find()) {
             reason = classifyClientCertificateError(tls);
-        } else if (NOT_TLS.matcher(message).find()) reason = Reason.SERVER_WITHOUT_TLS;
-        else if (CLOSED.matcher(message).find()) {
-            reason = negotiated ? classifyClientCertificateError(tls) : Reason.SERVER_WITHOUT_TLS;
+        } else if (NOT_TLS_PATTERN.matcher(message).find()) reason = Reason.SERVER_WITHOUT_TLS;
+        else if (CONNECTION_CLOSED_PATTERN.matcher(message).find()) {
+            reason =
+                    alpnNegotiated
+                            ? classifyClientCertificateError(tls)
+                            : Reason.SERVER_WITHOUT_TLS;
         }
         return new ConnectionException(endpoint, reason, "TLS handshake: " + message, e);
     }
@@ -79,7 +83,7 @@ final class ConnectionFailures {
         // Checked first, because the hint in this message may quote any of the other messages.
         if (message.contains("signed by unknown authority")) return Reason.UNKNOWN_AUTHORITY;
         if (message.contains("has expired or is not yet valid")) return Reason.CERTIFICATE_EXPIRED;
-        return WRONG_HOST.matcher(message).find()
+        return HOST_NAME_MISMATCH_PATTERN.matcher(message).find()
                 ? Reason.HOST_NAME_MISMATCH
                 : Reason.INVALID_SERVER_CERTIFICATE;
     }
@@ -90,7 +94,7 @@ final class ConnectionFailures {
                 : Reason.CLIENT_CERTIFICATE_MISSING;
     }
 
-    private static String message(Throwable e) {
+    private static String messageOf(Throwable e) {
         return Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
     }
 }

@@ -32,7 +32,7 @@ public final class ConnectionPool implements AutoCloseable {
     private static final class EndpointState {
         final ClientEndpoint endpoint;
         @Nullable GrpcClientConnection connection;
-        @Nullable CompletableFuture<GrpcClientConnection> connecting;
+        @Nullable CompletableFuture<GrpcClientConnection> pendingConnection;
 
         /**
          * The {@code System.nanoTime()} at which the cool-down ends. Valid only if {@link #failed}.
@@ -63,7 +63,7 @@ public final class ConnectionPool implements AutoCloseable {
     private final Executor executor;
     private final ScheduledExecutorService timer;
     private final ThreadFactory readerThreadFactory;
-    private List<EndpointState> states;
+    private List<EndpointState> endpointStates;
     private int nextIndex;
     private boolean closed;
 
@@ -78,7 +78,7 @@ public final class ConnectionPool implements AutoCloseable {
         this.executor = executor;
         this.timer = timer;
         this.readerThreadFactory = readerThreadFactory;
-        this.states = parseEndpoints(config.endpoints());
+        this.endpointStates = parseEndpoints(config.endpoints());
     }
 
     private List<EndpointState> parseEndpoints(List<String> endpoints) {
@@ -91,15 +91,15 @@ public final class ConnectionPool implements AutoCloseable {
 
     /** Returns the number of endpoints. */
     public synchronized int size() {
-        return states.size();
+        return endpointStates.size();
     }
 
     /**
      * Returns a connection to the next endpoint. The future fails with an {@link IOException} if
      * that endpoint cannot be reached; the following call then selects another.
      */
-    public CompletableFuture<GrpcClientConnection> next() {
-        CompletableFuture<GrpcClientConnection> connecting;
+    public CompletableFuture<GrpcClientConnection> nextConnection() {
+        CompletableFuture<GrpcClientConnection> pendingConnection;
         EndpointState state;
         synchronized (this) {
             if (closed) {
@@ -109,27 +109,27 @@ public final class ConnectionPool implements AutoCloseable {
             if (state.connection != null && state.connection.isUsable()) {
                 return CompletableFuture.completedFuture(state.connection);
             }
-            if (state.connecting != null) {
-                return state.connecting;
+            if (state.pendingConnection != null) {
+                return state.pendingConnection;
             }
-            connecting = new CompletableFuture<>();
-            state.connecting = connecting;
+            pendingConnection = new CompletableFuture<>();
+            state.pendingConnection = pendingConnection;
         }
-        executor.execute(() -> connect(state, connecting));
-        return connecting;
+        executor.execute(() -> connect(state, pendingConnection));
+        return pendingConnection;
     }
 
     private EndpointState selectEndpoint() {
-        for (int i = 0; i < states.size(); i++) {
-            EndpointState state = states.get((nextIndex + i) % states.size());
+        for (int i = 0; i < endpointStates.size(); i++) {
+            EndpointState state = endpointStates.get((nextIndex + i) % endpointStates.size());
             if (state.isEligible()) {
-                nextIndex = (nextIndex + i + 1) % states.size();
+                nextIndex = (nextIndex + i + 1) % endpointStates.size();
                 return state;
             }
         }
         // All endpoints are cooling down, so retry them round-robin.
-        EndpointState state = states.get(nextIndex % states.size());
-        nextIndex = (nextIndex + 1) % states.size();
+        EndpointState state = endpointStates.get(nextIndex % endpointStates.size());
+        nextIndex = (nextIndex + 1) % endpointStates.size();
         return state;
     }
 
@@ -147,10 +147,10 @@ public final class ConnectionPool implements AutoCloseable {
             boolean obsolete;
             synchronized (this) {
                 state.connection = connection;
-                state.connecting = null;
+                state.pendingConnection = null;
                 state.failed = false;
                 state.failure = null;
-                obsolete = closed || !states.contains(state);
+                obsolete = closed || !endpointStates.contains(state);
             }
             result.complete(connection);
             if (obsolete) {
@@ -158,11 +158,11 @@ public final class ConnectionPool implements AutoCloseable {
             }
         } catch (IOException | RuntimeException e) {
             ConnectionException failure =
-                    e instanceof ConnectionException diagnosed
-                            ? diagnosed
+                    e instanceof ConnectionException connectionException
+                            ? connectionException
                             : ConnectionFailures.fromDial(state.endpoint, e);
             synchronized (this) {
-                state.connecting = null;
+                state.pendingConnection = null;
                 state.failure = failure;
                 state.markFailed();
             }
@@ -171,15 +171,18 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     /** Returns the failure of each endpoint whose latest connection attempt failed. */
-    public synchronized List<ConnectionException> failures() {
-        return states.stream().map(state -> state.failure).filter(Objects::nonNull).toList();
+    public synchronized List<ConnectionException> latestFailures() {
+        return endpointStates.stream()
+                .map(state -> state.failure)
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     /**
      * Starts the cool-down of an endpoint after an RPC on its connection failed with UNAVAILABLE.
      */
     public synchronized void markUnavailable(GrpcClientConnection connection) {
-        for (EndpointState state : states) {
+        for (EndpointState state : endpointStates) {
             if (state.connection == connection) {
                 state.markFailed();
             }
@@ -190,26 +193,26 @@ public final class ConnectionPool implements AutoCloseable {
      * Replaces the endpoints. Connections to removed endpoints close once their RPCs have
      * completed.
      */
-    public void replace(List<String> endpoints) {
+    public void replaceEndpoints(List<String> endpoints) {
         List<EndpointState> requestedStates = parseEndpoints(endpoints);
         List<GrpcClientConnection> droppedConnections = new ArrayList<>();
         synchronized (this) {
             List<EndpointState> newStates = new ArrayList<>();
             for (EndpointState state : requestedStates) {
                 EndpointState retainedState = state;
-                for (EndpointState oldState : states) {
+                for (EndpointState oldState : endpointStates) {
                     if (oldState.endpoint.equals(state.endpoint)) {
                         retainedState = oldState;
                     }
                 }
                 newStates.add(retainedState);
             }
-            for (EndpointState oldState : states) {
+            for (EndpointState oldState : endpointStates) {
                 if (!newStates.contains(oldState) && oldState.connection != null) {
                     droppedConnections.add(oldState.connection);
                 }
             }
-            states = newStates;
+            endpointStates = newStates;
             nextIndex = 0;
         }
         droppedConnections.forEach(GrpcClientConnection::shutdown);
@@ -220,7 +223,7 @@ public final class ConnectionPool implements AutoCloseable {
         List<GrpcClientConnection> openConnections = new ArrayList<>();
         synchronized (this) {
             closed = true;
-            for (EndpointState state : states) {
+            for (EndpointState state : endpointStates) {
                 if (state.connection != null) {
                     openConnections.add(state.connection);
                 }

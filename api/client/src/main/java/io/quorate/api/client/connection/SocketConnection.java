@@ -45,9 +45,10 @@ final class SocketConnection implements ByteSink {
     }
 
     /**
-     * Connects on the calling thread and waits for the server's HTTP/2 SETTINGS. A process that is
-     * hung or about to exit still accepts TCP connections. A write sent to it would be lost, and
-     * the client could not prove that a retry is safe.
+     * Connects on the calling thread and waits for the server's HTTP/2 SETTINGS. The wait is
+     * necessary because a process that is hung or about to exit still accepts TCP connections. A
+     * write request sent to such a process would be lost, and the client could not prove that a
+     * retry is safe.
      *
      * @param timeout applies separately to the TCP connect, the TLS handshake and the wait for
      *     SETTINGS
@@ -68,7 +69,7 @@ final class SocketConnection implements ByteSink {
         Socket rawSocket =
                 endpoint.unixSocket().isPresent()
                         ? ChannelSocket.connect(endpoint.unixSocket().get(), timeoutMillis)
-                        : connect(endpoint, timeout);
+                        : connectTcp(endpoint, timeout);
         SocketConnection socket;
         try {
             rawSocket.setSoTimeout(timeoutMillis);
@@ -81,7 +82,7 @@ final class SocketConnection implements ByteSink {
             rawSocket.close();
             throw e;
         }
-        CompletableFuture<Void> established = new CompletableFuture<>();
+        CompletableFuture<Void> settingsReceived = new CompletableFuture<>();
         GrpcClientConnection connection =
                 new GrpcClientConnection(
                         socket,
@@ -94,28 +95,30 @@ final class SocketConnection implements ByteSink {
                         new GrpcClientConnection.Listener() {
                             @Override
                             public void onEstablished() {
-                                established.complete(null);
+                                settingsReceived.complete(null);
                             }
 
                             @Override
                             public void onClosed(Status reason) {
-                                established.completeExceptionally(
+                                settingsReceived.completeExceptionally(
                                         ConnectionFailures.fromPreface(
                                                 endpoint, tls, reason.getDescription()));
                             }
                         });
         readerThreadFactory.newThread(() -> socket.readLoop(connection)).start();
         connection.flush();
-        awaitSettings(established, timeout, connection);
+        awaitSettings(settingsReceived, timeout, connection);
         return connection;
     }
 
     private static void awaitSettings(
-            CompletableFuture<Void> established, Duration timeout, GrpcClientConnection connection)
+            CompletableFuture<Void> settingsReceived,
+            Duration timeout,
+            GrpcClientConnection connection)
             throws IOException {
         IOException failure;
         try {
-            established.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            settingsReceived.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             return;
         } catch (TimeoutException e) {
             failure = new IOException("no HTTP/2 SETTINGS within " + timeout.toMillis() + " ms");
@@ -129,7 +132,7 @@ final class SocketConnection implements ByteSink {
         throw failure;
     }
 
-    private static Socket connect(ClientEndpoint endpoint, Duration timeout) throws IOException {
+    private static Socket connectTcp(ClientEndpoint endpoint, Duration timeout) throws IOException {
         int timeoutMillis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
         IOException firstFailure = null;
         for (InetAddress address : HostLookup.addresses(endpoint.host())) {

@@ -33,25 +33,25 @@ final class TlsSockets {
                     endpoint, Reason.INVALID_TLS_FILES, "TLS settings: " + e.getMessage(), e);
         }
         Optional<String> configuredName = tls.flatMap(ClientTlsConfig::serverName);
-        String name = stripTrailingDot(configuredName.orElse(endpoint.serverName()));
+        String serverName = stripTrailingDot(configuredName.orElse(endpoint.serverName()));
         SSLSocket tlsSocket =
                 (SSLSocket)
                         context.getSocketFactory()
-                                .createSocket(socket, name, endpoint.port(), true);
+                                .createSocket(socket, serverName, endpoint.port(), true);
         SSLParameters parameters = tlsSocket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {"h2"});
         if (tls.isEmpty() || !tls.get().insecureSkipVerify()) {
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
         }
         if (configuredName.isPresent() || endpoint.unixSocket().isEmpty()) {
-            parameters.setServerNames(ServerNames.of(name));
+            parameters.setServerNames(ServerNames.of(serverName));
         }
         tlsSocket.setSSLParameters(parameters);
         try {
             tlsSocket.startHandshake();
         } catch (IOException e) {
-            boolean negotiated = "h2".equals(tlsSocket.getApplicationProtocol());
-            throw ConnectionFailures.fromHandshake(endpoint, tls, negotiated, e);
+            boolean alpnNegotiated = "h2".equals(tlsSocket.getApplicationProtocol());
+            throw ConnectionFailures.fromHandshake(endpoint, tls, alpnNegotiated, e);
         }
         if (!"h2".equals(tlsSocket.getApplicationProtocol())) {
             tlsSocket.close();
@@ -72,12 +72,12 @@ final class TlsSockets {
         return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
     }
 
-    static SSLContext createSslContext(Optional<ClientTlsConfig> settings)
+    static SSLContext createSslContext(Optional<ClientTlsConfig> tlsConfig)
             throws IOException, GeneralSecurityException {
         return ClientSslContexts.create(
-                settings.flatMap(ClientTlsConfig::trustedCa),
-                settings.flatMap(ClientTlsConfig::certificate),
-                settings.flatMap(ClientTlsConfig::key),
-                settings.map(ClientTlsConfig::insecureSkipVerify).orElse(false));
+                tlsConfig.flatMap(ClientTlsConfig::trustedCa),
+                tlsConfig.flatMap(ClientTlsConfig::certificate),
+                tlsConfig.flatMap(ClientTlsConfig::key),
+                tlsConfig.map(ClientTlsConfig::insecureSkipVerify).orElse(false));
     }
 }

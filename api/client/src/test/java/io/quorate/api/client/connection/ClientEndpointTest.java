@@ -35,9 +35,12 @@ class ClientEndpointTest {
                 unixEndpoint("s", true, "/run/s"), ClientEndpoint.parse("unixs:///run/s", false));
         assertEquals(unixEndpoint("s", false, "s:1"), ClientEndpoint.parse("unix://s:1", false));
         assertEquals(unixEndpoint("s", true, "d/s"), ClientEndpoint.parse("unixs:d/s", false));
-        for (String invalid :
+        for (String invalidEndpoint :
                 List.of("", "http://", "ftp://h:1", "h:0", "h:x", "h:70000", "unix://", "unixs:")) {
-            assertThrows(IllegalArgumentException.class, () -> ClientConfig.of(invalid), invalid);
+            assertThrows(
+                    IllegalArgumentException.class,
+                    () -> ClientConfig.of(invalidEndpoint),
+                    invalidEndpoint);
         }
         assertThrows(IllegalArgumentException.class, ClientConfig::of);
     }

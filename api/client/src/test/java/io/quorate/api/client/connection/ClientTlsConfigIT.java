@@ -59,7 +59,7 @@ final class ClientTlsConfigIT {
 
     private static void generateCertificate(String name, String algorithm, String... extraArguments)
             throws Exception {
-        Path store = dir.resolve(name + ".p12");
+        Path keyStoreFile = dir.resolve(name + ".p12");
         List<String> command =
                 new ArrayList<>(
                         List.of(
@@ -67,7 +67,7 @@ final class ClientTlsConfigIT {
                                         .toString(),
                                 "-genkeypair",
                                 "-keystore",
-                                store.toString(),
+                                keyStoreFile.toString(),
                                 "-storepass",
                                 new String(PASSWORD),
                                 "-alias",
@@ -89,21 +89,22 @@ final class ClientTlsConfigIT {
                         .redirectOutput(log.toFile())
                         .start()
                         .waitFor();
-        assertEquals(0, exitCode, () -> read(log));
-        KeyStore keys = KeyStore.getInstance("PKCS12");
-        try (InputStream in = Files.newInputStream(store)) {
-            keys.load(in, PASSWORD);
+        assertEquals(0, exitCode, () -> readOrDescribeError(log));
+        KeyStore keyStore = KeyStore.getInstance("PKCS12");
+        try (InputStream in = Files.newInputStream(keyStoreFile)) {
+            keyStore.load(in, PASSWORD);
         }
-        writePem(name + ".crt", "CERTIFICATE", keys.getCertificate(name).getEncoded());
-        writePem(name + ".key", "PRIVATE KEY", keys.getKey(name, PASSWORD).getEncoded());
-        switch (keys.getKey(name, PASSWORD)) {
-            case RSAPrivateCrtKey key -> writePem(name + ".old.key", "RSA PRIVATE KEY", pkcs1(key));
-            case ECPrivateKey key -> writePem(name + ".old.key", "EC PRIVATE KEY", sec1(key));
+        writePem(name + ".crt", "CERTIFICATE", keyStore.getCertificate(name).getEncoded());
+        writePem(name + ".key", "PRIVATE KEY", keyStore.getKey(name, PASSWORD).getEncoded());
+        switch (keyStore.getKey(name, PASSWORD)) {
+            case RSAPrivateCrtKey key ->
+                    writePem(name + ".old.key", "RSA PRIVATE KEY", encodePkcs1(key));
+            case ECPrivateKey key -> writePem(name + ".old.key", "EC PRIVATE KEY", encodeSec1(key));
             default -> throw new AssertionError(algorithm);
         }
     }
 
-    private static String read(Path file) {
+    private static String readOrDescribeError(Path file) {
         try {
             return Files.readString(file);
         } catch (IOException e) {
@@ -124,7 +125,7 @@ final class ClientTlsConfigIT {
     }
 
     /** Encodes a key as specified in RFC 8017, appendix A.1.2. */
-    private static byte[] pkcs1(RSAPrivateCrtKey key) {
+    private static byte[] encodePkcs1(RSAPrivateCrtKey key) {
         return der(
                 0x30,
                 derInteger(BigInteger.ZERO),
@@ -139,7 +140,7 @@ final class ClientTlsConfigIT {
     }
 
     /** Encodes a key as specified in RFC 5915, with a named curve. */
-    private static byte[] sec1(ECPrivateKey key) {
+    private static byte[] encodeSec1(ECPrivateKey key) {
         byte[] secret = new byte[32];
         byte[] number = key.getS().toByteArray();
         int n = Math.min(number.length, 32);
@@ -175,19 +176,26 @@ final class ClientTlsConfigIT {
         return dir.resolve(name);
     }
 
-    private String startServer(String certificate, boolean mutual) throws IOException {
-        var ssl =
+    private String startServer(String certificateName, boolean requireClientCertificate)
+            throws IOException {
+        var sslContextBuilder =
                 GrpcSslContexts.forServer(
-                        file(certificate + ".crt").toFile(), file(certificate + ".key").toFile());
-        if (mutual) {
-            ssl.trustManager(file("client.crt").toFile()).clientAuth(ClientAuth.REQUIRE);
+                        file(certificateName + ".crt").toFile(),
+                        file(certificateName + ".key").toFile());
+        if (requireClientCertificate) {
+            sslContextBuilder
+                    .trustManager(file("client.crt").toFile())
+                    .clientAuth(ClientAuth.REQUIRE);
         }
         var member =
-                cluster.new FakeMember(FakeCluster.ephemeralPortBuilder().sslContext(ssl.build()));
+                cluster
+                .new FakeMember(
+                        FakeCluster.serverBuilderOnEphemeralPort()
+                                .sslContext(sslContextBuilder.build()));
         return "https://127.0.0.1:" + member.port();
     }
 
-    private Client client(String endpoint, Optional<ClientTlsConfig> tls) {
+    private Client newClient(String endpoint, Optional<ClientTlsConfig> tls) {
         ClientConfig config =
                 ClientConfig.of(endpoint)
                         .withRetries(0, Duration.ofMillis(1))
@@ -198,15 +206,16 @@ final class ClientTlsConfigIT {
         return client;
     }
 
-    private String failureMessage(String endpoint, Optional<ClientTlsConfig> tls) {
-        Client client = client(endpoint, tls);
+    /** Asserts that a Range request fails, and returns the error message. */
+    private String assertRequestFails(String endpoint, Optional<ClientTlsConfig> tls) {
+        Client client = newClient(endpoint, tls);
         return assertThrows(StatusRuntimeException.class, () -> client.kv().get("a")).getMessage();
     }
 
     @Test
     void connectsToTrustedServer() throws IOException {
         Client client =
-                client(
+                newClient(
                         startServer("server", false),
                         Optional.of(ClientTlsConfig.trusting(file("server.crt"))));
         client.kv().put("a", "x".repeat(1_000_000));
@@ -219,7 +228,7 @@ final class ClientTlsConfigIT {
         for (String key : List.of("client.key", "client.old.key")) {
             ClientTlsConfig tls =
                     ClientTlsConfig.mutual(file("server.crt"), file("client.crt"), file(key));
-            client(endpoint, Optional.of(tls)).kv().put("a", "1");
+            newClient(endpoint, Optional.of(tls)).kv().put("a", "1");
         }
         assertEquals(3, cluster.revision());
     }
@@ -231,7 +240,7 @@ final class ClientTlsConfigIT {
 
     @Test
     void mutualTlsServerRejectsClientWithoutCertificate() throws IOException {
-        failureMessage(
+        assertRequestFails(
                 startServer("server", true),
                 Optional.of(ClientTlsConfig.trusting(file("server.crt"))));
         assertEquals(1, cluster.revision());
@@ -240,14 +249,14 @@ final class ClientTlsConfigIT {
     @Test
     void untrustedServerIsRejected() throws IOException {
         String endpoint = startServer("server", false);
-        failureMessage(endpoint, Optional.empty());
-        failureMessage(endpoint, Optional.of(ClientTlsConfig.trusting(file("other.crt"))));
+        assertRequestFails(endpoint, Optional.empty());
+        assertRequestFails(endpoint, Optional.of(ClientTlsConfig.trusting(file("other.crt"))));
     }
 
     @Test
     void hostNameMustMatchUnlessServerNameIsSet() throws IOException {
         String endpoint = startServer("other", false);
-        failureMessage(endpoint, Optional.of(ClientTlsConfig.trusting(file("other.crt"))));
+        assertRequestFails(endpoint, Optional.of(ClientTlsConfig.trusting(file("other.crt"))));
         ClientTlsConfig tlsWithServerName =
                 new ClientTlsConfig(
                         Optional.of(file("other.crt")),
@@ -255,7 +264,7 @@ final class ClientTlsConfigIT {
                         Optional.empty(),
                         false,
                         Optional.of("elsewhere.example"));
-        client(endpoint, Optional.of(tlsWithServerName)).kv().get("a");
+        newClient(endpoint, Optional.of(tlsWithServerName)).kv().get("a");
     }
 
     @Test
@@ -267,24 +276,24 @@ final class ClientTlsConfigIT {
                         Optional.empty(),
                         true,
                         Optional.empty());
-        client(startServer("other", false), Optional.of(insecureTls)).kv().get("a");
+        newClient(startServer("other", false), Optional.of(insecureTls)).kv().get("a");
     }
 
     @Test
-    void errorNamesMissingOrInvalidFile() throws IOException {
+    void errorMessageIdentifiesMissingOrInvalidFile() throws IOException {
         String endpoint = startServer("server", false);
-        Path missing = file("missing.crt");
+        Path missingFile = file("missing.crt");
         assertTrue(
-                failureMessage(endpoint, Optional.of(ClientTlsConfig.trusting(missing)))
-                        .contains(missing.toString()));
+                assertRequestFails(endpoint, Optional.of(ClientTlsConfig.trusting(missingFile)))
+                        .contains(missingFile.toString()));
         Path key = file("server.key");
         assertTrue(
-                failureMessage(endpoint, Optional.of(ClientTlsConfig.trusting(key)))
+                assertRequestFails(endpoint, Optional.of(ClientTlsConfig.trusting(key)))
                         .contains(key + " contains no PEM certificate"));
         ClientTlsConfig tlsWithCertificateAsKey =
                 ClientTlsConfig.mutual(file("server.crt"), file("client.crt"), file("client.crt"));
         assertTrue(
-                failureMessage(endpoint, Optional.of(tlsWithCertificateAsKey))
+                assertRequestFails(endpoint, Optional.of(tlsWithCertificateAsKey))
                         .contains("contains no PEM private key"));
     }
 }

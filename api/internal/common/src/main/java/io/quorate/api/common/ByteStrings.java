@@ -36,19 +36,21 @@ public final class ByteStrings {
     /**
      * Returns the length of the UTF-8 sequence at an offset, 1 to 4 bytes, or 0 if it is invalid.
      */
-    static int characterLength(String bytes, int offset) {
-        int first = bytes.charAt(offset);
-        if (first < 0x80) return 1;
-        int length = first >= 0xf0 && first < 0xf5 ? 4 : first >= 0xe0 ? 3 : 2;
-        if (first < 0xc2 || first >= 0xf5 || offset + length > bytes.length()) return 0;
+    static int utf8SequenceLength(String bytes, int offset) {
+        int firstByte = bytes.charAt(offset);
+        if (firstByte < 0x80) return 1;
+        int length = firstByte >= 0xf0 && firstByte < 0xf5 ? 4 : firstByte >= 0xe0 ? 3 : 2;
+        if (firstByte < 0xc2 || firstByte >= 0xf5 || offset + length > bytes.length()) return 0;
         for (int i = 1; i < length; i++) {
             if ((bytes.charAt(offset + i) & 0xc0) != 0x80 || bytes.charAt(offset + i) > 0xff) {
                 return 0;
             }
         }
-        int second = bytes.charAt(offset + 1);
-        boolean overlong = first == 0xe0 && second < 0xa0 || first == 0xf0 && second < 0x90;
-        boolean outOfRange = first == 0xed && second >= 0xa0 || first == 0xf4 && second >= 0x90;
+        int secondByte = bytes.charAt(offset + 1);
+        boolean overlong =
+                firstByte == 0xe0 && secondByte < 0xa0 || firstByte == 0xf0 && secondByte < 0x90;
+        boolean outOfRange =
+                firstByte == 0xed && secondByte >= 0xa0 || firstByte == 0xf4 && secondByte >= 0x90;
         return overlong || outOfRange ? 0 : length;
     }
 
@@ -56,7 +58,7 @@ public final class ByteStrings {
     public static int countCharacters(String bytes) {
         int count = 0;
         for (int offset = 0; offset < bytes.length(); count++) {
-            offset += Math.max(1, characterLength(bytes, offset));
+            offset += Math.max(1, utf8SequenceLength(bytes, offset));
         }
         return count;
     }

@@ -12,16 +12,16 @@ public final class ClosestMatch {
      * a typo. Ties go to the first candidate.
      */
     public static Optional<String> find(String name, Collection<String> candidates) {
-        String best = null;
+        String bestCandidate = null;
         int bestDistance = Math.max(1, name.length() / 4) + 1;
         for (String candidate : candidates) {
             int distance = editDistance(name, candidate);
             if (distance < bestDistance) {
                 bestDistance = distance;
-                best = candidate;
+                bestCandidate = candidate;
             }
         }
-        return Optional.ofNullable(best);
+        return Optional.ofNullable(bestCandidate);
     }
 
     /**
@@ -29,22 +29,25 @@ public final class ClosestMatch {
      * substitutions and transpositions.
      */
     private static int editDistance(String source, String target) {
-        int[][] edits = new int[source.length() + 1][target.length() + 1];
-        for (int i = 0; i <= source.length(); i++) edits[i][0] = i;
-        for (int j = 0; j <= target.length(); j++) edits[0][j] = j;
+        int[][] distances = new int[source.length() + 1][target.length() + 1];
+        for (int i = 0; i <= source.length(); i++) distances[i][0] = i;
+        for (int j = 0; j <= target.length(); j++) distances[0][j] = j;
         for (int i = 1; i <= source.length(); i++) {
             for (int j = 1; j <= target.length(); j++) {
-                boolean same = source.charAt(i - 1) == target.charAt(j - 1);
-                int insertOrDelete = Math.min(edits[i - 1][j], edits[i][j - 1]) + 1;
-                edits[i][j] = Math.min(insertOrDelete, edits[i - 1][j - 1] + (same ? 0 : 1));
+                boolean charsMatch = source.charAt(i - 1) == target.charAt(j - 1);
+                int insertOrDelete = Math.min(distances[i - 1][j], distances[i][j - 1]) + 1;
+                distances[i][j] =
+                        Math.min(insertOrDelete, distances[i - 1][j - 1] + (charsMatch ? 0 : 1));
                 boolean transposed =
                         i > 1
                                 && j > 1
                                 && source.charAt(i - 1) == target.charAt(j - 2)
                                 && source.charAt(i - 2) == target.charAt(j - 1);
-                if (transposed) edits[i][j] = Math.min(edits[i][j], edits[i - 2][j - 2] + 1);
+                if (transposed) {
+                    distances[i][j] = Math.min(distances[i][j], distances[i - 2][j - 2] + 1);
+                }
             }
         }
-        return edits[source.length()][target.length()];
+        return distances[source.length()][target.length()];
     }
 }

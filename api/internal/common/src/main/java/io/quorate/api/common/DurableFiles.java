@@ -34,7 +34,7 @@ public final class DurableFiles {
      * @param target replaced if it is a file or an empty directory
      */
     public static void publish(Path stagingPath, Path target) throws IOException {
-        for (Path path : walk(stagingPath)) {
+        for (Path path : listTree(stagingPath)) {
             if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) syncDirectory(path);
             else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) sync(path);
         }
@@ -97,7 +97,7 @@ public final class DurableFiles {
      */
     public static void deleteTree(Path tree) throws IOException {
         if (!Files.exists(tree, LinkOption.NOFOLLOW_LINKS)) return;
-        for (Path path : walk(tree).reversed()) Files.delete(path);
+        for (Path path : listTree(tree).reversed()) Files.delete(path);
     }
 
     /** Returns the parent of an absolute path other than the root. */
@@ -112,7 +112,7 @@ public final class DurableFiles {
     }
 
     /** Returns all paths of a tree, each directory before its entries. */
-    private static List<Path> walk(Path tree) throws IOException {
+    private static List<Path> listTree(Path tree) throws IOException {
         try (Stream<Path> paths = Files.walk(tree)) {
             return paths.toList();
         }

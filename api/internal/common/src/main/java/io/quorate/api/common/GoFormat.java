@@ -20,7 +20,7 @@ public final class GoFormat {
 
     private static final String SYNTAX_ERROR = "invalid syntax";
     private static final String RANGE_ERROR = "value out of range";
-    private static final char[] HEX = "0123456789abcdef".toCharArray();
+    private static final char[] HEX_DIGITS = "0123456789abcdef".toCharArray();
 
     private GoFormat() {}
 
@@ -74,7 +74,7 @@ public final class GoFormat {
     }
 
     private static BigInteger parseDigits(
-            String function, String original, String text, int radix) {
+            String function, String originalText, String text, int radix) {
         String digits = text;
         int base = radix;
         if (radix == 0) {
@@ -85,10 +85,10 @@ public final class GoFormat {
         for (int i = 0; i < digits.length(); i++) {
             char c = digits.charAt(i);
             if (c >= 0x80 || Character.digit(c, base) < 0) {
-                throw numberError(function, original, SYNTAX_ERROR);
+                throw numberError(function, originalText, SYNTAX_ERROR);
             }
         }
-        if (digits.isEmpty()) throw numberError(function, original, SYNTAX_ERROR);
+        if (digits.isEmpty()) throw numberError(function, originalText, SYNTAX_ERROR);
         return new BigInteger(digits, base);
     }
 
@@ -124,27 +124,27 @@ public final class GoFormat {
         if (rest.isEmpty()) throw new InvalidValueException(errorMessage);
         // Avoids BigDecimal, whose class initialization would add about 15 ms to each etcdctl run.
         BigInteger nanos = BigInteger.ZERO;
-        Matcher part = DURATION_PART.matcher(rest);
-        for (int position = 0; position < rest.length(); position = part.end()) {
-            part.region(position, rest.length()).lookingAt();
-            String digits = part.group(1);
+        Matcher partMatcher = DURATION_PART.matcher(rest);
+        for (int position = 0; position < rest.length(); position = partMatcher.end()) {
+            partMatcher.region(position, rest.length()).lookingAt();
+            String digits = partMatcher.group(1);
             if (digits.isEmpty() || digits.equals(".")) {
                 throw new InvalidValueException(errorMessage);
             }
             int scale = digits.contains(".") ? digits.length() - digits.indexOf('.') - 1 : 0;
-            BigInteger scaled =
+            BigInteger scaledNanos =
                     new BigInteger(digits.replace(".", ""))
-                            .multiply(nanosPerUnit(part.group(2), text));
-            nanos = nanos.add(scaled.divide(BigInteger.TEN.pow(scale)));
+                            .multiply(nanosPerUnit(partMatcher.group(2), text));
+            nanos = nanos.add(scaledNanos.divide(BigInteger.TEN.pow(scale)));
         }
         if (nanos.compareTo(INT64_MAX) > 0) throw new InvalidValueException(errorMessage);
         Duration duration = Duration.ofNanos(nanos.longValue());
         return negative ? duration.negated() : duration;
     }
 
-    private static BigInteger nanosPerUnit(String name, String text) {
+    private static BigInteger nanosPerUnit(String unit, String text) {
         return BigInteger.valueOf(
-                switch (ByteStrings.decodeUtf8(name)) {
+                switch (ByteStrings.decodeUtf8(unit)) {
                     case "ns" -> 1L;
                     case "us", "µs", "μs" -> 1_000L;
                     case "ms" -> 1_000_000L;
@@ -157,7 +157,7 @@ public final class GoFormat {
                     default ->
                             throw new InvalidValueException(
                                     "time: unknown unit "
-                                            + quote(name)
+                                            + quote(unit)
                                             + " in duration "
                                             + quote(text));
                 });
@@ -203,15 +203,15 @@ public final class GoFormat {
         while (position < bytes.length()) {
             char c = bytes.charAt(position);
             if (c < 0x80) {
-                quoteAscii(out, c);
+                appendEscapedAscii(out, c);
                 position++;
             } else {
-                int length = ByteStrings.characterLength(bytes, position);
+                int length = ByteStrings.utf8SequenceLength(bytes, position);
                 if (length == 0) {
-                    hexEscape(out, "\\x", c, 2);
+                    appendHexEscape(out, "\\x", c, 2);
                     position++;
                 } else {
-                    quoteRune(out, bytes.substring(position, position + length));
+                    appendEscapedRune(out, bytes.substring(position, position + length));
                     position += length;
                 }
             }
@@ -219,7 +219,7 @@ public final class GoFormat {
         return out.append('"').toString();
     }
 
-    private static void quoteAscii(StringBuilder out, char c) {
+    private static void appendEscapedAscii(StringBuilder out, char c) {
         switch (c) {
             case '"' -> out.append("\\\"");
             case '\\' -> out.append("\\\\");
@@ -231,23 +231,23 @@ public final class GoFormat {
             case '\t' -> out.append("\\t");
             case 11 -> out.append("\\v");
             default -> {
-                if (c < ' ' || c == 0x7f) hexEscape(out, "\\x", c, 2);
+                if (c < ' ' || c == 0x7f) appendHexEscape(out, "\\x", c, 2);
                 else out.append(c);
             }
         }
     }
 
-    private static void quoteRune(StringBuilder out, String utf8) {
+    private static void appendEscapedRune(StringBuilder out, String utf8) {
         int rune = ByteStrings.decodeUtf8(utf8).codePointAt(0);
         if (isPrint(rune)) out.append(utf8);
-        else if (rune >= 0x10000) hexEscape(out, "\\U", rune, 8);
-        else hexEscape(out, "\\u", rune, 4);
+        else if (rune >= 0x10000) appendHexEscape(out, "\\U", rune, 8);
+        else appendHexEscape(out, "\\u", rune, 4);
     }
 
-    private static void hexEscape(StringBuilder out, String prefix, int value, int digits) {
+    private static void appendHexEscape(StringBuilder out, String prefix, int value, int digits) {
         out.append(prefix);
         for (int shift = (digits - 1) * 4; shift >= 0; shift -= 4) {
-            out.append(HEX[value >>> shift & 15]);
+            out.append(HEX_DIGITS[value >>> shift & 15]);
         }
     }
 
@@ -280,21 +280,21 @@ public final class GoFormat {
         if (end < 1 || text.charAt(0) != text.charAt(end)) {
             throw new InvalidValueException(SYNTAX_ERROR);
         }
-        String inner = text.substring(1, end);
+        String content = text.substring(1, end);
         if (text.charAt(0) == '`') {
-            if (inner.indexOf('`') >= 0) throw new InvalidValueException(SYNTAX_ERROR);
-            return inner.replace("\r", "");
+            if (content.indexOf('`') >= 0) throw new InvalidValueException(SYNTAX_ERROR);
+            return content.replace("\r", "");
         }
-        if (text.charAt(0) != '"' || inner.indexOf('\n') >= 0) {
+        if (text.charAt(0) != '"' || content.indexOf('\n') >= 0) {
             throw new InvalidValueException(SYNTAX_ERROR);
         }
-        StringBuilder out = new StringBuilder(inner.length());
+        StringBuilder out = new StringBuilder(content.length());
         int position = 0;
-        while (position < inner.length()) {
-            char c = inner.charAt(position++);
+        while (position < content.length()) {
+            char c = content.charAt(position++);
             if (c == '"') throw new InvalidValueException(SYNTAX_ERROR);
             if (c != '\\') out.append(c);
-            else position = unescape(inner, position, out);
+            else position = unescape(content, position, out);
         }
         return out.toString();
     }

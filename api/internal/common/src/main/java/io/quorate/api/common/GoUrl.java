@@ -46,19 +46,22 @@ public record GoUrl(
      */
     public static GoUrl parse(String text) {
         String bytes = ByteStrings.encodeUtf8(text);
-        int hash = bytes.indexOf('#');
-        String quotedInError = hash < 0 ? bytes : bytes.substring(0, hash);
-        String fragment = hash < 0 || hash == bytes.length() - 1 ? "" : bytes.substring(hash);
+        int fragmentStart = bytes.indexOf('#');
+        String urlForErrorMessage = fragmentStart < 0 ? bytes : bytes.substring(0, fragmentStart);
+        String fragment =
+                fragmentStart < 0 || fragmentStart == bytes.length() - 1
+                        ? ""
+                        : bytes.substring(fragmentStart);
         try {
-            GoUrl url = split(quotedInError, fragment);
+            GoUrl url = parseComponents(urlForErrorMessage, fragment);
             // Go's message includes the fragment only if the error is in it.
-            quotedInError = bytes;
+            urlForErrorMessage = bytes;
             decode(fragment);
             return url;
         } catch (InvalidValueException e) {
             throw new InvalidValueException(
                     ByteStrings.decodeUtf8(
-                            "parse " + GoFormat.quote(quotedInError) + ": " + e.getMessage()));
+                            "parse " + GoFormat.quote(urlForErrorMessage) + ": " + e.getMessage()));
         }
     }
 
@@ -91,7 +94,7 @@ public record GoUrl(
 
     // The methods below work on strings of UTF-8 bytes, as Go does.
 
-    private static GoUrl split(String url, String fragment) {
+    private static GoUrl parseComponents(String url, String fragment) {
         if (url.chars().anyMatch(c -> c < ' ' || c == 0x7f)) {
             throw new InvalidValueException("net/url: invalid control character in URL");
         }
@@ -152,18 +155,18 @@ public record GoUrl(
 
     /** Validates and decodes the part of an authority after the user. */
     private static String hostPort(String raw, String scheme) {
-        int open = raw.lastIndexOf('[');
-        if (open > 0) throw new InvalidValueException("invalid IP-literal");
-        if (open == 0) {
-            int close = raw.lastIndexOf(']');
-            if (close < 0) throw new InvalidValueException("missing ']' in host");
-            String port = raw.substring(close + 1);
-            requirePort(port);
-            return "[" + decodeIpv6(raw.substring(1, close)) + "]" + port;
+        int openBracket = raw.lastIndexOf('[');
+        if (openBracket > 0) throw new InvalidValueException("invalid IP-literal");
+        if (openBracket == 0) {
+            int closeBracket = raw.lastIndexOf(']');
+            if (closeBracket < 0) throw new InvalidValueException("missing ']' in host");
+            String port = raw.substring(closeBracket + 1);
+            validateOptionalPort(port);
+            return "[" + decodeIpv6(raw.substring(1, closeBracket)) + "]" + port;
         }
         boolean isHttp = scheme.equals("http") || scheme.equals("https");
         int colon = isHttp ? raw.indexOf(':') : raw.lastIndexOf(':');
-        if (colon >= 0) requirePort(raw.substring(colon));
+        if (colon >= 0) validateOptionalPort(raw.substring(colon));
         return decodeHost(raw, false);
     }
 
@@ -186,13 +189,15 @@ public record GoUrl(
      * Decodes a host name or a zone. A host name may escape only non-ASCII bytes; a zone may escape
      * only a space and characters that need no escaping.
      */
-    private static String decodeHost(String raw, boolean zone) {
+    private static String decodeHost(String raw, boolean isZone) {
         for (int i = 0; i < raw.length(); i++) {
             char c = raw.charAt(i);
             if (c == '%') {
                 char value = decodeEscapeAt(raw, i);
                 boolean allowed =
-                        zone ? value == ' ' || isUnreservedOrIn(value, HOST_CHARS) : value >= 0x80;
+                        isZone
+                                ? value == ' ' || isUnreservedOrIn(value, HOST_CHARS)
+                                : value >= 0x80;
                 if (!allowed && value != '%') throw invalidEscape(raw, i);
                 i += 2;
             } else if (c < 0x80 && !isUnreservedOrIn(c, HOST_CHARS)) {
@@ -214,7 +219,7 @@ public record GoUrl(
         return String.join(":", parts);
     }
 
-    private static void requirePort(String colonAndDigits) {
+    private static void validateOptionalPort(String colonAndDigits) {
         if (!colonAndDigits.isEmpty() && !isPort(colonAndDigits)) {
             throw new InvalidValueException(
                     "invalid port " + GoFormat.quote(colonAndDigits) + " after host");
@@ -249,21 +254,21 @@ public record GoUrl(
         return new InvalidValueException("invalid URL escape " + GoFormat.quote(escape));
     }
 
-    private static String encode(String bytes, String unescaped) {
+    private static String encode(String bytes, String unescapedChars) {
         StringBuilder encoded = new StringBuilder(bytes.length());
         for (char c : bytes.toCharArray()) {
-            if (isUnreservedOrIn(c, unescaped)) encoded.append(c);
+            if (isUnreservedOrIn(c, unescapedChars)) encoded.append(c);
             else encoded.append('%').append(HexFormat.of().withUpperCase().toHexDigits((byte) c));
         }
         return encoded.toString();
     }
 
-    private static boolean consistsOf(String bytes, String allowed) {
-        return bytes.chars().allMatch(c -> isUnreservedOrIn(c, allowed));
+    private static boolean consistsOf(String bytes, String allowedChars) {
+        return bytes.chars().allMatch(c -> isUnreservedOrIn(c, allowedChars));
     }
 
-    private static boolean isUnreservedOrIn(int c, String allowed) {
-        return isLetter(c) || isDigit(c) || "-._~".indexOf(c) >= 0 || allowed.indexOf(c) >= 0;
+    private static boolean isUnreservedOrIn(int c, String allowedChars) {
+        return isLetter(c) || isDigit(c) || "-._~".indexOf(c) >= 0 || allowedChars.indexOf(c) >= 0;
     }
 
     private static boolean isLetter(int c) {

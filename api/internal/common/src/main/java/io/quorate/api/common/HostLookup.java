@@ -41,7 +41,7 @@ public final class HostLookup {
         try {
             return IDN.toASCII(host, IDN.ALLOW_UNASSIGNED);
         } catch (IllegalArgumentException e) {
-            // No such name can exist, so the lookup fails.
+            // The name is invalid, so it is returned percent-encoded and a later lookup fails.
             return GoUrl.encodeHost(host);
         }
     }

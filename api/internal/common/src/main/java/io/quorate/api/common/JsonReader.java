@@ -76,25 +76,25 @@ public final class JsonReader {
      */
     public static @Nullable Object parse(String input) {
         JsonReader json = new JsonReader(input);
-        Object value = json.value(0);
+        Object value = json.readValue(0);
         json.end();
         return value;
     }
 
-    private @Nullable Object value(int depth) {
-        if (depth > MAX_RECURSION_DEPTH) throw tooDeep();
+    private @Nullable Object readValue(int depth) {
+        if (depth > MAX_RECURSION_DEPTH) throw nestingTooDeep();
         return switch (kind()) {
             case OBJECT -> {
                 Map<String, Object> fields = new LinkedHashMap<>();
                 for (boolean more = beginObject(); more; more = moreFields()) {
-                    fields.put(name(), value(depth + 1));
+                    fields.put(name(), readValue(depth + 1));
                 }
                 yield fields;
             }
             case ARRAY -> {
                 List<Object> elements = new ArrayList<>();
                 for (boolean more = beginArray(); more; more = moreElements()) {
-                    elements.add(value(depth + 1));
+                    elements.add(readValue(depth + 1));
                 }
                 yield elements;
             }
@@ -173,7 +173,7 @@ public final class JsonReader {
     }
 
     private void skip(int depth) {
-        if (depth > MAX_RECURSION_DEPTH) throw tooDeep();
+        if (depth > MAX_RECURSION_DEPTH) throw nestingTooDeep();
         switch (kind()) {
             case OBJECT -> {
                 for (boolean more = beginObject(); more; more = moreFields()) {
@@ -197,9 +197,9 @@ public final class JsonReader {
 
     private boolean begin(JsonToken start, JsonToken end) {
         consume(peek() == start, "'" + start.asString() + "'");
-        int nesting = parser.streamReadContext().getNestingDepth();
+        int nestingDepth = parser.streamReadContext().getNestingDepth();
         boolean more = hasMore(end);
-        if (more && nesting > MAX_NESTING_DEPTH) throw tooDeep();
+        if (more && nestingDepth > MAX_NESTING_DEPTH) throw nestingTooDeep();
         return more;
     }
 
@@ -226,8 +226,8 @@ public final class JsonReader {
      * Consumes the peeked token and returns its text. Jackson decodes strings lazily, so a
      * malformed string is detected here.
      */
-    private String consume(boolean matches, String expected) {
-        if (!matches) throw syntaxError(expected);
+    private String consume(boolean isExpectedToken, String expected) {
+        if (!isExpectedToken) throw syntaxError(expected);
         peeked = false;
         try {
             return parser.getString();
@@ -237,18 +237,20 @@ public final class JsonReader {
     }
 
     private IllegalArgumentException syntaxError(JacksonException e) {
-        return new IllegalArgumentException("not JSON: " + e.getOriginalMessage() + position(), e);
+        return new IllegalArgumentException(
+                "not JSON: " + e.getOriginalMessage() + positionSuffix(), e);
     }
 
     private IllegalArgumentException syntaxError(String expected) {
-        return new IllegalArgumentException("not JSON: " + expected + " expected" + position());
+        return new IllegalArgumentException(
+                "not JSON: " + expected + " expected" + positionSuffix());
     }
 
-    private IllegalArgumentException tooDeep() {
-        return new IllegalArgumentException("not JSON: nesting too deep" + position());
+    private IllegalArgumentException nestingTooDeep() {
+        return new IllegalArgumentException("not JSON: nesting too deep" + positionSuffix());
     }
 
-    private String position() {
+    private String positionSuffix() {
         return " at character " + parser.currentLocation().getCharOffset();
     }
 }

@@ -22,7 +22,7 @@ public final class MemberUrl {
     private static final int MAX_PORT = 65_535;
 
     /** Go's {@code unicode.IsSpace}. */
-    private static final Pattern SPACE = Pattern.compile("\\p{IsWhite_Space}");
+    private static final Pattern WHITESPACE = Pattern.compile("\\p{IsWhite_Space}");
 
     private final String scheme;
     private final String host;
@@ -44,7 +44,7 @@ public final class MemberUrl {
     public static MemberUrl parse(String input) {
         String text = trim(input);
         GoUrl url = GoUrl.parse(text);
-        MemberUrl parsed =
+        MemberUrl memberUrl =
                 switch (url.scheme()) {
                     case "http", "https" -> tcpUrl(url, text);
                     case "unix", "unixs" -> unixSocketUrl(url, text);
@@ -53,13 +53,13 @@ public final class MemberUrl {
                                     "URL scheme must be http, https, unix, or unixs: " + text);
                 };
         if (!url.suffix().isEmpty()) {
-            String lastComponent = parsed.isUnixSocket() ? "path" : "port";
+            String lastComponent = memberUrl.isUnixSocket() ? "path" : "port";
             throw new InvalidValueException(
                     "URL must end after its " + lastComponent + ": " + text);
         }
         // The canonical form is stored and replicated, so it must be valid too.
-        if (!parsed.text.equals(text)) GoUrl.parse(parsed.text);
-        return parsed;
+        if (!memberUrl.text.equals(text)) GoUrl.parse(memberUrl.text);
+        return memberUrl;
     }
 
     /** Parses one URL like {@link #parse}, but returns empty if it is invalid. */
@@ -242,8 +242,8 @@ public final class MemberUrl {
     private static String trim(String text) {
         int from = 0;
         int to = text.length();
-        while (from < to && SPACE.matcher(text).region(from, from + 1).matches()) from++;
-        while (from < to && SPACE.matcher(text).region(to - 1, to).matches()) to--;
+        while (from < to && WHITESPACE.matcher(text).region(from, from + 1).matches()) from++;
+        while (from < to && WHITESPACE.matcher(text).region(to - 1, to).matches()) to--;
         return text.substring(from, to);
     }
 }

@@ -8,9 +8,9 @@ public final class Redaction {
     public static final String MASK = "***";
 
     /**
-     * Matches the user information of a URL. It extends to the last {@code @}, because operators do
-     * not always escape passwords. The length is bounded because clients can influence the content
-     * of log lines.
+     * Matches the user information of a URL. The match extends to the last {@code @}, because
+     * operators do not always escape passwords. Its length is bounded because clients can influence
+     * the content of log lines.
      */
     private static final Pattern USER_INFO =
             Pattern.compile("://(?:[^\\s/@:]{0,256}:(?:(?!://)\\S){0,1024}|[^\\s/@,\"]{1,256})@");

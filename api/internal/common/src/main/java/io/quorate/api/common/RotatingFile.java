@@ -66,7 +66,7 @@ public final class RotatingFile extends OutputStream {
             int maxBackups,
             boolean localTime,
             boolean compress) {
-        private static final int DEFAULT_MEGABYTES = 100;
+        private static final int DEFAULT_MAX_SIZE_MEGABYTES = 100;
 
         /**
          * Parses etcd's JSON configuration, ignoring unknown keys.
@@ -74,19 +74,19 @@ public final class RotatingFile extends OutputStream {
          * @throws IllegalArgumentException with etcd's message, if the configuration is invalid
          */
         public static RotationConfig parse(String json) {
-            Object parsed;
+            Object document;
             try {
-                parsed = JsonReader.parse(json);
+                document = JsonReader.parse(json);
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException(
                         "improperly formatted log rotation config: " + e.getMessage(), e);
             }
-            if (!(parsed instanceof Map<?, ?> fields)) {
+            if (!(document instanceof Map<?, ?> fields)) {
                 throw new IllegalArgumentException("invalid log rotation config: not an object");
             }
             int megabytes = intField(fields, "maxsize");
             return new RotationConfig(
-                    (megabytes == 0 ? DEFAULT_MEGABYTES : megabytes) * (1L << 20),
+                    (megabytes == 0 ? DEFAULT_MAX_SIZE_MEGABYTES : megabytes) * (1L << 20),
                     intField(fields, "maxage"),
                     intField(fields, "maxbackups"),
                     booleanField(fields, "localtime"),
@@ -94,30 +94,30 @@ public final class RotatingFile extends OutputStream {
         }
 
         private static int intField(Map<?, ?> fields, String name) {
-            return switch (field(fields, name)) {
+            return switch (findFieldIgnoringCase(fields, name)) {
                 case null -> 0;
                 case Double number when number >= 0 && number == number.intValue() ->
                         number.intValue();
-                default -> throw invalid(name, "a non-negative integer");
+                default -> throw invalidField(name, "a non-negative integer");
             };
         }
 
         private static boolean booleanField(Map<?, ?> fields, String name) {
-            return switch (field(fields, name)) {
+            return switch (findFieldIgnoringCase(fields, name)) {
                 case null -> false;
                 case Boolean bool -> bool;
-                default -> throw invalid(name, "true or false");
+                default -> throw invalidField(name, "true or false");
             };
         }
 
-        private static @Nullable Object field(Map<?, ?> fields, String name) {
+        private static @Nullable Object findFieldIgnoringCase(Map<?, ?> fields, String name) {
             for (Map.Entry<?, ?> field : fields.entrySet()) {
                 if (name.equalsIgnoreCase(String.valueOf(field.getKey()))) return field.getValue();
             }
             return null;
         }
 
-        private static IllegalArgumentException invalid(String name, String expected) {
+        private static IllegalArgumentException invalidField(String name, String expected) {
             return new IllegalArgumentException(
                     "invalid log rotation config: \"" + name + "\" must be " + expected);
         }
@@ -138,16 +138,19 @@ public final class RotatingFile extends OutputStream {
         this.cleanupExecutor = cleanupExecutor;
         Files.createDirectories(this.file.getParent());
         open();
-        cleanupExecutor.execute(this::cleanUp);
+        cleanupExecutor.execute(this::cleanUpBackups);
     }
 
     private void open() throws IOException {
-        out = appendTo(file);
+        out = openForAppend(file);
         size = Files.size(file);
     }
 
-    /** Creates new files readable only by their owner, because logs contain user names and keys. */
-    private static OutputStream appendTo(Path path) throws IOException {
+    /**
+     * Opens a file for appending. A new file is readable only by its owner, because logs contain
+     * user names and keys.
+     */
+    private static OutputStream openForAppend(Path path) throws IOException {
         if (Files.notExists(path, LinkOption.NOFOLLOW_LINKS)
                 && path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             Files.createFile(
@@ -187,7 +190,7 @@ public final class RotatingFile extends OutputStream {
             // The next write retries.
         }
         open();
-        cleanupExecutor.execute(this::cleanUp);
+        cleanupExecutor.execute(this::cleanUpBackups);
     }
 
     private Path nextBackupPath() {
@@ -219,7 +222,7 @@ public final class RotatingFile extends OutputStream {
     /** A backup file. A compressed backup may coexist with its uncompressed source. */
     private record Backup(Path path, LocalDateTime timestamp, boolean compressed) {}
 
-    private synchronized void cleanUp() {
+    private synchronized void cleanUpBackups() {
         try {
             Set<LocalDateTime> seenTimestamps = new HashSet<>();
             ZoneId zone = config.localTime ? ZoneId.systemDefault() : ZoneOffset.UTC;
@@ -280,7 +283,7 @@ public final class RotatingFile extends OutputStream {
         Path target = path.resolveSibling(path.getFileName() + GZIP_SUFFIX);
         Files.deleteIfExists(target);
         try (InputStream in = Files.newInputStream(path);
-                OutputStream gzip = new GZIPOutputStream(appendTo(target))) {
+                OutputStream gzip = new GZIPOutputStream(openForAppend(target))) {
             in.transferTo(gzip);
         }
         Files.delete(path);

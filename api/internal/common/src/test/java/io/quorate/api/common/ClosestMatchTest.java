@@ -11,9 +11,9 @@ import java.util.Optional;
 final class ClosestMatchTest {
     @ParameterizedTest
     @CsvSource({"xodos,xodus", "fiel,file", "momory,memory", "rocksdb,", "f,"})
-    void suggestsOnlyForLikelyTypos(String typed, String expected) {
+    void suggestsOnlyForLikelyTypos(String input, String expected) {
         assertEquals(
                 Optional.ofNullable(expected),
-                ClosestMatch.find(typed, List.of("file", "memory", "xodus")));
+                ClosestMatch.find(input, List.of("file", "memory", "xodus")));
     }
 }

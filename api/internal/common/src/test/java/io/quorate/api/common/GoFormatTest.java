@@ -47,8 +47,12 @@ final class GoFormatTest {
     void unquoteSupportsAllGoEscapes() {
         assertEquals("A\u00ffB\n", GoFormat.unquote("\"\\101\\xff\\u0042\\n\""));
         assertEquals("a\\q", GoFormat.unquote("`a\\q`"));
-        for (String invalid : List.of("\"\\q\"", "\"\\x4\"", "\"", "\"a", "\"a\"b\"", "'a'")) {
-            assertThrows(InvalidValueException.class, () -> GoFormat.unquote(invalid), invalid);
+        for (String invalidLiteral :
+                List.of("\"\\q\"", "\"\\x4\"", "\"", "\"a", "\"a\"b\"", "'a'")) {
+            assertThrows(
+                    InvalidValueException.class,
+                    () -> GoFormat.unquote(invalidLiteral),
+                    invalidLiteral);
         }
     }
 

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 @Timeout(300)
 final class GoUrlTest {
     private static final long SEED = Long.getLong("url.seed", 1);
-    private static final int MUTATIONS = Integer.getInteger("url.mutations", 20_000);
+    private static final int MUTATION_COUNT = Integer.getInteger("url.mutations", 20_000);
 
     private static final List<String> SAMPLE_URLS =
             List.of(
@@ -67,7 +67,7 @@ final class GoUrlTest {
                         .filter(Files::isExecutable)
                         .findFirst();
         assumeTrue(goExecutable.isPresent(), "Go is not installed");
-        List<String> urls = urls();
+        List<String> urls = generateUrls();
         Path input = directory.resolve("urls");
         Files.write(input, urls.stream().map(GoUrlTest::hex).toList());
         ProcessBuilder goCommand =
@@ -82,8 +82,8 @@ final class GoUrlTest {
         for (int i = 0; i < urls.size(); i++) {
             String expected =
                     new String(HexFormat.of().parseHex(lines.get(i)), StandardCharsets.UTF_8);
-            String actual = describe(urls.get(i));
-            if (!withoutDetail(expected).equals(withoutDetail(actual))) {
+            String actual = describeParseResult(urls.get(i));
+            if (!withoutIpErrorDetail(expected).equals(withoutIpErrorDetail(actual))) {
                 differences.add(
                         "%s%n  Go:   %s%n  ours: %s%n".formatted(urls.get(i), expected, actual));
             }
@@ -93,10 +93,10 @@ final class GoUrlTest {
                 () -> "seed " + SEED + ": " + differences.stream().limit(10).toList());
     }
 
-    private static List<String> urls() {
+    private static List<String> generateUrls() {
         List<String> urls = new ArrayList<>(SAMPLE_URLS);
         Random random = new Random(SEED);
-        for (int i = 0; i < MUTATIONS; i++) {
+        for (int i = 0; i < MUTATION_COUNT; i++) {
             StringBuilder url =
                     new StringBuilder(SAMPLE_URLS.get(random.nextInt(SAMPLE_URLS.size())));
             for (int edits = 1 + random.nextInt(3); edits > 0; edits--) {
@@ -110,7 +110,7 @@ final class GoUrlTest {
         return urls;
     }
 
-    private static String describe(String text) {
+    private static String describeParseResult(String text) {
         try {
             GoUrl url = GoUrl.parse(text);
             String splits = String.valueOf(url.splitsIntoHostAndPort());
@@ -122,7 +122,7 @@ final class GoUrlTest {
     }
 
     /** Removes the detail that Go adds to errors about IP addresses. */
-    private static String withoutDetail(String description) {
+    private static String withoutIpErrorDetail(String description) {
         return description.replaceFirst("(invalid host: ParseAddr).*", "$1");
     }
 

@@ -9,14 +9,14 @@ final class JsonWriterTest {
     void insertsSeparators() {
         assertEquals(
                 "{\"a\":[1,18446744073709551615,0.5,\"Infinity\"],\"b\":{},\"c\":null,\"d\":\"AP8=\"}",
-                write(JsonWriter.plain()));
+                writeSampleDocument(JsonWriter.plain()));
         assertEquals(
                 "{\"a\": [1, 18446744073709551615, 0.5, \"Infinity\"], \"b\": {}, \"c\": null,"
                         + " \"d\": \"AP8=\"}",
-                write(JsonWriter.spaced()));
+                writeSampleDocument(JsonWriter.spaced()));
     }
 
-    private static String write(JsonWriter json) {
+    private static String writeSampleDocument(JsonWriter json) {
         json.beginObject().name("a").beginArray();
         json.value(1).unsigned(-1).value(0.5).value(Double.POSITIVE_INFINITY).endArray();
         json.name("b").beginObject().endObject().name("c").nullValue();
@@ -43,7 +43,7 @@ final class JsonWriterTest {
     }
 
     @Test
-    void escapesLikeGoOrMinimally() {
+    void quoteEscapesLikeGoAndPlainWriterEscapesMinimally() {
         String text = "\"\\ \n\u0001 <&> \u2028";
         assertEquals(
                 "\"\\\"\\\\ \\n\\u0001 \\u003c\\u0026\\u003e \\u2028\"", JsonWriter.quote(text));

@@ -11,12 +11,12 @@ import java.util.List;
 class RedactionTest {
     @Test
     void userInformationIsMasked() {
-        for (String user :
+        for (String userInfo :
                 List.of("token", "u:p", "u:p@ss", "u:p/a,s\"s", ":p", "u:" + "p".repeat(1024))) {
             assertEquals(
                     "bad URL http://a:1,https://***@b:2/x: why",
                     Redaction.maskUrlCredentials(
-                            "bad URL http://a:1,https://" + user + "@b:2/x: why"));
+                            "bad URL http://a:1,https://" + userInfo + "@b:2/x: why"));
         }
     }
 

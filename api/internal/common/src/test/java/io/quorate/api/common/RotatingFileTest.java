@@ -32,7 +32,7 @@ class RotatingFileTest {
 
     @Test
     void rotatesToTimestampedBackupWithoutSplittingLines() throws IOException {
-        try (RotatingFile log = open(new RotationConfig(10, 0, 0, false, false))) {
+        try (RotatingFile log = openLog(new RotationConfig(10, 0, 0, false, false))) {
             write(log, "first\n");
             write(log, "abc\n");
             write(log, "second\n");
@@ -44,7 +44,7 @@ class RotatingFileTest {
 
     @Test
     void oversizedLineGetsItsOwnFile() throws IOException {
-        try (RotatingFile log = open(new RotationConfig(4, 0, 0, false, false))) {
+        try (RotatingFile log = openLog(new RotationConfig(4, 0, 0, false, false))) {
             write(log, "longer than that\n");
             write(log, "x\n");
         }
@@ -55,7 +55,7 @@ class RotatingFileTest {
     @Test
     void existingContentCountsTowardSize() throws IOException {
         Files.writeString(directory.resolve("etcd.log"), "of an earlier start\n");
-        try (RotatingFile log = open(new RotationConfig(21, 0, 0, false, false))) {
+        try (RotatingFile log = openLog(new RotationConfig(21, 0, 0, false, false))) {
             write(log, "x\n");
         }
         assertEquals(2, fileNames().size());
@@ -64,7 +64,7 @@ class RotatingFileTest {
 
     @Test
     void keepsOnlyNewestBackups() throws IOException {
-        try (RotatingFile log = open(new RotationConfig(1, 0, 2, false, false))) {
+        try (RotatingFile log = openLog(new RotationConfig(1, 0, 2, false, false))) {
             for (String line : List.of("a", "b", "c", "d", "e")) {
                 write(log, line);
                 now = now.plusSeconds(1);
@@ -80,7 +80,7 @@ class RotatingFileTest {
     void deletesExpiredBackupsButNotUnrelatedFiles() throws IOException {
         Files.writeString(directory.resolve("etcd-of-somebody.log"), "");
         Files.writeString(directory.resolve("etcd-2026-01-01T00-00-00.000.log.gz"), "");
-        try (RotatingFile log = open(new RotationConfig(1, 7, 0, false, false))) {
+        try (RotatingFile log = openLog(new RotationConfig(1, 7, 0, false, false))) {
             write(log, "a");
             write(log, "b");
             now = now.plus(Duration.ofDays(6));
@@ -100,7 +100,7 @@ class RotatingFileTest {
 
     @Test
     void backupsAreCompressed() throws IOException {
-        try (RotatingFile log = open(new RotationConfig(1, 0, 0, false, true))) {
+        try (RotatingFile log = openLog(new RotationConfig(1, 0, 0, false, true))) {
             write(log, "a");
             write(log, "b");
         }
@@ -147,7 +147,7 @@ class RotatingFileTest {
         assertTrue(message.startsWith(expectedPrefix), message);
     }
 
-    private RotatingFile open(RotationConfig config) throws IOException {
+    private RotatingFile openLog(RotationConfig config) throws IOException {
         return new RotatingFile(directory.resolve("etcd.log"), config, () -> now, Runnable::run);
     }
 

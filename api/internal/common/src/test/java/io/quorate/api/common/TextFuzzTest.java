@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Fuzz targets for the JSON reader, URLs and Go's value formats. */
 class TextFuzzTest {
-    @FuzzTarget(rejects = IllegalArgumentException.class)
+    @FuzzTarget(allowedExceptions = IllegalArgumentException.class)
     void json(byte[] input) {
         String text = new String(input, StandardCharsets.UTF_8);
         assertEquals(text, assertDoesNotThrow(() -> JsonReader.parse(JsonWriter.quote(text))));
@@ -25,7 +25,7 @@ class TextFuzzTest {
         return List.of("{\"a\":[1,-2.5e3,true,null],\"b\":{\"c\":\"\\u00e9\\n\"}}", "[[],{}]");
     }
 
-    @FuzzTarget(rejects = InvalidValueException.class, saveGenerated = false)
+    @FuzzTarget(allowedExceptions = InvalidValueException.class, saveGeneratedInputs = false)
     void url(byte[] input) {
         for (MemberUrl url : MemberUrl.parseList(new String(input, StandardCharsets.UTF_8))) {
             MemberUrl reparsedUrl = assertDoesNotThrow(() -> MemberUrl.parse(url.text()));
@@ -43,7 +43,7 @@ class TextFuzzTest {
                 "unix://localhost:2379,unixs:///run/etcd%20a.sock");
     }
 
-    @FuzzTarget(rejects = IllegalArgumentException.class, maxLength = 256)
+    @FuzzTarget(allowedExceptions = IllegalArgumentException.class, maxLength = 256)
     void logRotation(byte[] input) {
         RotatingFile.RotationConfig.parse(new String(input, StandardCharsets.UTF_8));
     }
@@ -52,8 +52,10 @@ class TextFuzzTest {
         return List.of("{\"maxsize\":1,\"MaxAge\":2,\"maxbackups\":0,\"compress\":true}");
     }
 
-    /** The first byte selects the parser. */
-    @FuzzTarget(rejects = InvalidValueException.class)
+    /**
+     * Fuzzes the parsers for Go's value formats. The first byte of the input selects the parser.
+     */
+    @FuzzTarget(allowedExceptions = InvalidValueException.class)
     void goText(byte[] input) {
         if (input.length == 0) return;
         String text = ByteStrings.of(input).substring(1);
@@ -65,8 +67,10 @@ class TextFuzzTest {
             case 'q' -> GoFormat.unquote(text);
             default -> {
                 Duration duration = GoFormat.parseDuration(text);
-                String printed = GoFormat.formatDuration(duration);
-                assertEquals(duration, assertDoesNotThrow(() -> GoFormat.parseDuration(printed)));
+                String formattedDuration = GoFormat.formatDuration(duration);
+                assertEquals(
+                        duration,
+                        assertDoesNotThrow(() -> GoFormat.parseDuration(formattedDuration)));
             }
         }
     }

@@ -25,18 +25,18 @@ public final class DnsResolver {
      */
     public static final DnsResolver SYSTEM = new DnsResolver("");
 
-    private final String server;
+    private final String nameServerUrl;
 
-    private DnsResolver(String server) {
-        this.server = server;
+    private DnsResolver(String nameServerUrl) {
+        this.nameServerUrl = nameServerUrl;
     }
 
     /**
      * Returns a resolver that queries only the given name server, such as {@code
      * dns://127.0.0.1:8600}.
      */
-    public static DnsResolver forServer(String server) {
-        return new DnsResolver(server);
+    public static DnsResolver forServer(String nameServerUrl) {
+        return new DnsResolver(nameServerUrl);
     }
 
     /**
@@ -77,7 +77,7 @@ public final class DnsResolver {
         for (String record : lookupRecords(label + "._tcp." + domain, "SRV")) {
             services.add(SrvRecord.parse(secure, record));
         }
-        return services.stream().sorted(SrvRecord.ORDER).toList();
+        return services.stream().sorted(SrvRecord.PREFERENCE_ORDER).toList();
     }
 
     /**
@@ -88,9 +88,11 @@ public final class DnsResolver {
      *     often appear later than the SRV records that refer to them
      */
     public List<InetAddress> lookupAddresses(String host) throws DnsException {
-        boolean literal = host.indexOf(':') >= 0 || host.matches("[0-9.]+");
+        boolean isIpLiteral = host.indexOf(':') >= 0 || host.matches("[0-9.]+");
         try {
-            if (server.isEmpty() || literal) return List.of(InetAddress.getAllByName(host));
+            if (nameServerUrl.isEmpty() || isIpLiteral) {
+                return List.of(InetAddress.getAllByName(host));
+            }
             List<InetAddress> addresses = new ArrayList<>();
             List<DnsException> failures = new ArrayList<>();
             for (String type : List.of("A", "AAAA")) {
@@ -113,14 +115,14 @@ public final class DnsResolver {
 
     @SuppressWarnings("BanJNDI") // Reads DNS attributes only; no object is looked up.
     private List<String> lookupRecords(String name, String type) throws DnsException {
-        Hashtable<String, String> settings = new Hashtable<>();
-        settings.put("java.naming.factory.initial", "com.sun.jndi.dns.DnsContextFactory");
-        if (!server.isEmpty()) settings.put("java.naming.provider.url", server);
+        Hashtable<String, String> environment = new Hashtable<>();
+        environment.put("java.naming.factory.initial", "com.sun.jndi.dns.DnsContextFactory");
+        if (!nameServerUrl.isEmpty()) environment.put("java.naming.provider.url", nameServerUrl);
         try {
-            InitialDirContext dns = new InitialDirContext(settings);
+            InitialDirContext context = new InitialDirContext(environment);
             try {
                 Attribute records =
-                        dns.getAttributes(new CompositeName().add(name), new String[] {type})
+                        context.getAttributes(new CompositeName().add(name), new String[] {type})
                                 .get(type);
                 if (records == null) throw noSuchHost(name);
                 List<String> values = new ArrayList<>();
@@ -128,7 +130,7 @@ public final class DnsResolver {
                 while (enumeration.hasMore()) values.add(String.valueOf(enumeration.next()));
                 return values;
             } finally {
-                dns.close();
+                context.close();
             }
         } catch (NameNotFoundException e) {
             throw noSuchHost(name);

@@ -13,7 +13,7 @@ import java.util.Comparator;
  */
 public record SrvRecord(boolean secure, int priority, int weight, String host, int port) {
     /** Orders by ascending priority value, then by descending weight. */
-    static final Comparator<SrvRecord> ORDER =
+    static final Comparator<SrvRecord> PREFERENCE_ORDER =
             Comparator.comparingInt(SrvRecord::priority)
                     .thenComparing(SrvRecord::weight, Comparator.reverseOrder())
                     .thenComparing(SrvRecord::host)

@@ -25,13 +25,13 @@ class DnsResolverTest {
     private DnsResolver resolver;
 
     @BeforeEach
-    void open() throws IOException {
+    void startNameServer() throws IOException {
         nameServer = new FakeNameServer(Map.of());
         resolver = DnsResolver.forServer(nameServer.url());
     }
 
     @AfterEach
-    void close() {
+    void stopNameServer() {
         nameServer.close();
     }
 

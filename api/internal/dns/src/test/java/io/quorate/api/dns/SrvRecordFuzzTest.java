@@ -10,11 +10,11 @@ import java.util.List;
 
 /** Fuzz target for SRV records in the text form that the JDK's DNS client returns. */
 class SrvRecordFuzzTest {
-    @FuzzTarget(rejects = DnsException.class, maxLength = 128)
+    @FuzzTarget(allowedExceptions = DnsException.class, maxLength = 128)
     void record(byte[] input) throws DnsException {
-        SrvRecord service = SrvRecord.parse(false, new String(input, UTF_8));
-        service.hostName();
-        assertTrue(service.port() >= 0 && service.port() <= 65_535);
+        SrvRecord srvRecord = SrvRecord.parse(false, new String(input, UTF_8));
+        srvRecord.hostName();
+        assertTrue(srvRecord.port() >= 0 && srvRecord.port() <= 65_535);
     }
 
     static List<String> recordSeeds() {

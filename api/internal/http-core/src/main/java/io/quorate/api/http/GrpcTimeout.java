@@ -12,13 +12,13 @@ public final class GrpcTimeout {
      */
     public static String format(long nanos) {
         long amount = Math.max(1, nanos);
-        String units = "numSMH";
+        String unitSuffixes = "numSMH";
         long[] factors = {1_000, 1_000, 1_000, 60, 60};
-        int unit = 0;
-        while (amount > 99_999_999L && unit < factors.length) {
-            amount = Math.ceilDiv(amount, factors[unit++]);
+        int unitIndex = 0;
+        while (amount > 99_999_999L && unitIndex < factors.length) {
+            amount = Math.ceilDiv(amount, factors[unitIndex++]);
         }
-        return Long.toString(amount) + units.charAt(unit);
+        return Long.toString(amount) + unitSuffixes.charAt(unitIndex);
     }
 
     /**
@@ -31,20 +31,20 @@ public final class GrpcTimeout {
         if (value.isEmpty()) {
             return OptionalLong.empty();
         }
-        int digits = value.length() - 1;
+        int digitCount = value.length() - 1;
         long amount = 0;
-        for (int i = 0; i < digits; i++) {
+        for (int i = 0; i < digitCount; i++) {
             int digit = value.charAt(i) - '0';
             if (digit < 0 || digit > 9) {
                 throw malformed(value);
             }
             amount = amount * 10 + digit;
         }
-        if (digits < 1 || digits > 8) {
+        if (digitCount < 1 || digitCount > 8) {
             throw malformed(value);
         }
-        long unit =
-                switch (value.charAt(digits)) {
+        long nanosPerUnit =
+                switch (value.charAt(digitCount)) {
                     case 'H' -> 3_600_000_000_000L;
                     case 'M' -> 60_000_000_000L;
                     case 'S' -> 1_000_000_000L;
@@ -54,7 +54,8 @@ public final class GrpcTimeout {
                     default -> throw malformed(value);
                 };
         // 99999999 hours overflow a long, so saturate at about 292 years.
-        return OptionalLong.of(amount > Long.MAX_VALUE / unit ? Long.MAX_VALUE : amount * unit);
+        return OptionalLong.of(
+                amount > Long.MAX_VALUE / nanosPerUnit ? Long.MAX_VALUE : amount * nanosPerUnit);
     }
 
     private static IllegalArgumentException malformed(String value) {

@@ -12,22 +12,22 @@ import java.util.Locale;
  * so an instance can be shared by many responses.
  */
 public final class HeaderFields {
-    private final String[] fields;
+    private final String[] namesAndValues;
 
     // Initialized lazily. The race is benign, because all threads compute equal values.
     private volatile byte @Nullable [] http1Encoding;
     private volatile byte @Nullable [] http2Encoding;
 
-    private HeaderFields(String[] fields) {
-        this.fields = fields;
+    private HeaderFields(String[] namesAndValues) {
+        this.namesAndValues = namesAndValues;
     }
 
     /**
      * Creates a list from alternating names and values. Control characters in values are replaced
      * with spaces.
      */
-    public static HeaderFields of(String... fields) {
-        String[] sanitized = fields.clone();
+    public static HeaderFields of(String... namesAndValues) {
+        String[] sanitized = namesAndValues.clone();
         for (int i = 1; i < sanitized.length; i += 2) {
             sanitized[i] = replaceControlCharacters(sanitized[i]);
         }
@@ -50,8 +50,11 @@ public final class HeaderFields {
     public byte[] encodeHttp1() {
         if (http1Encoding == null) {
             StringBuilder lines = new StringBuilder(192);
-            for (int i = 0; i < fields.length; i += 2) {
-                lines.append(fields[i]).append(": ").append(fields[i + 1]).append("\r\n");
+            for (int i = 0; i < namesAndValues.length; i += 2) {
+                lines.append(namesAndValues[i])
+                        .append(": ")
+                        .append(namesAndValues[i + 1])
+                        .append("\r\n");
             }
             http1Encoding = lines.toString().getBytes(StandardCharsets.ISO_8859_1);
         }
@@ -65,8 +68,8 @@ public final class HeaderFields {
     public byte[] encodeHttp2() {
         if (http2Encoding == null) {
             HeaderBlockBuilder block = new HeaderBlockBuilder();
-            for (int i = 0; i < fields.length; i += 2) {
-                block.add(fields[i].toLowerCase(Locale.ROOT), fields[i + 1]);
+            for (int i = 0; i < namesAndValues.length; i += 2) {
+                block.add(namesAndValues[i].toLowerCase(Locale.ROOT), namesAndValues[i + 1]);
             }
             http2Encoding = block.build();
         }

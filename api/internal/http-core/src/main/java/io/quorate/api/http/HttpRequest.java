@@ -10,23 +10,27 @@ public final class HttpRequest {
     private final String method;
     private final String path;
     private final String query;
-    private final List<String> fields;
+    private final List<String> headerNamesAndValues;
     private final Attributes attributes;
 
     /**
      * Creates a request head.
      *
      * @param target the request target: a path with an optional query
-     * @param fields alternating lower-case header names and values; the caller must not modify the
-     *     list afterwards
+     * @param headerNamesAndValues alternating lower-case header names and values; the caller must
+     *     not modify the list afterwards
      * @param attributes the connection attributes, the same as for gRPC calls
      */
-    public HttpRequest(String method, String target, List<String> fields, Attributes attributes) {
+    public HttpRequest(
+            String method,
+            String target,
+            List<String> headerNamesAndValues,
+            Attributes attributes) {
         int queryStart = target.indexOf('?');
         this.method = method;
         this.path = queryStart < 0 ? target : target.substring(0, queryStart);
         this.query = queryStart < 0 ? "" : target.substring(queryStart + 1);
-        this.fields = fields;
+        this.headerNamesAndValues = headerNamesAndValues;
         this.attributes = attributes;
     }
 
@@ -51,9 +55,9 @@ public final class HttpRequest {
      * @param name the header name in lower case
      */
     public String header(String name) {
-        for (int i = 0; i < fields.size(); i += 2) {
-            if (fields.get(i).equals(name)) {
-                return fields.get(i + 1);
+        for (int i = 0; i < headerNamesAndValues.size(); i += 2) {
+            if (headerNamesAndValues.get(i).equals(name)) {
+                return headerNamesAndValues.get(i + 1);
             }
         }
         return "";
@@ -61,8 +65,8 @@ public final class HttpRequest {
 
     /** Passes the name and value of each header to the action, in the order received. */
     public void forEachHeader(BiConsumer<String, String> action) {
-        for (int i = 0; i < fields.size(); i += 2) {
-            action.accept(fields.get(i), fields.get(i + 1));
+        for (int i = 0; i < headerNamesAndValues.size(); i += 2) {
+            action.accept(headerNamesAndValues.get(i), headerNamesAndValues.get(i + 1));
         }
     }
 

@@ -27,14 +27,14 @@ import java.util.regex.Pattern;
 /** A Jersey application built from a {@link ResourceSet}. Thread-safe. */
 final class JerseyApplication {
     /** A placeholder, because resources do not use the server's external name. */
-    private static final URI BASE = URI.create("http://server/");
+    private static final URI BASE_URI = URI.create("http://server/");
 
     /**
      * The characters other than letters and digits that {@link URI} accepts in paths and queries.
      */
     private static final String URI_PUNCTUATION = "-_.~!$&'()*+,;=:@/?%";
 
-    private static final Pattern BAD_ESCAPE = Pattern.compile("%(?![0-9a-fA-F]{2})");
+    private static final Pattern INVALID_PERCENT_ESCAPE = Pattern.compile("%(?![0-9a-fA-F]{2})");
     private static final ResponseHead BAD_REQUEST =
             new ResponseHead(400, HeaderFields.of("Content-Type", "text/plain; charset=utf-8"));
 
@@ -43,12 +43,12 @@ final class JerseyApplication {
     private final FastPath fastPath;
 
     JerseyApplication(ResourceSet resources) {
-        this.config = config(resources);
+        this.config = createResourceConfig(resources);
         this.applicationHandler = new ApplicationHandler(config);
         this.fastPath = resources.fastPath();
     }
 
-    private static ResourceConfig config(ResourceSet resources) {
+    private static ResourceConfig createResourceConfig(ResourceSet resources) {
         ResourceConfig config = new ResourceConfig();
         resources.classes().forEach(config::register);
         resources.providers().forEach(config::register);
@@ -96,21 +96,22 @@ final class JerseyApplication {
             JerseyResponseWriter.sendInternalError(response, e);
             return Optional.empty();
         }
-        return route(rawRequest, response);
+        return dispatchToJersey(rawRequest, response);
     }
 
-    private Optional<StreamingBody> route(RawRequest rawRequest, HttpResponseWriter response) {
+    private Optional<StreamingBody> dispatchToJersey(
+            RawRequest rawRequest, HttpResponseWriter response) {
         HttpRequest request = rawRequest.head();
-        if (BAD_ESCAPE.matcher(request.path()).find()) {
+        if (INVALID_PERCENT_ESCAPE.matcher(request.path()).find()) {
             response.send(BAD_REQUEST, "400 Bad Request".getBytes(StandardCharsets.US_ASCII));
             return Optional.empty();
         }
         String target = request.path() + (request.query().isEmpty() ? "" : "?" + request.query());
         var containerRequest =
                 new ContainerRequest(
-                        BASE,
-                        BASE.resolve(
-                                BAD_ESCAPE
+                        BASE_URI,
+                        BASE_URI.resolve(
+                                INVALID_PERCENT_ESCAPE
                                         .matcher(escapeIllegalCharacters(target))
                                         .replaceAll("%25")),
                         request.method(),

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 public final class JerseyHandler implements HttpHandler {
     private final String pathPrefix;
     private final int maxBodyBytes;
-    private final Supplier<ResourceSet> resources;
+    private final Supplier<ResourceSet> resourcesSupplier;
     private volatile @Nullable JerseyApplication application;
 
     /**
@@ -25,12 +25,13 @@ public final class JerseyHandler implements HttpHandler {
      * @param pathPrefix the prefix of all handled paths, such as {@code /v2}
      * @param maxBodyBytes the body size limit. A longer body is truncated to the limit plus one
      *     byte, so that resources can detect it
-     * @param resources called once, or again if initialization failed
+     * @param resourcesSupplier called once, or again if initialization failed
      */
-    public JerseyHandler(String pathPrefix, int maxBodyBytes, Supplier<ResourceSet> resources) {
+    public JerseyHandler(
+            String pathPrefix, int maxBodyBytes, Supplier<ResourceSet> resourcesSupplier) {
         this.pathPrefix = pathPrefix;
         this.maxBodyBytes = maxBodyBytes;
-        this.resources = resources;
+        this.resourcesSupplier = resourcesSupplier;
     }
 
     @Override
@@ -48,12 +49,12 @@ public final class JerseyHandler implements HttpHandler {
 
     private JerseyApplication application() {
         JerseyApplication current = application;
-        return current == null ? load() : current;
+        return current == null ? initializeApplication() : current;
     }
 
-    private synchronized JerseyApplication load() {
+    private synchronized JerseyApplication initializeApplication() {
         if (application == null) {
-            application = new JerseyApplication(resources.get());
+            application = new JerseyApplication(resourcesSupplier.get());
         }
         return application;
     }

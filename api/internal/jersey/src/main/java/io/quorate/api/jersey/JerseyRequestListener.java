@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 
 /** Buffers one request and processes it on the thread that delivers its end. */
 final class JerseyRequestListener implements HttpRequestListener {
-    private final Supplier<JerseyApplication> application;
+    private final Supplier<JerseyApplication> applicationSupplier;
     private final HttpRequest request;
     private final HttpResponseWriter response;
     private final int maxBodyBytes;
@@ -30,11 +30,11 @@ final class JerseyRequestListener implements HttpRequestListener {
     private boolean cancelled;
 
     JerseyRequestListener(
-            Supplier<JerseyApplication> application,
+            Supplier<JerseyApplication> applicationSupplier,
             HttpRequest request,
             HttpResponseWriter response,
             int maxBodyBytes) {
-        this.application = application;
+        this.applicationSupplier = applicationSupplier;
         this.request = request;
         this.response = response;
         this.maxBodyBytes = maxBodyBytes;
@@ -50,20 +50,22 @@ final class JerseyRequestListener implements HttpRequestListener {
     public void onRequestEnd() {
         RawRequest rawRequest = new RawRequest(request, requireNonNull(body).toByteArray());
         body = null;
-        application.get().handle(rawRequest, response).ifPresent(this::startStreaming);
+        applicationSupplier.get().handle(rawRequest, response).ifPresent(this::startStreaming);
     }
 
     private synchronized void startStreaming(StreamingBody streamingBody) {
         response.flushHead();
         streamingThread =
-                Thread.ofVirtual().name("streaming-body").unstarted(() -> write(streamingBody));
+                Thread.ofVirtual()
+                        .name("streaming-body")
+                        .unstarted(() -> writeStreamingBody(streamingBody));
         if (cancelled) {
             streamingThread.interrupt();
         }
         streamingThread.start();
     }
 
-    private void write(StreamingBody streamingBody) {
+    private void writeStreamingBody(StreamingBody streamingBody) {
         try (streamingBody) {
             streamingBody.write(response::write);
         } catch (InterruptedException e) {

@@ -77,7 +77,10 @@ final class JerseyResponseWriter implements ContainerResponseWriter {
         return body;
     }
 
-    /** Enabled for HEAD, because Jersey does not know the length otherwise. */
+    /**
+     * Enables buffering for HEAD requests, because Jersey does not know the body's length
+     * otherwise.
+     */
     @Override
     public boolean enableResponseBuffering() {
         return headRequest;

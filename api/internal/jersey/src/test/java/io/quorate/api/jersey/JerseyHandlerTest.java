@@ -138,9 +138,9 @@ class JerseyHandlerTest {
                             new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
         }
 
-        void send(String line, String body) throws IOException {
+        void send(String methodAndTarget, String body) throws IOException {
             String request =
-                    line
+                    methodAndTarget
                             + " HTTP/1.1\r\nHost: a\r\nContent-Length: "
                             + body.length()
                             + "\r\n\r\n"
@@ -150,12 +150,12 @@ class JerseyHandlerTest {
 
         /** Reads a response head, and returns its status and the value of the given header. */
         String readStatusAndHeader(String name) throws IOException {
-            String start = name.toLowerCase(Locale.ROOT) + ":";
+            String headerPrefix = name.toLowerCase(Locale.ROOT) + ":";
             String status = in.readLine().split(" ")[1];
             String value = "none";
             for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
-                if (line.toLowerCase(Locale.ROOT).startsWith(start)) {
-                    value = line.substring(start.length()).strip();
+                if (line.toLowerCase(Locale.ROOT).startsWith(headerPrefix)) {
+                    value = line.substring(headerPrefix.length()).strip();
                 }
             }
             return status + " " + value;

@@ -8,21 +8,21 @@ public final class Histogram {
     private static final double NANOS_PER_SECOND = 1e9;
 
     private final double[] bounds;
-    private final LongAdder[] counts;
+    private final LongAdder[] bucketCounts;
     private final DoubleAdder sum = new DoubleAdder();
 
     Histogram(double[] bounds) {
         this.bounds = bounds.clone();
-        this.counts = new LongAdder[bounds.length + 1];
-        for (int i = 0; i < counts.length; i++) {
-            counts[i] = new LongAdder();
+        this.bucketCounts = new LongAdder[bounds.length + 1];
+        for (int i = 0; i < bucketCounts.length; i++) {
+            bucketCounts[i] = new LongAdder();
         }
     }
 
     /**
      * Returns {@code count} bucket bounds that begin at {@code start} and grow by {@code factor}.
      */
-    public static double[] exponential(double start, double factor, int count) {
+    public static double[] exponentialBuckets(double start, double factor, int count) {
         double[] bounds = new double[count];
         double bound = start;
         for (int i = 0; i < count; i++) {
@@ -37,7 +37,7 @@ public final class Histogram {
         while (i < bounds.length && value > bounds[i]) {
             i++;
         }
-        counts[i].increment();
+        bucketCounts[i].increment();
         sum.add(value);
     }
 
@@ -48,7 +48,7 @@ public final class Histogram {
 
     public long count() {
         long total = 0;
-        for (LongAdder count : counts) {
+        for (LongAdder count : bucketCounts) {
             total += count.sum();
         }
         return total;
@@ -63,6 +63,6 @@ public final class Histogram {
     }
 
     long bucketCount(int bucket) {
-        return counts[bucket].sum();
+        return bucketCounts[bucket].sum();
     }
 }

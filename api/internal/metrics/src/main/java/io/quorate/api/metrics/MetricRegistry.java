@@ -77,14 +77,14 @@ public final class MetricRegistry {
             String name, String help, Type type, Series newSeries, String[] labels) {
         Series existingSeries =
                 getOrRegisterFamily(name, help, type)
-                        .getOrRegisterSeries
-                        .putIfAbsent(key(labels), newSeries);
+                        .seriesByLabels
+                        .putIfAbsent(toSortedLabels(labels), newSeries);
         return existingSeries == null ? newSeries : existingSeries;
     }
 
     private void replaceSeries(
             String name, String help, Type type, Series series, String[] labels) {
-        getOrRegisterFamily(name, help, type).getOrRegisterSeries.put(key(labels), series);
+        getOrRegisterFamily(name, help, type).seriesByLabels.put(toSortedLabels(labels), series);
     }
 
     private Family getOrRegisterFamily(String name, String help, Type type) {
@@ -98,7 +98,7 @@ public final class MetricRegistry {
         return family;
     }
 
-    private static Labels key(String[] labels) {
+    private static Labels toSortedLabels(String[] labels) {
         if (labels.length % 2 != 0) {
             throw new IllegalArgumentException(
                     "labels must be name-value pairs: " + Arrays.toString(labels));
@@ -123,7 +123,7 @@ public final class MetricRegistry {
     }
 
     /** All series that share a name. */
-    record Family(String name, String help, Type type, Map<Labels, Series> getOrRegisterSeries) {}
+    record Family(String name, String help, Type type, Map<Labels, Series> seriesByLabels) {}
 
     /** Alternating label names and values, sorted by name. */
     record Labels(List<String> pairs) implements Comparable<Labels> {
@@ -151,18 +151,18 @@ public final class MetricRegistry {
         record OfHistogram(Histogram histogram) implements Series {}
 
         default Counter counter() {
-            throw supplierBacked();
+            throw supplierBackedError();
         }
 
         default Gauge gauge() {
-            throw supplierBacked();
+            throw supplierBackedError();
         }
 
         default Histogram histogram() {
-            throw supplierBacked();
+            throw supplierBackedError();
         }
 
-        private static IllegalArgumentException supplierBacked() {
+        private static IllegalArgumentException supplierBackedError() {
             return new IllegalArgumentException("this series is read from a supplier");
         }
     }

@@ -21,7 +21,7 @@ final class PrometheusText {
         out.append(family.help().replace("\\", "\\\\").replace("\n", "\\n")).append('\n');
         out.append("# TYPE ").append(family.name()).append(' ');
         out.append(family.type().name().toLowerCase(Locale.ROOT)).append('\n');
-        for (Map.Entry<Labels, Series> entry : family.getOrRegisterSeries().entrySet()) {
+        for (Map.Entry<Labels, Series> entry : family.seriesByLabels().entrySet()) {
             List<String> labels = entry.getKey().pairs();
             switch (entry.getValue()) {
                 case Series.OfCounter(Counter counter) ->
@@ -51,25 +51,29 @@ final class PrometheusText {
     }
 
     private static void writeSample(
-            Appendable out, String name, List<String> labels, @Nullable String bucket, double value)
+            Appendable out,
+            String name,
+            List<String> labels,
+            @Nullable String bucketBound,
+            double value)
             throws IOException {
         out.append(name);
-        if (!labels.isEmpty() || bucket != null) {
+        if (!labels.isEmpty() || bucketBound != null) {
             out.append('{');
             for (int i = 0; i < labels.size(); i += 2) {
                 writeLabel(out, i > 0, labels.get(i), labels.get(i + 1));
             }
-            if (bucket != null) {
-                writeLabel(out, !labels.isEmpty(), "le", bucket);
+            if (bucketBound != null) {
+                writeLabel(out, !labels.isEmpty(), "le", bucketBound);
             }
             out.append('}');
         }
         out.append(' ').append(formatNumber(value)).append('\n');
     }
 
-    private static void writeLabel(Appendable out, boolean comma, String name, String value)
+    private static void writeLabel(Appendable out, boolean needsComma, String name, String value)
             throws IOException {
-        out.append(comma ? "," : "").append(name).append("=\"");
+        out.append(needsComma ? "," : "").append(name).append("=\"");
         out.append(value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n"));
         out.append('"');
     }

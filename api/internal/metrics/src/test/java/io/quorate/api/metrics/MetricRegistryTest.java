@@ -117,7 +117,7 @@ class MetricRegistryTest {
     @Test
     @Tag("ME-18")
     void exponentialBucketsDouble() {
-        double[] buckets = Histogram.exponential(0.001, 2, 14);
+        double[] buckets = Histogram.exponentialBuckets(0.001, 2, 14);
         assertEquals(14, buckets.length);
         assertEquals("8.192", PrometheusText.formatNumber(buckets[13]));
     }

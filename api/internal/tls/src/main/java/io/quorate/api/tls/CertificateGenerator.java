@@ -35,8 +35,8 @@ import java.util.List;
 
 /**
  * Generates a P-521 key pair and a self-signed certificate as etcd's {@code --auto-tls} does. This
- * is the only class that loads Bouncy Castle. It is used only for encoding; the JDK generates the
- * key and signs the certificate.
+ * is the only class that loads Bouncy Castle. The library is used only for encoding; the JDK
+ * generates the key and signs the certificate.
  */
 final class CertificateGenerator {
     private static final int CURVE_BITS = 521;
@@ -52,7 +52,7 @@ final class CertificateGenerator {
     }
 
     /** Returns the private key as DER in the SEC 1 format (RFC 5915), which Go writes. */
-    byte[] privateKey() throws IOException {
+    byte[] encodePrivateKey() throws IOException {
         BigInteger scalar = ((java.security.interfaces.ECPrivateKey) keyPair.getPrivate()).getS();
         var point =
                 SubjectPublicKeyInfo.getInstance(keyPair.getPublic().getEncoded())
@@ -62,17 +62,17 @@ final class CertificateGenerator {
     }
 
     /** Returns a DER certificate for the given DNS names and IP addresses. */
-    byte[] certificate(List<String> hosts, Instant notBefore, Instant notAfter)
+    byte[] createCertificate(List<String> hosts, Instant notBefore, Instant notAfter)
             throws IOException, GeneralSecurityException {
         var name = new X500Name("O=etcd");
         BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);
         byte[] keyHash =
                 MessageDigest.getInstance("SHA-256").digest(keyPair.getPublic().getEncoded());
         var keyId = new SubjectKeyIdentifier(Arrays.copyOf(keyHash, KEY_ID_BYTES));
-        var usage =
+        var keyUsage =
                 new KeyUsage(
                         KeyUsage.digitalSignature | KeyUsage.keyEncipherment | KeyUsage.cRLSign);
-        var purpose = new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth);
+        var extendedKeyUsage = new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth);
         try {
             return new JcaX509v3CertificateBuilder(
                             name,
@@ -81,8 +81,8 @@ final class CertificateGenerator {
                             Date.from(notAfter),
                             name,
                             keyPair.getPublic())
-                    .addExtension(Extension.keyUsage, true, usage)
-                    .addExtension(Extension.extendedKeyUsage, false, purpose)
+                    .addExtension(Extension.keyUsage, true, keyUsage)
+                    .addExtension(Extension.extendedKeyUsage, false, extendedKeyUsage)
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
                     .addExtension(Extension.subjectKeyIdentifier, false, keyId)
                     .addExtension(Extension.subjectAlternativeName, false, alternativeNames(hosts))

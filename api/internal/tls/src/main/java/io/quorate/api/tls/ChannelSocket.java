@@ -75,17 +75,18 @@ public class ChannelSocket extends Socket {
     private <T> T withTimeout(int timeoutMillis, BlockingOperation<T> operation)
             throws IOException {
         if (timeoutMillis == 0) return operation.call();
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        done.orTimeout(timeoutMillis, TimeUnit.MILLISECONDS)
+        CompletableFuture<Void> completion = new CompletableFuture<>();
+        completion
+                .orTimeout(timeoutMillis, TimeUnit.MILLISECONDS)
                 .exceptionally(timeout -> closeQuietly());
         try {
             return operation.call();
         } catch (IOException e) {
-            throw done.isDone()
+            throw completion.isDone()
                     ? new SocketTimeoutException("timed out after " + timeoutMillis + " ms")
                     : e;
         } finally {
-            done.complete(null);
+            completion.complete(null);
         }
     }
 
@@ -181,7 +182,7 @@ public class ChannelSocket extends Socket {
     public @Nullable SocketAddress getRemoteSocketAddress() {
         try {
             return channel.getRemoteAddress();
-        } catch (IOException closed) {
+        } catch (IOException e) {
             return null;
         }
     }
@@ -190,7 +191,7 @@ public class ChannelSocket extends Socket {
     public @Nullable SocketAddress getLocalSocketAddress() {
         try {
             return channel.getLocalAddress();
-        } catch (IOException closed) {
+        } catch (IOException e) {
             return null;
         }
     }

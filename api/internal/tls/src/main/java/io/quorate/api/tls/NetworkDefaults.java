@@ -7,7 +7,7 @@ import java.security.Security;
  * libraries must not change the settings of the host JVM.
  */
 public final class NetworkDefaults {
-    private static final String DISABLED_EXTENSIONS = "jdk.tls.server.disableExtensions";
+    private static final String DISABLED_EXTENSIONS_PROPERTY = "jdk.tls.server.disableExtensions";
 
     private NetworkDefaults() {}
 
@@ -29,8 +29,10 @@ public final class NetworkDefaults {
         Security.setProperty(
                 "networkaddress.cache.negative.ttl",
                 System.getProperty("sun.net.inetaddr.negative.ttl", "0"));
-        String disabled = System.getProperty(DISABLED_EXTENSIONS, "").replace("\"", "");
+        String disabledExtensions =
+                System.getProperty(DISABLED_EXTENSIONS_PROPERTY, "").replace("\"", "");
         System.setProperty(
-                DISABLED_EXTENSIONS, (disabled.isEmpty() ? "" : disabled + ",") + "server_name");
+                DISABLED_EXTENSIONS_PROPERTY,
+                (disabledExtensions.isEmpty() ? "" : disabledExtensions + ",") + "server_name");
     }
 }

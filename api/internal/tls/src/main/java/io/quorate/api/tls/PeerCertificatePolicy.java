@@ -20,8 +20,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * A trust manager that adds etcd's checks to chain validation. Every certificate must match the
- * allowed common names or hosts. A client certificate must also not be revoked, and must match the
- * client's address. A failed check aborts the handshake.
+ * allowed common names or hosts. A client certificate must also not be revoked. On peer listeners,
+ * which use sockets instead of an {@link SSLEngine}, it must match the client's address; like etcd,
+ * client listeners do not check this. A failed check aborts the handshake.
  */
 final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager delegate;
@@ -43,7 +44,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
         delegate.checkClientTrusted(chain, authType, socket);
         checkAllowedNames(chain[0]);
         if (!config.skipClientSanVerification()) {
-            String error = HostNameMatcher.checkClientAddress(chain[0], socket.getInetAddress());
+            String error = HostNameMatcher.clientAddressError(chain[0], socket.getInetAddress());
             if (!error.isEmpty()) throw new CertificateException(error);
         }
         checkRevocation(chain);
@@ -89,11 +90,14 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     }
 
     private void checkAllowedNames(X509Certificate certificate) throws CertificateException {
-        List<String> names = config.allowedCommonNames();
-        List<String> hosts = config.allowedHosts();
-        if (names.isEmpty() && hosts.isEmpty()) return;
-        if (CommonName.of(certificate).filter(names::contains).isPresent()) return;
-        if (hosts.stream().anyMatch(host -> HostNameMatcher.matchesHost(certificate, host))) return;
+        List<String> allowedCommonNames = config.allowedCommonNames();
+        List<String> allowedHosts = config.allowedHosts();
+        if (allowedCommonNames.isEmpty() && allowedHosts.isEmpty()) return;
+        if (CommonName.of(certificate).filter(allowedCommonNames::contains).isPresent()) return;
+        if (allowedHosts.stream()
+                .anyMatch(host -> HostNameMatcher.matchesHost(certificate, host))) {
+            return;
+        }
         throw new CertificateException("client certificate authentication failed");
     }
 

@@ -77,7 +77,8 @@ final class ReloadingSslContext extends SSLContext {
         }
 
         @Override
-        protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random)
+        protected void engineInit(
+                KeyManager[] keyManagers, TrustManager[] trustManagers, SecureRandom random)
                 throws KeyManagementException {
             throw new KeyManagementException("the context is already initialized");
         }

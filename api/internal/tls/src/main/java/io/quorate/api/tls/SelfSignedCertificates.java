@@ -60,22 +60,26 @@ public final class SelfSignedCertificates {
         if (Files.deleteIfExists(files.certificate())) {
             DurableFiles.syncDirectory(absoluteDirectory);
         }
-        ZonedDateTime start = ZonedDateTime.now();
-        ZonedDateTime end = start.plus(YEAR.multipliedBy(years));
+        ZonedDateTime notBefore = ZonedDateTime.now();
+        ZonedDateTime notAfter = notBefore.plus(YEAR.multipliedBy(years));
         LOG.log(
                 WARNING,
                 "automatically generate certificates",
-                Map.of("certificate-validity-bound-not-after", end.toInstant().toString()));
+                Map.of("certificate-validity-bound-not-after", notAfter.toInstant().toString()));
         var generator = new CertificateGenerator();
-        byte[] certificate = generator.certificate(hosts, start.toInstant(), end.toInstant());
-        write(files.key(), "rw-------", Pem.block("EC PRIVATE KEY", generator.privateKey()));
-        write(files.certificate(), "rw-r--r--", Pem.block("CERTIFICATE", certificate));
+        byte[] certificate =
+                generator.createCertificate(hosts, notBefore.toInstant(), notAfter.toInstant());
+        writeFile(
+                files.key(),
+                "rw-------",
+                Pem.block("EC PRIVATE KEY", generator.encodePrivateKey()));
+        writeFile(files.certificate(), "rw-r--r--", Pem.block("CERTIFICATE", certificate));
         LOG.log(INFO, "created cert file", Map.of("path", files.certificate().toString()));
         LOG.log(INFO, "created key file", Map.of("path", files.key().toString()));
         return files;
     }
 
-    private static void write(Path file, String permissions, String text) throws IOException {
+    private static void writeFile(Path file, String permissions, String text) throws IOException {
         DurableFiles.write(
                 file, text.getBytes(StandardCharsets.US_ASCII), permissionsAttribute(permissions));
     }

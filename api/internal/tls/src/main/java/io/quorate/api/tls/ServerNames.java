@@ -17,7 +17,7 @@ import javax.net.ssl.StandardConstants;
  * javax.net.ssl.SNIHostName} throws for underscores and for a trailing dot. Thread-safe.
  */
 public final class ServerNames {
-    private static final int HANDSHAKE = 22;
+    private static final int CONTENT_TYPE_HANDSHAKE = 22;
     private static final int CLIENT_HELLO = 1;
     private static final int RECORD_HEADER_BYTES = 5;
     private static final int MAX_RECORD_BYTES = 1 << 14;
@@ -50,7 +50,9 @@ public final class ServerNames {
      */
     public static byte[] readFirstRecord(InputStream in) throws IOException {
         byte[] header = in.readNBytes(RECORD_HEADER_BYTES);
-        if (header.length < RECORD_HEADER_BYTES || header[0] != HANDSHAKE) return header;
+        if (header.length < RECORD_HEADER_BYTES || header[0] != CONTENT_TYPE_HANDSHAKE) {
+            return header;
+        }
         int length = ByteBuffer.wrap(header).getChar(3);
         if (length > MAX_RECORD_BYTES) return header;
         byte[] body = in.readNBytes(length);
@@ -59,15 +61,16 @@ public final class ServerNames {
 
     /**
      * Extracts the server name from a ClientHello (RFC 8446, section 4.1.2), for logging only. The
-     * JDK does not report it, see {@link NetworkDefaults}.
+     * JDK does not report the name because {@link NetworkDefaults} disables the SNI extension on
+     * servers.
      *
      * @param record the first bytes of a connection; its position is not changed
-     * @return empty if there is no name, or if the record is malformed or incomplete
+     * @return an empty string if there is no name, or if the record is malformed or incomplete
      */
     public static String fromClientHello(ByteBuffer record) {
         try {
             ByteBuffer in = record.slice();
-            if (readSlice(in, 3).get() != HANDSHAKE) return "";
+            if (readSlice(in, 3).get() != CONTENT_TYPE_HANDSHAKE) return "";
             ByteBuffer hello = readSlice(in, in.getChar());
             if (hello.get() != CLIENT_HELLO) return "";
             readSlice(hello, FIXED_FIELDS_BYTES);
@@ -80,7 +83,7 @@ public final class ServerNames {
                 int type = extensions.getChar();
                 ByteBuffer data = readSlice(extensions, extensions.getChar());
                 if (type == SERVER_NAME_EXTENSION) {
-                    return firstName(readSlice(data, data.getChar()));
+                    return readFirstHostName(readSlice(data, data.getChar()));
                 }
             }
             return "";
@@ -89,7 +92,7 @@ public final class ServerNames {
         }
     }
 
-    private static String firstName(ByteBuffer names) {
+    private static String readFirstHostName(ByteBuffer names) {
         if (names.get() != StandardConstants.SNI_HOST_NAME) return "";
         ByteBuffer name = readSlice(names, Math.min(names.getChar(), MAX_NAME_BYTES));
         return StandardCharsets.UTF_8.decode(name).toString();

@@ -44,7 +44,7 @@ final class ServerSslEngine extends SSLEngine {
     private volatile boolean established;
     // The SNI name from the ClientHello, used only for logging.
     private volatile String serverName = "";
-    private volatile boolean helloConsumed;
+    private volatile boolean clientHelloConsumed;
     // Guarded by this.
     private boolean handshakeEnded;
     private @Nullable Future<?> timeoutTask;
@@ -84,9 +84,9 @@ final class ServerSslEngine extends SSLEngine {
     public SSLEngineResult unwrap(ByteBuffer source, ByteBuffer[] target, int offset, int length)
             throws SSLException {
         try {
-            if (!helloConsumed) serverName = ServerNames.fromClientHello(source);
+            if (!clientHelloConsumed) serverName = ServerNames.fromClientHello(source);
             SSLEngineResult result = delegate.unwrap(source, target, offset, length);
-            if (!helloConsumed && result.bytesConsumed() > 0) helloConsumed = true;
+            if (!clientHelloConsumed && result.bytesConsumed() > 0) clientHelloConsumed = true;
             // A key update needs no delegated task, so NEED_TASK after the handshake means that the
             // client is renegotiating.
             if (established && result.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
@@ -95,7 +95,7 @@ final class ServerSslEngine extends SSLEngine {
             }
             return trackHandshake(result);
         } catch (SSLException e) {
-            throw onFailure(e);
+            throw recordHandshakeFailure(e);
         }
     }
 
@@ -118,7 +118,7 @@ final class ServerSslEngine extends SSLEngine {
             }
             return result;
         } catch (SSLException e) {
-            throw onFailure(e);
+            throw recordHandshakeFailure(e);
         }
     }
 
@@ -131,7 +131,7 @@ final class ServerSslEngine extends SSLEngine {
         try {
             delegate.beginHandshake();
         } catch (SSLException e) {
-            throw onFailure(e);
+            throw recordHandshakeFailure(e);
         }
     }
 
@@ -143,7 +143,7 @@ final class ServerSslEngine extends SSLEngine {
         return result;
     }
 
-    private SSLException onFailure(SSLException e) {
+    private SSLException recordHandshakeFailure(SSLException e) {
         if (markHandshakeEnded()) logRejection(String.valueOf(e.getMessage()));
         return e;
     }
@@ -320,8 +320,8 @@ final class ServerSslEngine extends SSLEngine {
     }
 
     /**
-     * Also starts the handshake timeout. This is the last call before the web server reads, and is
-     * made only for real connections.
+     * Sets the selector and starts the handshake timeout. The web server calls this method just
+     * before its first read, and only for engines that serve a connection.
      */
     @Override
     public void setHandshakeApplicationProtocolSelector(

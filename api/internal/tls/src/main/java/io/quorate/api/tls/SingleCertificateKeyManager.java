@@ -44,13 +44,13 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
             throws IOException, GeneralSecurityException {
         List<X509Certificate> chain = Pem.certificates(certificate);
         PrivateKey privateKey = Pem.privateKey(key);
-        if (!isKeyPair(chain.getFirst().getPublicKey(), privateKey)) {
+        if (!isMatchingKeyPair(chain.getFirst().getPublicKey(), privateKey)) {
             throw new GeneralSecurityException("tls: private key does not match public key");
         }
         return new SingleCertificateKeyManager(chain.toArray(X509Certificate[]::new), privateKey);
     }
 
-    private static boolean isKeyPair(PublicKey publicKey, PrivateKey privateKey)
+    private static boolean isMatchingKeyPair(PublicKey publicKey, PrivateKey privateKey)
             throws GeneralSecurityException {
         if (!keyType(publicKey.getAlgorithm()).equals(keyType(privateKey.getAlgorithm()))) {
             return false;
@@ -76,10 +76,12 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
     }
 
     private @Nullable String chooseAlias(String... keyTypes) {
-        String ownType = keyType(key.getAlgorithm());
+        String localKeyType = keyType(key.getAlgorithm());
         for (String type : keyTypes) {
             // EC_RSA denotes an EC key whose certificate was signed with RSA.
-            if (keyType(type).equals(ownType) || type.startsWith(ownType + "_")) return ALIAS;
+            if (keyType(type).equals(localKeyType) || type.startsWith(localKeyType + "_")) {
+                return ALIAS;
+            }
         }
         return null;
     }

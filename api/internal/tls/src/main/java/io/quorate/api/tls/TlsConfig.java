@@ -39,7 +39,7 @@ public record TlsConfig(
         boolean skipClientSanVerification,
         boolean selfSigned,
         Optional<String> serverName) {
-    /** TLS is disabled. */
+    /** The settings that disable TLS. */
     public static final TlsConfig NONE =
             new TlsConfig(
                     Optional.empty(),
@@ -108,7 +108,7 @@ public record TlsConfig(
      * Returns the settings for a self-signed certificate. As in etcd, all other TLS settings are
      * dropped.
      */
-    public static TlsConfig of(SelfSignedCertificates.CertificateFiles files) {
+    public static TlsConfig forSelfSigned(SelfSignedCertificates.CertificateFiles files) {
         return new TlsConfig(
                 Optional.of(files.certificate()),
                 Optional.of(files.key()),

@@ -57,7 +57,7 @@ public final class TlsContexts {
                                     pathOrEmpty(config.clientKey()),
                                     pathOrEmpty(config.clientCertificate())));
         }
-        clientKeyManager();
+        loadClientKeyManager();
         if (!config.allowedCommonNames().isEmpty() && !config.allowedHosts().isEmpty()) {
             throw new IllegalArgumentException(
                     "AllowedCNs and AllowedHostnames are mutually exclusive (cns=%s, hostnames=%s)"
@@ -107,9 +107,9 @@ public final class TlsContexts {
             return createContext(
                     SingleCertificateKeyManager.read(
                             config.certificate().get(), config.key().get()),
-                    trustManager());
+                    createTrustManager());
         } catch (IOException | GeneralSecurityException e) {
-            throw logUnusableFiles("peer", config.certificate().get(), config.key().get(), e);
+            throw logAndWrapLoadFailure("peer", config.certificate().get(), config.key().get(), e);
         }
     }
 
@@ -122,10 +122,10 @@ public final class TlsContexts {
     public SSLContext newClientContext() throws IOException {
         try {
             TrustManager trustManager =
-                    config.selfSigned() ? new InsecureTrustManager() : trustManager();
-            return createContext(clientKeyManager(), trustManager);
+                    config.selfSigned() ? new InsecureTrustManager() : createTrustManager();
+            return createContext(loadClientKeyManager(), trustManager);
         } catch (IOException | GeneralSecurityException e) {
-            throw logUnusableFiles("client", clientCertificate(), clientKey(), e);
+            throw logAndWrapLoadFailure("client", clientCertificate(), clientKey(), e);
         }
     }
 
@@ -180,14 +180,17 @@ public final class TlsContexts {
                 : config.key().get();
     }
 
-    private SingleCertificateKeyManager clientKeyManager()
+    private SingleCertificateKeyManager loadClientKeyManager()
             throws IOException, GeneralSecurityException {
         return SingleCertificateKeyManager.read(clientCertificate(), clientKey());
     }
 
-    private PeerCertificatePolicy trustManager() throws IOException, GeneralSecurityException {
+    private PeerCertificatePolicy createTrustManager()
+            throws IOException, GeneralSecurityException {
         GoTrustManager trustManager =
-                caFile.isPresent() ? caFile.get().current() : GoTrustManager.load(Optional.empty());
+                caFile.isPresent()
+                        ? caFile.get().currentTrustManager()
+                        : GoTrustManager.load(Optional.empty());
         return new PeerCertificatePolicy(trustManager, config);
     }
 
@@ -198,12 +201,12 @@ public final class TlsContexts {
         return context;
     }
 
-    private static IOException logUnusableFiles(
+    private static IOException logAndWrapLoadFailure(
             String role, Path certificate, Path key, Exception e) {
-        boolean missing = String.valueOf(e.getMessage()).endsWith("no such file or directory");
+        boolean fileMissing = String.valueOf(e.getMessage()).endsWith("no such file or directory");
         LOG.log(
                 WARNING,
-                missing
+                fileMissing
                         ? "failed to find " + role + " cert files"
                         : "failed to create " + role + " certificate",
                 Map.of(

@@ -79,9 +79,9 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
      */
     public TlsPolicy {
         cipherSuites = List.copyOf(cipherSuites);
-        int min = versionIndex(minVersion);
-        int max = versionIndex(maxVersion);
-        if (max >= 0 && min > max) {
+        int minIndex = versionIndex(minVersion);
+        int maxIndex = versionIndex(maxVersion);
+        if (maxIndex >= 0 && minIndex > maxIndex) {
             throw new IllegalArgumentException(
                     "min version (%s) is greater than max version (%s)"
                             .formatted(minVersion, maxVersion));
@@ -117,9 +117,11 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
     SSLParameters parameters() {
         SSLParameters parameters = new SSLParameters();
         List<String> protocols = new ArrayList<>();
-        int min = Math.max(0, versionIndex(minVersion));
-        int max = maxVersion.isEmpty() ? VERSIONS.size() - 1 : versionIndex(maxVersion);
-        for (int i = max; i >= min; i--) protocols.add(VERSIONS.get(i).replace("TLS1", "TLSv1"));
+        int minIndex = Math.max(0, versionIndex(minVersion));
+        int maxIndex = maxVersion.isEmpty() ? VERSIONS.size() - 1 : versionIndex(maxVersion);
+        for (int i = maxIndex; i >= minIndex; i--) {
+            protocols.add(VERSIONS.get(i).replace("TLS1", "TLSv1"));
+        }
         parameters.setProtocols(protocols.toArray(String[]::new));
         if (!cipherSuites.isEmpty()) parameters.setCipherSuites(enabledSuites());
         return parameters;
@@ -127,24 +129,24 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
 
     /** Logs the configured suites that Go defines but this JVM has disabled or removed. */
     void warnAboutUnsupportedSuites() throws NoSuchAlgorithmException {
-        Set<String> supported = supportedSuites();
-        List<String> unsupported =
+        Set<String> supportedSuites = supportedSuites();
+        List<String> unsupportedSuites =
                 cipherSuites.stream()
-                        .filter(name -> !supported.contains(canonicalName(name)))
+                        .filter(name -> !supportedSuites.contains(canonicalName(name)))
                         .toList();
-        if (unsupported.isEmpty()) return;
+        if (unsupportedSuites.isEmpty()) return;
         LOG.log(
                 WARNING,
                 "ignoring --cipher-suites entries that this JVM does not support",
-                Map.of("cipher-suites", unsupported));
+                Map.of("cipher-suites", unsupportedSuites));
     }
 
     private String[] enabledSuites() {
         try {
-            Set<String> supported = supportedSuites();
+            Set<String> supportedSuites = supportedSuites();
             List<String> suites = new ArrayList<>(TLS_1_3_SUITES);
             for (String name : cipherSuites) {
-                if (supported.contains(canonicalName(name))
+                if (supportedSuites.contains(canonicalName(name))
                         && !suites.contains(canonicalName(name))) {
                     suites.add(canonicalName(name));
                 }

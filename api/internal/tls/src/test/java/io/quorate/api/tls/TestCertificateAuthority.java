@@ -20,22 +20,23 @@ import java.util.Optional;
 
 /** A CA for tests that issues and revokes certificates. */
 final class TestCertificateAuthority {
-    private static final byte[] ALGORITHM = Der.sequence(TestDer.oid("1.2.840.10045.4.3.2"));
+    private static final byte[] SIGNATURE_ALGORITHM_ID =
+            Der.sequence(TestDer.oid("1.2.840.10045.4.3.2"));
 
     private final Path directory;
     private final KeyPair caKeyPair = generateKeyPair();
-    private final byte[] name;
-    private int serial = 0xab00;
+    private final byte[] issuerName;
+    private int nextSerial = 0xab00;
 
     TestCertificateAuthority(Path directory) throws Exception {
         this.directory = directory;
-        this.name = name("test authority");
+        this.issuerName = distinguishedName("test authority");
         byte[] basicConstraints =
                 Der.sequence(
                         TestDer.oid("2.5.29.19"),
                         TestDer.booleanTrue(),
                         Der.octetString(Der.sequence(TestDer.booleanTrue())));
-        byte[] der = certificate(name, caKeyPair, basicConstraints);
+        byte[] der = certificate(issuerName, caKeyPair, basicConstraints);
         Files.writeString(certificate(), Pem.block("CERTIFICATE", der));
     }
 
@@ -45,12 +46,13 @@ final class TestCertificateAuthority {
     }
 
     /**
-     * Issues a certificate and writes it and its key to {@code FILE.pem} and {@code FILE.key}.
+     * Issues a certificate and writes it and its key to {@code <baseName>.pem} and {@code
+     * <baseName>.key}.
      *
      * @param hosts DNS names and IP addresses; may be empty
      */
-    TlsConfig issue(String file, String commonName, String... hosts) throws Exception {
-        KeyPair keys = generateKeyPair();
+    TlsConfig issue(String baseName, String commonName, String... hosts) throws Exception {
+        KeyPair keyPair = generateKeyPair();
         List<byte[]> names = new ArrayList<>();
         for (String host : hosts) {
             names.add(
@@ -63,11 +65,11 @@ final class TestCertificateAuthority {
                 hosts.length == 0
                         ? new byte[0][]
                         : new byte[][] {Der.sequence(TestDer.oid("2.5.29.17"), subjectAltNames)};
-        Path certificate = directory.resolve(file + ".pem");
-        byte[] der = certificate(name(commonName), keys, extensions);
+        Path certificate = directory.resolve(baseName + ".pem");
+        byte[] der = certificate(distinguishedName(commonName), keyPair, extensions);
         Files.writeString(certificate, Pem.block("CERTIFICATE", der));
-        Path key = directory.resolve(file + ".key");
-        Files.writeString(key, Pem.block("PRIVATE KEY", keys.getPrivate().getEncoded()));
+        Path key = directory.resolve(baseName + ".key");
+        Files.writeString(key, Pem.block("PRIVATE KEY", keyPair.getPrivate().getEncoded()));
         return new TlsConfig(
                 Optional.of(certificate),
                 Optional.of(key),
@@ -83,10 +85,10 @@ final class TestCertificateAuthority {
     }
 
     /** Writes a DER-encoded CRL (RFC 5280 §5.1) that revokes the given certificates. */
-    Path revoke(TlsConfig... revoked) throws Exception {
+    Path writeCrl(TlsConfig... revokedConfigs) throws Exception {
         ZonedDateTime now = ZonedDateTime.now();
         List<byte[]> entries = new ArrayList<>();
-        for (TlsConfig config : revoked) {
+        for (TlsConfig config : revokedConfigs) {
             BigInteger serialNumber =
                     Pem.certificates(config.certificate().get()).getFirst().getSerialNumber();
             entries.add(Der.sequence(TestDer.integer(serialNumber), TestDer.time(now)));
@@ -96,8 +98,8 @@ final class TestCertificateAuthority {
         byte[] tbsCertList =
                 Der.sequence(
                         TestDer.integer(BigInteger.ONE),
-                        ALGORITHM,
-                        name,
+                        SIGNATURE_ALGORITHM_ID,
+                        issuerName,
                         TestDer.time(now),
                         TestDer.time(now.plusDays(1)),
                         revokedEntries);
@@ -106,19 +108,19 @@ final class TestCertificateAuthority {
         return file;
     }
 
-    private byte[] certificate(byte[] subject, KeyPair keys, byte[]... extensions)
+    private byte[] certificate(byte[] subject, KeyPair keyPair, byte[]... extensions)
             throws GeneralSecurityException {
         ZonedDateTime now = ZonedDateTime.now();
         return sign(
                 Der.sequence(
                         Der.tagged(0xa0, TestDer.integer(BigInteger.TWO)),
-                        TestDer.integer(BigInteger.valueOf(serial++)),
-                        ALGORITHM,
-                        name,
+                        TestDer.integer(BigInteger.valueOf(nextSerial++)),
+                        SIGNATURE_ALGORITHM_ID,
+                        issuerName,
                         Der.sequence(
                                 TestDer.time(now.minusHours(1)), TestDer.time(now.plusDays(2))),
                         subject,
-                        keys.getPublic().getEncoded(),
+                        keyPair.getPublic().getEncoded(),
                         extensions.length == 0
                                 ? new byte[0]
                                 : Der.tagged(0xa3, Der.sequence(extensions))));
@@ -128,12 +130,12 @@ final class TestCertificateAuthority {
         Signature signature = Signature.getInstance("SHA256withECDSA");
         signature.initSign(caKeyPair.getPrivate());
         signature.update(content);
-        return Der.sequence(content, ALGORITHM, Der.bitString(signature.sign()));
+        return Der.sequence(content, SIGNATURE_ALGORITHM_ID, Der.bitString(signature.sign()));
     }
 
-    private static byte[] name(String commonName) {
+    private static byte[] distinguishedName(String commonName) {
         return Der.sequence(
-                TestDer.set(Der.sequence(TestDer.oid("2.5.4.3"), TestDer.utf8(commonName))));
+                TestDer.set(Der.sequence(TestDer.oid("2.5.4.3"), TestDer.utf8String(commonName))));
     }
 
     private static KeyPair generateKeyPair() throws GeneralSecurityException {

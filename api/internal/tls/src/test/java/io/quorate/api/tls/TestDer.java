@@ -11,8 +11,9 @@ import java.time.format.DateTimeFormatter;
 
 /** Encodes DER values for test certificates, including those that a library would reject. */
 public final class TestDer {
-    private static final DateTimeFormatter UTC = DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'");
-    private static final DateTimeFormatter GENERALIZED =
+    private static final DateTimeFormatter UTC_TIME_FORMAT =
+            DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'");
+    private static final DateTimeFormatter GENERALIZED_TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMddHHmmss'Z'");
 
     /** RFC 5280 §4.1.2.5: dates in this year or later are encoded as GeneralizedTime. */
@@ -29,7 +30,7 @@ public final class TestDer {
     }
 
     /** Encodes a one-byte BIT STRING with {@code unused} trailing padding bits. */
-    public static byte[] bits(int unused, int value) {
+    public static byte[] bitString(int unused, int value) {
         return Der.tagged(3, new byte[] {(byte) unused, (byte) value});
     }
 
@@ -37,20 +38,20 @@ public final class TestDer {
         return new byte[] {1, 1, (byte) 0xff};
     }
 
-    public static byte[] utf8(String text) {
+    public static byte[] utf8String(String text) {
         return Der.tagged(12, text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Encodes an object identifier such as {@code 2.5.29.17}. */
-    public static byte[] oid(String dotted) {
-        String[] arcs = dotted.split("\\.");
+    public static byte[] oid(String dottedOid) {
+        String[] arcs = dottedOid.split("\\.");
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.write(40 * Integer.parseInt(arcs[0]) + Integer.parseInt(arcs[1]));
-        for (int i = 2; i < arcs.length; i++) base128(Integer.parseInt(arcs[i]), out);
+        for (int i = 2; i < arcs.length; i++) writeBase128(Integer.parseInt(arcs[i]), out);
         return Der.tagged(6, out.toByteArray());
     }
 
-    private static void base128(int value, ByteArrayOutputStream out) {
+    private static void writeBase128(int value, ByteArrayOutputStream out) {
         int shift = 28;
         while (shift > 0 && value >>> shift == 0) shift -= 7;
         for (; shift > 0; shift -= 7) out.write(value >>> shift & 0x7f | 0x80);
@@ -59,8 +60,8 @@ public final class TestDer {
 
     public static byte[] time(ZonedDateTime time) {
         ZonedDateTime utc = time.withZoneSameInstant(ZoneOffset.UTC);
-        boolean utcTime = utc.getYear() < FIRST_GENERALIZED_TIME_YEAR;
-        String text = (utcTime ? UTC : GENERALIZED).format(utc);
-        return Der.tagged(utcTime ? 0x17 : 0x18, text.getBytes(StandardCharsets.US_ASCII));
+        boolean useUtcTime = utc.getYear() < FIRST_GENERALIZED_TIME_YEAR;
+        String text = (useUtcTime ? UTC_TIME_FORMAT : GENERALIZED_TIME_FORMAT).format(utc);
+        return Der.tagged(useUtcTime ? 0x17 : 0x18, text.getBytes(StandardCharsets.US_ASCII));
     }
 }

@@ -75,8 +75,8 @@ final class TlsContextsTest {
 
     private static String handshake(TlsContexts server, TlsContexts client) throws Exception {
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            CompletableFuture<String> accepted =
-                    CompletableFuture.supplyAsync(() -> accept(listener, server));
+            CompletableFuture<String> serverResult =
+                    CompletableFuture.supplyAsync(() -> acceptAndHandshake(listener, server));
             try (Socket plainSocket = new Socket("127.0.0.1", listener.getLocalPort());
                     Socket tlsSocket =
                             client.clientSocketFactory()
@@ -88,31 +88,32 @@ final class TlsContextsTest {
                 tlsSocket.getInputStream().read();
             } catch (IOException e) {
                 // Includes both errors, because either side may have rejected the handshake.
-                return join(accepted) + " / " + e.getMessage();
+                return awaitServerResult(serverResult) + " / " + e.getMessage();
             }
-            return join(accepted);
+            return awaitServerResult(serverResult);
         }
     }
 
-    private static String join(CompletableFuture<String> accepted) {
+    private static String awaitServerResult(CompletableFuture<String> serverResult) {
         try {
-            return accepted.join();
+            return serverResult.join();
         } catch (CompletionException e) {
             return e.getCause().getMessage();
         }
     }
 
-    private static String accept(ServerSocket listener, TlsContexts tls) {
+    private static String acceptAndHandshake(ServerSocket listener, TlsContexts serverContexts) {
         try (Socket plainSocket = listener.accept()) {
             SSLSocket tlsSocket =
                     (SSLSocket)
-                            tls.newServerContext()
+                            serverContexts
+                                    .newServerContext()
                                     .getSocketFactory()
                                     .createSocket(
                                             plainSocket,
                                             new ByteArrayInputStream(new byte[0]),
                                             true);
-            tlsSocket.setSSLParameters(tls.serverParameters());
+            tlsSocket.setSSLParameters(serverContexts.serverParameters());
             tlsSocket.startHandshake();
             tlsSocket.getOutputStream().write(1);
             String clientName =
@@ -146,7 +147,8 @@ final class TlsContextsTest {
     }
 
     /**
-     * Otherwise a client that connects and sends nothing would hold a thread and a socket forever.
+     * Without a timeout, a client that connects and sends nothing would hold a thread and a socket
+     * forever.
      */
     @Test
     @Tag("TL-18")
@@ -156,7 +158,7 @@ final class TlsContextsTest {
         try (ServerSocketChannel listener = ServerSocketChannel.open()) {
             listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             try (SocketChannel silentClient = SocketChannel.open(listener.getLocalAddress());
-                    SocketChannel accepted = listener.accept()) {
+                    SocketChannel acceptedChannel = listener.accept()) {
                 Thread.ofVirtual()
                         .start(() -> {
                             SSLEngine engine =
@@ -165,7 +167,8 @@ final class TlsContextsTest {
                             engine.setHandshakeApplicationProtocolSelector(
                                     (sslEngine, names) -> "");
                             try {
-                                outcome.complete("read " + accepted.read(ByteBuffer.allocate(1)));
+                                outcome.complete(
+                                        "read " + acceptedChannel.read(ByteBuffer.allocate(1)));
                             } catch (IOException e) {
                                 outcome.complete(e.getClass().getSimpleName());
                             }
@@ -190,11 +193,11 @@ final class TlsContextsTest {
     void certificateFromUntrustedCaIsRejected() throws Exception {
         TestCertificateAuthority otherCa =
                 new TestCertificateAuthority(Files.createDirectory(directory.resolve("elsewhere")));
-        TlsConfig untrusted = otherCa.issue("x", "b", "127.0.0.1");
-        TlsConfig impostor =
+        TlsConfig untrustedConfig = otherCa.issue("x", "b", "127.0.0.1");
+        TlsConfig untrustedClientConfig =
                 new TlsConfig(
-                        untrusted.certificate(),
-                        untrusted.key(),
+                        untrustedConfig.certificate(),
+                        untrustedConfig.key(),
                         Optional.empty(),
                         Optional.empty(),
                         memberA.trustedCa(),
@@ -204,19 +207,19 @@ final class TlsContextsTest {
                         List.of(),
                         false,
                         false);
-        String result = handshake(memberA, impostor);
+        String result = handshake(memberA, untrustedClientConfig);
         assertTrue(result.contains("x509: certificate signed by unknown authority"), result);
         // A trusted CA file alone enables client authentication.
-        assertTrue(new TlsContexts(impostor, TlsPolicy.DEFAULT).requiresClientAuth());
-        result = handshake(untrusted, memberA);
+        assertTrue(new TlsContexts(untrustedClientConfig, TlsPolicy.DEFAULT).requiresClientAuth());
+        result = handshake(untrustedConfig, memberA);
         assertTrue(result.contains("x509: certificate signed by unknown authority"), result);
     }
 
     @Test
     @Tag("TL-05")
     void clientAddressMustMatchCertificate() throws Exception {
-        TlsConfig otherAddress = authority.issue("e", "e", "10.9.8.7");
-        String result = handshake(memberA, otherAddress);
+        TlsConfig otherAddressConfig = authority.issue("e", "e", "10.9.8.7");
+        String result = handshake(memberA, otherAddressConfig);
         assertTrue(
                 result.contains("x509: certificate is valid for 10.9.8.7, not 127.0.0.1"), result);
         TlsConfig wildcardConfig = authority.issue("n", "n", "*.elsewhere.example");
@@ -250,11 +253,12 @@ final class TlsContextsTest {
     @Tag("DN-06")
     @Tag("TL-19")
     void serverCertificateMayMatchDiscoveryDomain() throws Exception {
-        TlsConfig domain = authority.issue("domain", "domain", "example.com");
-        String error = verifiedServerName(domain, memberB);
+        TlsConfig domainConfig = authority.issue("domain", "domain", "example.com");
+        String error = verifiedServerName(domainConfig, memberB);
         assertTrue(error.contains("because it doesn't contain any IP SANs"), error);
         assertEquals(
-                "CN=domain", verifiedServerName(domain, memberB.withServerName("example.com")));
+                "CN=domain",
+                verifiedServerName(domainConfig, memberB.withServerName("example.com")));
         assertEquals("CN=a", verifiedServerName(memberA, memberB.withServerName("example.com")));
     }
 
@@ -266,7 +270,7 @@ final class TlsContextsTest {
         TlsContexts serverContexts = new TlsContexts(server, TlsPolicy.DEFAULT);
         TlsContexts clientContexts = new TlsContexts(client, TlsPolicy.DEFAULT);
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            CompletableFuture.runAsync(() -> accept(listener, serverContexts));
+            CompletableFuture.runAsync(() -> acceptAndHandshake(listener, serverContexts));
             try (Socket plainSocket = new Socket("127.0.0.1", listener.getLocalPort());
                     SSLSocket tlsSocket =
                             (SSLSocket)
@@ -327,14 +331,14 @@ final class TlsContextsTest {
     @Tag("FL-59")
     @Tag("FL-70")
     void revocationAppliesToNextConnection() throws Exception {
-        Path crlFile = authority.revoke();
+        Path crlFile = authority.writeCrl();
         TlsContexts server =
                 new TlsContexts(
                         withRestrictions(memberA, Optional.of(crlFile), List.of(), List.of()),
                         TlsPolicy.DEFAULT);
         TlsContexts client = new TlsContexts(memberB, TlsPolicy.DEFAULT);
         assertTrue(handshake(server, client).startsWith("CN=b "));
-        authority.revoke(memberB);
+        authority.writeCrl(memberB);
         String result = handshake(server, client);
         assertTrue(result.contains("transport: certificate serial "), result);
         assertTrue(result.contains(" revoked"), result);
@@ -398,13 +402,13 @@ final class TlsContextsTest {
         assertTrue(handshake(server, newCaClient).startsWith("CN=renewed "));
     }
 
-    private static TlsConfig withTrustedCa(TlsConfig config, Path authority) {
+    private static TlsConfig withTrustedCa(TlsConfig config, Path caFile) {
         return new TlsConfig(
                 config.certificate(),
                 config.key(),
                 Optional.empty(),
                 Optional.empty(),
-                Optional.of(authority),
+                Optional.of(caFile),
                 true,
                 Optional.empty(),
                 List.of(),
@@ -419,20 +423,22 @@ final class TlsContextsTest {
     @Tag("FL-72")
     @Tag("FL-75")
     void enforcesConfiguredVersionsAndCipherSuites() throws Exception {
-        TlsPolicy tls12Only = new TlsPolicy("TLS1.2", "TLS1.2", List.of());
-        TlsPolicy tls13Only = new TlsPolicy("TLS1.3", "", List.of());
+        TlsPolicy tls12Policy = new TlsPolicy("TLS1.2", "TLS1.2", List.of());
+        TlsPolicy tls13Policy = new TlsPolicy("TLS1.3", "", List.of());
         assertTrue(
-                handshake(memberA, tls12Only, memberB, TlsPolicy.DEFAULT)
+                handshake(memberA, tls12Policy, memberB, TlsPolicy.DEFAULT)
                         .startsWith("CN=b TLSv1.2 "));
-        String result = handshake(memberA, tls13Only, memberB, tls12Only);
+        String result = handshake(memberA, tls13Policy, memberB, tls12Policy);
         assertTrue(result.contains("protocol"), result);
         assertNotEquals("", result);
         String suite = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
-        TlsPolicy singleSuite = new TlsPolicy("", "TLS1.2", List.of(suite));
-        assertEquals("CN=b TLSv1.2 " + suite, handshake(memberA, singleSuite, memberB, tls12Only));
-        TlsPolicy anyVersion = new TlsPolicy("", "", List.of(suite));
+        TlsPolicy singleSuitePolicy = new TlsPolicy("", "TLS1.2", List.of(suite));
+        assertEquals(
+                "CN=b TLSv1.2 " + suite,
+                handshake(memberA, singleSuitePolicy, memberB, tls12Policy));
+        TlsPolicy anyVersionPolicy = new TlsPolicy("", "", List.of(suite));
         assertTrue(
-                handshake(memberA, anyVersion, memberB, TlsPolicy.DEFAULT)
+                handshake(memberA, anyVersionPolicy, memberB, TlsPolicy.DEFAULT)
                         .startsWith("CN=b TLSv1.3 TLS_AES_"));
         assertEquals(
                 "cipher suites cannot be configured when only TLS1.3 is enabled",
@@ -446,29 +452,29 @@ final class TlsContextsTest {
                                 IllegalArgumentException.class,
                                 () -> new TlsPolicy("TLS1.3", "TLS1.2", List.of()))
                         .getMessage());
-        TlsPolicy unknownSuite = new TlsPolicy("", "", List.of("ECDHE-RSA-AES128"));
+        TlsPolicy unknownSuitePolicy = new TlsPolicy("", "", List.of("ECDHE-RSA-AES128"));
         assertEquals(
                 "unexpected TLS cipher suite \"ECDHE-RSA-AES128\"",
                 assertThrows(
                                 IllegalArgumentException.class,
-                                () -> new TlsContexts(memberA, unknownSuite))
+                                () -> new TlsContexts(memberA, unknownSuitePolicy))
                         .getMessage());
         // A suite that Go defines but the JDK has removed is ignored.
-        TlsPolicy withUnsupportedSuite =
+        TlsPolicy unsupportedSuitePolicy =
                 new TlsPolicy("", "TLS1.2", List.of("TLS_ECDHE_RSA_WITH_RC4_128_SHA", suite));
         SSLParameters parameters =
-                new TlsContexts(memberA, withUnsupportedSuite).serverParameters();
+                new TlsContexts(memberA, unsupportedSuitePolicy).serverParameters();
         assertTrue(List.of(parameters.getCipherSuites()).contains(suite));
         assertEquals(
                 "CN=b TLSv1.2 " + suite,
-                handshake(memberA, withUnsupportedSuite, memberB, tls12Only));
+                handshake(memberA, unsupportedSuitePolicy, memberB, tls12Policy));
     }
 
     @Test
     @Tag("TL-13")
     @Tag("FL-65")
     void separateClientCertificateIsPresentedToServers() throws Exception {
-        TlsConfig withClientCertificate =
+        TlsConfig clientCertificateConfig =
                 new TlsConfig(
                         memberA.certificate(),
                         memberA.key(),
@@ -481,8 +487,8 @@ final class TlsContextsTest {
                         List.of(),
                         false,
                         false);
-        assertTrue(handshake(memberA, withClientCertificate).startsWith("CN=b "));
-        TlsConfig withoutClientKey =
+        assertTrue(handshake(memberA, clientCertificateConfig).startsWith("CN=b "));
+        TlsConfig missingClientKeyConfig =
                 new TlsConfig(
                         memberA.certificate(),
                         memberA.key(),
@@ -502,7 +508,7 @@ final class TlsContextsTest {
                         + "]",
                 assertThrows(
                                 IllegalArgumentException.class,
-                                () -> new TlsContexts(withoutClientKey, TlsPolicy.DEFAULT))
+                                () -> new TlsContexts(missingClientKeyConfig, TlsPolicy.DEFAULT))
                         .getMessage());
     }
 
@@ -536,14 +542,14 @@ final class TlsContextsTest {
     @Tag("FL-71")
     void selfSignedCertificateIsGeneratedOnceAndSkipsVerification() throws Exception {
         Path certificateDirectory = directory.resolve("fixtures/peer");
-        SelfSignedCertificates.CertificateFiles pair =
+        SelfSignedCertificates.CertificateFiles certificateFiles =
                 SelfSignedCertificates.loadOrGenerate(
                         certificateDirectory, List.of("127.0.0.1", "localhost", "::1"), 3);
-        X509Certificate certificate = Pem.certificates(pair.certificate()).getFirst();
+        X509Certificate certificate = Pem.certificates(certificateFiles.certificate()).getFirst();
         assertEquals("O=etcd", certificate.getSubjectX500Principal().getName());
         assertEquals("SHA512withECDSA", certificate.getSigAlgName());
         assertEquals(
-                List.of("127.0.0.1", "0:0:0:0:0:0:0:1"), HostNameMatcher.addresses(certificate));
+                List.of("127.0.0.1", "0:0:0:0:0:0:0:1"), HostNameMatcher.ipAddresses(certificate));
         assertEquals(List.of("localhost"), HostNameMatcher.dnsNames(certificate));
         assertEquals(0, certificate.getBasicConstraints() & Integer.MIN_VALUE);
         assertEquals(List.of("1.3.6.1.5.5.7.3.1"), certificate.getExtendedKeyUsage());
@@ -551,19 +557,23 @@ final class TlsContextsTest {
                 (certificate.getNotAfter().getTime() - certificate.getNotBefore().getTime())
                         / 86_400_000;
         assertEquals(3 * 365, days);
-        assertTrue(Files.readString(pair.key()).startsWith("-----BEGIN EC PRIVATE KEY-----\n"));
+        assertTrue(
+                Files.readString(certificateFiles.key())
+                        .startsWith("-----BEGIN EC PRIVATE KEY-----\n"));
         assertEquals(
                 "rw-------",
-                PosixFilePermissions.toString(Files.getPosixFilePermissions(pair.key())));
-        byte[] before = Files.readAllBytes(pair.certificate());
+                PosixFilePermissions.toString(
+                        Files.getPosixFilePermissions(certificateFiles.key())));
+        byte[] originalCertificateBytes = Files.readAllBytes(certificateFiles.certificate());
         assertEquals(
-                pair,
+                certificateFiles,
                 SelfSignedCertificates.loadOrGenerate(
                         certificateDirectory, List.of("elsewhere"), 1));
-        assertArrayEquals(before, Files.readAllBytes(pair.certificate()));
-        TlsConfig config = TlsConfig.of(pair);
+        assertArrayEquals(
+                originalCertificateBytes, Files.readAllBytes(certificateFiles.certificate()));
+        TlsConfig config = TlsConfig.forSelfSigned(certificateFiles);
         TlsConfig otherConfig =
-                TlsConfig.of(
+                TlsConfig.forSelfSigned(
                         SelfSignedCertificates.loadOrGenerate(
                                 directory.resolve("fixtures/other"), List.of("x"), 1));
         String result = handshake(config, otherConfig);

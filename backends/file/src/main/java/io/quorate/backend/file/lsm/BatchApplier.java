@@ -5,18 +5,20 @@ import io.quorate.spi.storage.WriteBatch;
 
 /** Applies a write batch to the memtable and updates the live-byte counts. */
 final class BatchApplier {
-    private final Version base;
+    private final Version baseVersion;
     private final MemTable.Editor memtable;
     private final long[] liveBytes;
 
     /**
-     * @param base the version to apply the batch to; the caller must hold a reference to its
+     * Creates an applier for one batch.
+     *
+     * @param baseVersion the version to apply the batch to; the caller must hold a reference to its
      *     resources
      */
-    BatchApplier(Version base) {
-        this.base = base;
-        memtable = new MemTable.Editor(base.memtable(), base.slab());
-        liveBytes = base.liveBytes().clone();
+    BatchApplier(Version baseVersion) {
+        this.baseVersion = baseVersion;
+        memtable = new MemTable.Editor(baseVersion.memtable(), baseVersion.slab());
+        liveBytes = baseVersion.liveBytes().clone();
     }
 
     void apply(WriteBatch batch) {
@@ -57,12 +59,12 @@ final class BatchApplier {
     private void delete(Keyspace keyspace, byte[] key) {
         MemTableValue memtableValue = memtable.get(keyspace, key);
         if (memtableValue == MemTableValue.TOMBSTONE) return;
-        int baseLength =
+        int olderLayerLength =
                 memtable.isCleared(keyspace) ? -1 : valueLengthInOlderLayers(keyspace, key);
-        int oldLength = memtableValue == null ? baseLength : memtableValue.length();
+        int oldLength = memtableValue == null ? olderLayerLength : memtableValue.length();
         if (oldLength < 0) return;
         liveBytes[keyspace.id()] -= entryBytes(key, oldLength);
-        if (baseLength >= 0) memtable.delete(keyspace, key);
+        if (olderLayerLength >= 0) memtable.delete(keyspace, key);
         else memtable.removeWithoutTombstone(keyspace, key);
     }
 
@@ -73,21 +75,21 @@ final class BatchApplier {
     /** Returns the length of the key's current value, or -1 if the key is absent. */
     private int valueLength(Keyspace keyspace, byte[] key) {
         MemTableValue memtableValue = memtable.get(keyspace, key);
-        if (memtableValue != null) return length(memtableValue);
+        if (memtableValue != null) return lengthOrAbsent(memtableValue);
         return memtable.isCleared(keyspace) ? -1 : valueLengthInOlderLayers(keyspace, key);
     }
 
     private int valueLengthInOlderLayers(Keyspace keyspace, byte[] key) {
-        for (Version.FrozenMemTable frozenMemtable : base.frozen()) {
+        for (Version.FrozenMemTable frozenMemtable : baseVersion.frozen()) {
             MemTableValue memtableValue = frozenMemtable.memtable().tree(keyspace.id()).get(key);
-            if (memtableValue != null) return length(memtableValue);
+            if (memtableValue != null) return lengthOrAbsent(memtableValue);
             if (frozenMemtable.memtable().isCleared(keyspace.id())) return -1;
         }
-        SsTable.Entry entry = base.findInTables(keyspace.id(), key);
+        SsTable.Entry entry = baseVersion.findInTables(keyspace.id(), key);
         return entry == null ? -1 : entry.valueLength();
     }
 
-    private static int length(MemTableValue value) {
+    private static int lengthOrAbsent(MemTableValue value) {
         return value == MemTableValue.TOMBSTONE ? -1 : value.length();
     }
 }

@@ -16,7 +16,7 @@ import java.util.Map;
  * up cached.
  */
 final class BlockCache {
-    private static final int SHARDS = 16;
+    private static final int SHARD_COUNT = 16;
 
     /**
      * The probation queue gets 1/32 of the capacity. At the default size, that holds the blocks
@@ -27,24 +27,24 @@ final class BlockCache {
     /** Approximate heap overhead of a cached block. */
     private static final int OVERHEAD_BYTES = 32;
 
-    private final Shard[] shards = new Shard[SHARDS];
+    private final Shard[] shards = new Shard[SHARD_COUNT];
 
     BlockCache(long maxBytes) {
-        for (int i = 0; i < SHARDS; i++) shards[i] = new Shard(maxBytes / SHARDS);
+        for (int i = 0; i < SHARD_COUNT; i++) shards[i] = new Shard(maxBytes / SHARD_COUNT);
     }
 
     private record Key(long tableId, long offset) {}
 
     private static final class Shard {
         private final long maxBytes;
-        private final LinkedHashMap<Key, byte[]> probation = new LinkedHashMap<>();
-        private final LinkedHashMap<Key, byte[]> main = new LinkedHashMap<>(16, 0.75f, true);
+        private final LinkedHashMap<Key, byte[]> probationQueue = new LinkedHashMap<>();
+        private final LinkedHashMap<Key, byte[]> mainQueue = new LinkedHashMap<>(16, 0.75f, true);
 
         /**
          * The sizes of blocks recently evicted from probation (A1out in the paper), up to the
          * shard's capacity in total.
          */
-        private final LinkedHashMap<Key, Long> ghosts = new LinkedHashMap<>();
+        private final LinkedHashMap<Key, Long> ghostQueue = new LinkedHashMap<>();
 
         private long probationBytes;
         private long mainBytes;
@@ -55,19 +55,19 @@ final class BlockCache {
         }
 
         synchronized byte @Nullable [] get(Key key) {
-            byte[] block = main.get(key);
-            return block != null ? block : probation.get(key);
+            byte[] block = mainQueue.get(key);
+            return block != null ? block : probationQueue.get(key);
         }
 
         synchronized void put(Key key, byte[] block) {
             if (heapBytes(block) > maxBytes || get(key) != null) return;
-            Long ghostSize = ghosts.remove(key);
+            Long ghostSize = ghostQueue.remove(key);
             if (ghostSize == null) {
-                probation.put(key, block);
+                probationQueue.put(key, block);
                 probationBytes += heapBytes(block);
             } else {
                 ghostBytes -= ghostSize;
-                main.put(key, block);
+                mainQueue.put(key, block);
                 mainBytes += heapBytes(block);
             }
             evict();
@@ -75,15 +75,15 @@ final class BlockCache {
 
         private void evict() {
             while (probationBytes > maxBytes / PROBATION_DIVISOR) {
-                Map.Entry<Key, byte[]> oldest = probation.pollFirstEntry();
-                long bytes = heapBytes(oldest.getValue());
+                Map.Entry<Key, byte[]> oldestEntry = probationQueue.pollFirstEntry();
+                long bytes = heapBytes(oldestEntry.getValue());
                 probationBytes -= bytes;
-                ghosts.put(oldest.getKey(), bytes);
+                ghostQueue.put(oldestEntry.getKey(), bytes);
                 ghostBytes += bytes;
             }
-            while (ghostBytes > maxBytes) ghostBytes -= ghosts.pollFirstEntry().getValue();
+            while (ghostBytes > maxBytes) ghostBytes -= ghostQueue.pollFirstEntry().getValue();
             while (mainBytes + probationBytes > maxBytes) {
-                mainBytes -= heapBytes(main.pollFirstEntry().getValue());
+                mainBytes -= heapBytes(mainQueue.pollFirstEntry().getValue());
             }
         }
 
@@ -94,15 +94,15 @@ final class BlockCache {
 
     byte @Nullable [] get(long tableId, long offset) {
         Key key = new Key(tableId, offset);
-        return shard(key).get(key);
+        return shardFor(key).get(key);
     }
 
     void put(long tableId, long offset, byte[] block) {
         Key key = new Key(tableId, offset);
-        shard(key).put(key, block);
+        shardFor(key).put(key, block);
     }
 
-    private Shard shard(Key key) {
+    private Shard shardFor(Key key) {
         int hash = key.hashCode() * 0x9E3779B9;
         return shards[hash >>> 28];
     }

@@ -52,7 +52,7 @@ final class DataBlock {
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final byte[] bytes;
-    private final int count;
+    private final int entryCount;
     private final int overflowCount;
     private final int overflowHandlesOffset;
     private final int entryOffsetsOffset;
@@ -66,10 +66,10 @@ final class DataBlock {
     DataBlock(byte[] bytes) {
         this.bytes = bytes;
         overflowCount = getInt32(bytes, bytes.length - TRAILER_BYTES);
-        count = getInt32(bytes, bytes.length - TRAILER_BYTES + 4);
+        entryCount = getInt32(bytes, bytes.length - TRAILER_BYTES + 4);
         overflowHandlesOffset =
                 bytes.length - TRAILER_BYTES - OVERFLOW_HANDLE_BYTES * overflowCount;
-        entryOffsetsOffset = overflowHandlesOffset - 4 * count;
+        entryOffsetsOffset = overflowHandlesOffset - 4 * entryCount;
     }
 
     static int getInt32(byte[] bytes, int position) {
@@ -112,14 +112,15 @@ final class DataBlock {
     static boolean isWellFormed(byte[] bytes) {
         if (bytes.length < TRAILER_BYTES) return false;
         DataBlock block = new DataBlock(bytes);
-        long indexBytes = (long) OVERFLOW_HANDLE_BYTES * block.overflowCount + 4L * block.count;
+        long indexBytes =
+                (long) OVERFLOW_HANDLE_BYTES * block.overflowCount + 4L * block.entryCount;
         if (block.overflowCount < 0
-                || block.count < 1
+                || block.entryCount < 1
                 || indexBytes > bytes.length - TRAILER_BYTES) {
             return false;
         }
-        for (int entry = 0; entry < block.count; entry++) {
-            if (!block.isEntryInBounds(block.entryOffset(entry))) return false;
+        for (int entryIndex = 0; entryIndex < block.entryCount; entryIndex++) {
+            if (!block.isEntryInBounds(block.entryOffset(entryIndex))) return false;
         }
         return true;
     }
@@ -136,38 +137,41 @@ final class DataBlock {
         if (keyLength < 0 || end > entryOffsetsOffset) return false;
         if (length >= -1) return true;
         int overflowIndex = getInt32(bytes, (int) end - 8);
-        int from = getInt32(bytes, (int) end - 4);
+        int overflowOffset = getInt32(bytes, (int) end - 4);
         long overflowLength = -length - PREFIX_BYTES - SUFFIX_BYTES;
-        if (overflowIndex < 0 || overflowIndex >= overflowCount || from < 0 || overflowLength < 0) {
+        if (overflowIndex < 0
+                || overflowIndex >= overflowCount
+                || overflowOffset < 0
+                || overflowLength < 0) {
             return false;
         }
-        return from + overflowLength
+        return overflowOffset + overflowLength
                 <= getInt32(
                         bytes, overflowHandlesOffset + OVERFLOW_HANDLE_BYTES * overflowIndex + 8);
     }
 
-    int count() {
-        return count;
+    int entryCount() {
+        return entryCount;
     }
 
-    byte[] key(int entry) {
-        int position = entryOffset(entry);
+    byte[] key(int entryIndex) {
+        int position = entryOffset(entryIndex);
         return Arrays.copyOfRange(bytes, position + 8, position + 8 + getInt32(bytes, position));
     }
 
-    boolean isTombstone(int entry) {
-        return getInt32(bytes, entryOffset(entry) + 4) == -1;
+    boolean isTombstone(int entryIndex) {
+        return getInt32(bytes, entryOffset(entryIndex) + 4) == -1;
     }
 
     /** Returns the length of the value, or -1 for a tombstone. */
-    int valueLength(int entry) {
-        int length = getInt32(bytes, entryOffset(entry) + 4);
+    int valueLength(int entryIndex) {
+        int length = getInt32(bytes, entryOffset(entryIndex) + 4);
         return length < -1 ? -length : length;
     }
 
     /** Returns the value, or {@link MemTable#TOMBSTONE}. */
-    byte[] value(int entry, OverflowReader overflowReader) {
-        int position = entryOffset(entry);
+    byte[] value(int entryIndex, OverflowReader overflowReader) {
+        int position = entryOffset(entryIndex);
         int length = getInt32(bytes, position + 4);
         if (length == -1) return MemTable.TOMBSTONE;
         int start = position + 8 + getInt32(bytes, position);
@@ -197,9 +201,9 @@ final class DataBlock {
      * Implements {@link io.quorate.spi.storage.Cursor#readPrefixAndSuffix} from the inline bytes,
      * and returns -1 if they do not suffice. Must not be called for a tombstone.
      */
-    int readPrefixAndSuffix(int entry, byte[] prefix, byte[] suffix) {
-        int position = entryOffset(entry);
-        int length = valueLength(entry);
+    int readPrefixAndSuffix(int entryIndex, byte[] prefix, byte[] suffix) {
+        int position = entryOffset(entryIndex);
+        int length = valueLength(entryIndex);
         boolean large = getInt32(bytes, position + 4) < 0;
         if (large && (prefix.length > PREFIX_BYTES || suffix.length > SUFFIX_BYTES)) return -1;
         int start = position + 8 + getInt32(bytes, position);
@@ -226,10 +230,10 @@ final class DataBlock {
      */
     int search(byte[] key) {
         int low = 0;
-        int high = count - 1;
+        int high = entryCount - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            int comparison = compare(middle, key);
+            int comparison = compareKey(middle, key);
             if (comparison == 0) return middle;
             if (comparison < 0) low = middle + 1;
             else high = middle - 1;
@@ -237,14 +241,14 @@ final class DataBlock {
         return -low - 1;
     }
 
-    private int compare(int entry, byte[] key) {
-        int position = entryOffset(entry);
+    private int compareKey(int entryIndex, byte[] key) {
+        int position = entryOffset(entryIndex);
         int length = getInt32(bytes, position);
         return Arrays.compareUnsigned(
                 bytes, position + 8, position + 8 + length, key, 0, key.length);
     }
 
-    private int entryOffset(int entry) {
-        return getInt32(bytes, entryOffsetsOffset + 4 * entry);
+    private int entryOffset(int entryIndex) {
+        return getInt32(bytes, entryOffsetsOffset + 4 * entryIndex);
     }
 }

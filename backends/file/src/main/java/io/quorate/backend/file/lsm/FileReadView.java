@@ -30,7 +30,7 @@ final class FileReadView implements ReadView {
 
     @Override
     public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
-        Version retainedVersion = acquire();
+        Version retainedVersion = acquireVersion();
         try {
             return retainedVersion.get(keyspace.id(), key);
         } catch (StorageException.FatalException | StorageException.CorruptionException e) {
@@ -46,7 +46,7 @@ final class FileReadView implements ReadView {
             byte @Nullable [] from,
             byte @Nullable [] toExclusive,
             boolean descending) {
-        Version retainedVersion = acquire();
+        Version retainedVersion = acquireVersion();
         try {
             return new FileCursor(
                     retainedVersion,
@@ -68,7 +68,7 @@ final class FileReadView implements ReadView {
      * Retains the version for the duration of one call, because another thread may close the view
      * concurrently.
      */
-    private Version acquire() {
+    private Version acquireVersion() {
         Version retainedVersion = version.get();
         if (retainedVersion == null || !retainedVersion.resources().tryRetain()) {
             throw new StorageException.ClosedException("read view");
@@ -89,7 +89,7 @@ final class FileReadView implements ReadView {
 
         @Override
         public boolean next() {
-            acquire();
+            acquireVersion();
             try {
                 value = null;
                 while (iterator.next()) {
@@ -116,7 +116,7 @@ final class FileReadView implements ReadView {
         @SuppressWarnings("NullAway") // non-null while the cursor is positioned
         public byte[] value() {
             if (value != null || key == null) return value;
-            acquire();
+            acquireVersion();
             try {
                 value = iterator.value(); // may read an overflow block
             } catch (StorageException.FatalException | StorageException.CorruptionException e) {
@@ -129,7 +129,7 @@ final class FileReadView implements ReadView {
 
         @Override
         public int readPrefixAndSuffix(byte[] prefix, byte[] suffix) {
-            acquire();
+            acquireVersion();
             try {
                 int length = iterator.readPrefixAndSuffix(prefix, suffix);
                 return length < 0 ? Cursor.super.readPrefixAndSuffix(prefix, suffix) : length;

@@ -26,7 +26,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     private final LogPosition position;
     private final IoThread ioThread = new IoThread("quorate-state-install");
     private final Semaphore chunkPermits = new Semaphore(MAX_PENDING_CHUNKS);
-    private final long[] liveBytes = new long[Manifest.KEYSPACES];
+    private final long[] liveBytes = new long[Manifest.KEYSPACE_COUNT];
     private SsTableFiles.@Nullable PendingTable pendingTable;
 
     @SuppressWarnings("NullAway.Init") // set together with pendingTable
@@ -52,7 +52,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         byte[] storedValue = value == MemTable.TOMBSTONE ? new byte[0] : value;
         try {
             if (pendingTable == null) {
-                ioThread.call(() -> runIo(() -> pendingTable = files.create()));
+                ioThread.call(() -> runIo(() -> pendingTable = files.createPendingTable()));
                 writer = Objects.requireNonNull(pendingTable).writer(this::submitChunk);
             }
             writer.add(keyspace.id(), key, storedValue);
@@ -70,8 +70,8 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         prepared = true;
         if (pendingTable == null) return;
         try {
-            long bytes = writer.finish();
-            ioThread.call(() -> runIo(() -> finish(bytes)));
+            long fileBytes = writer.finish();
+            ioThread.call(() -> runIo(() -> finishTable(fileBytes)));
         } catch (IOException e) {
             throw toStorageException(e);
         }
@@ -81,9 +81,9 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
      * Finishes the table on the I/O thread. Must not be synchronized: a thread in {@link #close}
      * holds the monitor while it waits for the I/O thread, so that would deadlock.
      */
-    private void finish(long bytes) throws IOException {
+    private void finishTable(long fileBytes) throws IOException {
         if (failure != null) throw failure;
-        table = Objects.requireNonNull(pendingTable).finish(bytes);
+        table = Objects.requireNonNull(pendingTable).finish(fileBytes);
         pendingTable = null;
     }
 
@@ -144,8 +144,8 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     }
 
     private void discard() throws IOException {
-        // The caller may be in the middle of a put. Make sure that chunks it still submits are
-        // ignored.
+        // Another thread may be in the middle of a put. Recording a failure ensures that any chunks
+        // it still submits are ignored.
         if (failure == null) failure = new StorageException.ClosedException("install");
         if (pendingTable != null) pendingTable.discard();
         files.discard(table);
@@ -154,10 +154,10 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     /** Submits a chunk to the I/O thread. */
     private void submitChunk(ByteBuffer chunk, long offset) {
         chunkPermits.acquireUninterruptibly();
-        SsTableFiles.PendingTable target = Objects.requireNonNull(pendingTable);
+        SsTableFiles.PendingTable targetTable = Objects.requireNonNull(pendingTable);
         ioThread.execute(() -> {
             try {
-                if (failure == null) runIo(() -> target.write(chunk, offset));
+                if (failure == null) runIo(() -> targetTable.write(chunk, offset));
             } catch (StorageException e) {
                 failure = e;
             } finally {

@@ -52,7 +52,7 @@ import java.util.function.LongPredicate;
  */
 public final class FileStateStore implements StateStore {
     /** The SSTable format. Format 2 stores large values in overflow blocks. */
-    private static final int FORMAT = 2;
+    private static final int FORMAT_VERSION = 2;
 
     private static final String PLUGIN_NAME = "file";
 
@@ -64,8 +64,8 @@ public final class FileStateStore implements StateStore {
     private final LsmSettings settings;
     private final AutoCloseable directoryLock;
     private final SsTableFiles files;
-    private final IoThread flusher = new IoThread("quorate-state-flush");
-    private final IoThread compactor = new IoThread("quorate-state-merge");
+    private final IoThread flushThread = new IoThread("quorate-state-flush");
+    private final IoThread compactionThread = new IoThread("quorate-lsm-compaction");
 
     private final ReentrantLock commitLock = new ReentrantLock();
     private final ReentrantLock manifestLock = new ReentrantLock();
@@ -80,7 +80,7 @@ public final class FileStateStore implements StateStore {
 
     // Guarded by lock.
     private final ArrayDeque<SyncRequest> syncRequests = new ArrayDeque<>();
-    private long sequence;
+    private long lastFrozenSequence;
     private long installEpoch; // incremented by each install, which invalidates flushes in progress
     private StorageException.@Nullable NoSpaceException flushFailure;
     private boolean flushing;
@@ -105,7 +105,7 @@ public final class FileStateStore implements StateStore {
         this.directoryLock = directoryLock;
         this.files = files;
         durableApplied = manifest.applied();
-        version = Version.of(manifest.applied(), manifest.liveBytes(), tables, this::dispose);
+        version = Version.ofTables(manifest.applied(), manifest.liveBytes(), tables, this::dispose);
     }
 
     /** Opens and recovers the state store in a directory, or creates a new one. */
@@ -113,14 +113,14 @@ public final class FileStateStore implements StateStore {
         LsmSettings settings = LsmSettings.of(env.settings());
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
-        IoThread opener = new IoThread("quorate-state-open");
+        IoThread openThread = new IoThread("quorate-state-open");
         try {
-            FileStateStore store = opener.call(() -> openLocked(env, settings, directoryLock));
+            FileStateStore store = openThread.call(() -> openLocked(env, settings, directoryLock));
             opened = true;
             store.maybeScheduleCompaction();
             return store;
         } finally {
-            opener.shutdown();
+            openThread.shutdown();
             if (!opened) DirectoryLock.release(directoryLock);
         }
     }
@@ -153,16 +153,16 @@ public final class FileStateStore implements StateStore {
     }
 
     private static void checkFormat(FileIo io, Path directory) {
-        int foundFormat =
-                new FormatMarker(PLUGIN_NAME, StorageProvider.Part.STATE, FORMAT)
+        int foundFormatVersion =
+                new FormatMarker(PLUGIN_NAME, StorageProvider.Part.STATE, FORMAT_VERSION)
                         .verifyOrCreate(io, directory);
-        if (foundFormat == FORMAT) return;
+        if (foundFormatVersion == FORMAT_VERSION) return;
         throw new StorageException.IncompatibleFormatException(
                 directory
                         + " was written in format "
-                        + foundFormat
+                        + foundFormatVersion
                         + " by a build before the first release; this server reads format "
-                        + FORMAT
+                        + FORMAT_VERSION
                         + ". Save a snapshot with that build and restore it with this one.");
     }
 
@@ -219,7 +219,7 @@ public final class FileStateStore implements StateStore {
                 }
                 BatchApplier applier = new BatchApplier(oldVersion);
                 applier.apply(batch);
-                return publish(position, applier, durability);
+                return publishCommit(position, applier, durability);
             } catch (StorageException.FatalException | StorageException.CorruptionException e) {
                 throw markFailed(e);
             } finally {
@@ -230,7 +230,7 @@ public final class FileStateStore implements StateStore {
         }
     }
 
-    private CompletableFuture<Void> publish(
+    private CompletableFuture<Void> publishCommit(
             LogPosition position, BatchApplier applier, Durability durability) {
         MemTable memtable = applier.memTable();
         boolean sync = durability == Durability.SYNC;
@@ -241,7 +241,7 @@ public final class FileStateStore implements StateStore {
             if (!sync && version.memoryBytes() < settings.memtableBytes()) return durableFuture;
             if (sync) {
                 durableFuture = new CompletableFuture<>();
-                replacedResources = freezeAndSync(durableFuture);
+                replacedResources = freezeAndRequestSync(durableFuture);
             } else {
                 replacedResources = freeze();
             }
@@ -254,9 +254,9 @@ public final class FileStateStore implements StateStore {
      * Arranges for the future to complete once all commits so far are durable. Returns the old
      * resources, as {@link #freeze()} does, or null if there was nothing new to freeze.
      */
-    private @Nullable VersionResources freezeAndSync(CompletableFuture<Void> durableFuture) {
+    private @Nullable VersionResources freezeAndRequestSync(CompletableFuture<Void> durableFuture) {
         VersionResources replacedResources = allCommitsFrozen(version) ? null : freeze();
-        syncRequests.add(new SyncRequest(sequence, durableFuture, System.nanoTime()));
+        syncRequests.add(new SyncRequest(lastFrozenSequence, durableFuture, System.nanoTime()));
         scheduleFlush();
         return replacedResources;
     }
@@ -278,7 +278,7 @@ public final class FileStateStore implements StateStore {
      */
     private VersionResources freeze() {
         Version oldVersion = version;
-        version = oldVersion.freeze(++sequence);
+        version = oldVersion.freeze(++lastFrozenSequence);
         scheduleFlush();
         return oldVersion.resources();
     }
@@ -286,7 +286,7 @@ public final class FileStateStore implements StateStore {
     private void scheduleFlush() {
         if (flushing) return;
         flushing = true;
-        flusher.execute(this::flush);
+        flushThread.execute(this::flush);
     }
 
     /**
@@ -405,7 +405,7 @@ public final class FileStateStore implements StateStore {
             List<SsTable> tables = new ArrayList<>(version.resources().tables());
             if (table != null) tables.addFirst(table);
             writeManifest(newestMemtable.applied(), newestMemtable.liveBytes(), tables, table);
-            return installFlushed(newestMemtable, tables);
+            return publishFlushedTable(newestMemtable, tables);
         } finally {
             manifestLock.unlock();
         }
@@ -424,7 +424,7 @@ public final class FileStateStore implements StateStore {
         durableApplied = applied;
     }
 
-    private List<SyncRequest> installFlushed(
+    private List<SyncRequest> publishFlushedTable(
             Version.FrozenMemTable newestMemtable, List<SsTable> tables) {
         long flushedSequence = newestMemtable.sequence();
         VersionResources replacedResources;
@@ -444,12 +444,12 @@ public final class FileStateStore implements StateStore {
      * Ends a flush and wakes stalled committers. If the disk was full, returns the sync requests
      * that must be failed.
      */
-    private List<SyncRequest> endFlush(StorageException.@Nullable NoSpaceException noSpace) {
+    private List<SyncRequest> endFlush(StorageException.@Nullable NoSpaceException noSpaceFailure) {
         List<SyncRequest> failedRequests = new ArrayList<>();
         synchronized (lock) {
             flushing = false;
-            flushFailure = noSpace;
-            if (noSpace != null) {
+            flushFailure = noSpaceFailure;
+            if (noSpaceFailure != null) {
                 failedRequests.addAll(syncRequests);
                 syncRequests.clear();
             } else if (!version.frozen().isEmpty() && failure == null && !closed) {
@@ -467,7 +467,7 @@ public final class FileStateStore implements StateStore {
             if (compacting || closed || failure != null) return;
             if (pickCompactionInputs(version.resources(), bytes -> true).isEmpty()) return;
             compacting = true;
-            compactor.execute(this::runCompactions);
+            compactionThread.execute(this::runCompactions);
         }
     }
 
@@ -492,24 +492,25 @@ public final class FileStateStore implements StateStore {
      * nothing to do.
      */
     private boolean compactOnce(boolean full) {
-        Version base = acquireVersionIfUsable();
-        if (base == null) return false;
+        Version baseVersion = acquireVersionIfUsable();
+        if (baseVersion == null) return false;
         try {
-            List<SsTable> allTables = base.resources().tables();
+            List<SsTable> allTables = baseVersion.resources().tables();
             // Reserve space for pending memtable flushes.
-            long freeBytes = env.io().usableBytes(directory) - base.memtableFileBytes();
+            long freeBytes = env.io().usableBytes(directory) - baseVersion.memtableFileBytes();
             List<SsTable> inputs =
                     full
                             ? allTables
                             : pickCompactionInputs(
-                                    base.resources(), bytes -> fits(bytes, freeBytes));
+                                    baseVersion.resources(),
+                                    bytes -> hasSpaceForCompaction(bytes, freeBytes));
             if (inputs.isEmpty()) return false;
             boolean bottommost = inputs.getLast() == allTables.getLast();
             if (inputs.size() == 1
                     && !(bottommost && SsTableCompaction.hasTombstones(inputs.getFirst()))) {
                 return false;
             }
-            if (full) requireSpace(base.resources(), freeBytes);
+            if (full) requireSpaceForDefragmentation(baseVersion.resources(), freeBytes);
             List<SsTableCompaction.Layer> layers = new ArrayList<>();
             for (SsTable table : inputs) layers.add(SsTableCompaction.Layer.of(table));
             SsTable output =
@@ -519,23 +520,25 @@ public final class FileStateStore implements StateStore {
         } catch (IOException e) {
             throw StorageException.of("cannot compact the SSTables in " + directory, e);
         } finally {
-            base.resources().release();
+            baseVersion.resources().release();
         }
     }
 
-    private List<SsTable> pickCompactionInputs(VersionResources resources, LongPredicate fits) {
-        return SsTableCompaction.pickInputs(resources, settings.maxTables(), fits);
+    private List<SsTable> pickCompactionInputs(
+            VersionResources resources, LongPredicate fitsOnDisk) {
+        return SsTableCompaction.pickInputs(resources, settings.maxTables(), fitsOnDisk);
     }
 
     /**
-     * Returns whether a compaction's output fits. Flushes continue during a compaction, so it
-     * leaves headroom of its own size or one memtable, whichever is smaller.
+     * Returns whether a compaction's output fits on the disk. Flushes continue during a compaction,
+     * so this requires headroom equal to the output size or the memtable size, whichever is
+     * smaller.
      */
-    private boolean fits(long bytes, long freeBytes) {
+    private boolean hasSpaceForCompaction(long bytes, long freeBytes) {
         return bytes + Math.min(bytes, settings.memtableBytes()) <= freeBytes;
     }
 
-    private void requireSpace(VersionResources resources, long freeBytes) {
+    private void requireSpaceForDefragmentation(VersionResources resources, long freeBytes) {
         long liveBytes = resources.totalTableLiveBytes();
         if (liveBytes <= freeBytes) return;
         throw new StorageException.NoSpaceException(
@@ -562,14 +565,14 @@ public final class FileStateStore implements StateStore {
         VersionResources replacedResources;
         manifestLock.lock();
         try {
-            List<SsTable> current = version.resources().tables();
-            int firstIndex = current.indexOf(inputs.getFirst());
+            List<SsTable> currentTables = version.resources().tables();
+            int firstIndex = currentTables.indexOf(inputs.getFirst());
             if (firstIndex < 0 || closed) {
                 // A snapshot was installed, or the store was closed, during the compaction.
                 files.discard(output);
                 return false;
             }
-            List<SsTable> tables = new ArrayList<>(current);
+            List<SsTable> tables = new ArrayList<>(currentTables);
             tables.subList(firstIndex, firstIndex + inputs.size()).clear();
             if (output != null) tables.add(firstIndex, output);
             long[] liveBytes = version.resources().tableLiveBytes();
@@ -626,7 +629,7 @@ public final class FileStateStore implements StateStore {
                 synchronized (lock) {
                     replacedResources = version.resources();
                     installEpoch++;
-                    version = Version.of(position, liveBytes, tables, this::dispose);
+                    version = Version.ofTables(position, liveBytes, tables, this::dispose);
                     supersededRequests = new ArrayList<>(syncRequests);
                     syncRequests.clear();
                 }
@@ -662,7 +665,7 @@ public final class FileStateStore implements StateStore {
         try {
             synchronized (lock) {
                 currentVersion();
-                replacedResources = freezeAndSync(flushFuture);
+                replacedResources = freezeAndRequestSync(flushFuture);
             }
         } finally {
             commitLock.unlock();
@@ -670,10 +673,10 @@ public final class FileStateStore implements StateStore {
         if (replacedResources != null) replacedResources.release();
         IoThread.await(flushFuture);
         try {
-            compactor.call(() -> compactOnce(true));
+            compactionThread.call(() -> compactOnce(true));
             // Wait until the flush thread has deleted the obsolete files, so that the caller sees
             // the freed space.
-            flusher.call(() -> null);
+            flushThread.call(() -> null);
         } catch (RejectedExecutionException e) {
             throw new StorageException.ClosedException("state store " + directory);
         } catch (StorageException.NoSpaceException | StorageException.ClosedException e) {
@@ -715,8 +718,8 @@ public final class FileStateStore implements StateStore {
     }
 
     private void shutdown() {
-        compactor.shutdown();
-        flusher.shutdown();
+        compactionThread.shutdown();
+        flushThread.shutdown();
         List<SyncRequest> pendingRequests;
         synchronized (lock) {
             pendingRequests = new ArrayList<>(syncRequests);
@@ -742,8 +745,8 @@ public final class FileStateStore implements StateStore {
     private void dispose(SsTable table) {
         try {
             if (!closed) {
-                flusher.execute(() -> {
-                    files.dispose(table, this::markFailed);
+                flushThread.execute(() -> {
+                    files.closeAndDeleteIfObsolete(table, this::markFailed);
                     maybeScheduleCompaction(); // a compaction may have been waiting for this space
                 });
                 return;
@@ -751,7 +754,7 @@ public final class FileStateStore implements StateStore {
         } catch (RejectedExecutionException e) {
             // The store was closed concurrently. The next open deletes the file.
         }
-        files.closeOnly(table, this::markFailed);
+        files.closeWithoutDeleting(table, this::markFailed);
     }
 
     StorageException markFailed(StorageException cause) {

@@ -13,13 +13,13 @@ import io.quorate.spi.plugin.Settings;
 record LsmSettings(long memtableBytes, int blockBytes, long cacheBytes, int maxTables) {
     static LsmSettings of(Settings settings) {
         long defaultBytes = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
-        LsmSettings parsed =
+        LsmSettings lsmSettings =
                 new LsmSettings(
                         settings.getByteSize("memtable-bytes", defaultBytes, 4L << 10, 4L << 30),
                         (int) settings.getByteSize("block-bytes", 16L << 10, 256, 4L << 20),
                         settings.getByteSize("cache-bytes", defaultBytes, 0, 1L << 40),
                         (int) settings.getLong("tables-max", 12, 1, 64));
         settings.rejectUnknown();
-        return parsed;
+        return lsmSettings;
     }
 }

@@ -29,8 +29,8 @@ import java.util.zip.CRC32C;
 record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<TableRef> tables) {
     private static final String FILE_NAME = "MANIFEST";
     private static final long MAGIC = 0x51754F724D614E31L;
-    static final int KEYSPACES = 256;
-    private static final int FIXED_BYTES = 8 * 4 + 8 * KEYSPACES + 4 + 4;
+    static final int KEYSPACE_COUNT = 256;
+    private static final int FIXED_BYTES = 8 * 4 + 8 * KEYSPACE_COUNT + 4 + 4;
     private static final int MAX_BYTES = 1 << 20;
 
     /**
@@ -41,7 +41,7 @@ record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<Ta
     record TableRef(long id, long bytes) {}
 
     static Manifest empty() {
-        return new Manifest(LogPosition.NONE, 1, new long[KEYSPACES], List.of());
+        return new Manifest(LogPosition.NONE, 1, new long[KEYSPACE_COUNT], List.of());
     }
 
     static Path path(Path directory) {
@@ -93,12 +93,14 @@ record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<Ta
         if (!valid) throw corruptionError(path);
         LogPosition applied = new LogPosition(bytes.getLong(), bytes.getLong());
         long nextTableId = bytes.getLong();
-        long[] liveBytes = new long[KEYSPACES];
-        for (int i = 0; i < KEYSPACES; i++) liveBytes[i] = bytes.getLong();
-        int count = bytes.getInt();
-        if (16L * count != crcOffset - bytes.position()) throw corruptionError(path);
+        long[] liveBytes = new long[KEYSPACE_COUNT];
+        for (int i = 0; i < KEYSPACE_COUNT; i++) liveBytes[i] = bytes.getLong();
+        int tableCount = bytes.getInt();
+        if (16L * tableCount != crcOffset - bytes.position()) throw corruptionError(path);
         List<TableRef> tables = new ArrayList<>();
-        for (int i = 0; i < count; i++) tables.add(new TableRef(bytes.getLong(), bytes.getLong()));
+        for (int i = 0; i < tableCount; i++) {
+            tables.add(new TableRef(bytes.getLong(), bytes.getLong()));
+        }
         return new Manifest(applied, nextTableId, liveBytes, tables);
     }
 

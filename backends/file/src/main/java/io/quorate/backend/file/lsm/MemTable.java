@@ -21,31 +21,34 @@ final class MemTable {
     static final byte[] TOMBSTONE = new byte[0];
 
     /** Approximate memory overhead per entry. */
-    private static final int ENTRY_MEMORY_BYTES = 64;
+    private static final int ENTRY_MEMORY_OVERHEAD_BYTES = 64;
 
     static final MemTable EMPTY = new MemTable(emptyTrees(0), new BitSet(), 0, 0);
 
     private final ByteTree<MemTableValue>[] trees; // indexed by keyspace ID
     private final BitSet clearedKeyspaces;
-    private final long bytes;
+    private final long fileBytes;
     private final long entryCount;
 
     private MemTable(
-            ByteTree<MemTableValue>[] trees, BitSet clearedKeyspaces, long bytes, long entryCount) {
+            ByteTree<MemTableValue>[] trees,
+            BitSet clearedKeyspaces,
+            long fileBytes,
+            long entryCount) {
         this.trees = trees;
         this.clearedKeyspaces = clearedKeyspaces;
-        this.bytes = bytes;
+        this.fileBytes = fileBytes;
         this.entryCount = entryCount;
     }
 
     /** Returns the approximate size of this memtable as an SSTable. */
     long fileBytes() {
-        return bytes;
+        return fileBytes;
     }
 
     /** Returns the approximate memory usage in bytes. */
     long memoryBytes() {
-        return bytes + entryCount * ENTRY_MEMORY_BYTES;
+        return fileBytes + entryCount * ENTRY_MEMORY_OVERHEAD_BYTES;
     }
 
     boolean isEmpty() {
@@ -77,10 +80,12 @@ final class MemTable {
         private final BitSet clearedKeyspaces;
         private final Slab slab;
         private ByteTree.Editor<MemTableValue>[] editors;
-        private long bytes;
+        private long fileBytes;
         private long entryCount;
 
         /**
+         * Creates an editor.
+         *
          * @param slab stores the values; readers of the new memtable must retain it
          */
         @SuppressWarnings({"unchecked", "rawtypes"})
@@ -88,7 +93,7 @@ final class MemTable {
             this.slab = slab;
             baseTrees = base.trees;
             clearedKeyspaces = (BitSet) base.clearedKeyspaces.clone();
-            bytes = base.bytes;
+            fileBytes = base.fileBytes;
             entryCount = base.entryCount;
             editors = new ByteTree.Editor[baseTrees.length];
         }
@@ -112,11 +117,11 @@ final class MemTable {
 
         private void put(Keyspace keyspace, byte[] key, MemTableValue value) {
             MemTableValue oldValue = editor(keyspace).put(key, value);
-            bytes += value.length();
+            fileBytes += value.length();
             if (oldValue != null) {
-                bytes -= oldValue.length();
+                fileBytes -= oldValue.length();
             } else {
-                bytes += key.length + DataBlock.ENTRY_OVERHEAD_BYTES;
+                fileBytes += key.length + DataBlock.ENTRY_OVERHEAD_BYTES;
                 entryCount++;
             }
         }
@@ -125,7 +130,7 @@ final class MemTable {
         void removeWithoutTombstone(Keyspace keyspace, byte[] key) {
             MemTableValue oldValue = editor(keyspace).remove(key);
             if (oldValue == null) return;
-            bytes -= key.length + oldValue.length() + DataBlock.ENTRY_OVERHEAD_BYTES;
+            fileBytes -= key.length + oldValue.length() + DataBlock.ENTRY_OVERHEAD_BYTES;
             entryCount--;
         }
 
@@ -133,7 +138,7 @@ final class MemTable {
             ByteTree.RangeIterator<MemTableValue> iterator =
                     editor(keyspace).build().iterator(null, null, false);
             while (iterator.next()) {
-                bytes -=
+                fileBytes -=
                         iterator.key().length
                                 + iterator.value().length()
                                 + DataBlock.ENTRY_OVERHEAD_BYTES;
@@ -149,7 +154,7 @@ final class MemTable {
                 if (editors[i] != null) trees[i] = editors[i].build();
                 else if (trees[i] == null) trees[i] = ByteTree.empty();
             }
-            return new MemTable(trees, clearedKeyspaces, bytes, entryCount);
+            return new MemTable(trees, clearedKeyspaces, fileBytes, entryCount);
         }
 
         private ByteTree.Editor<MemTableValue> editor(Keyspace keyspace) {

@@ -29,9 +29,9 @@ final class Slab {
     // Confined to the committing thread.
     private @Nullable Arena arena; // allocated lazily
     private MemorySegment chunk = MemorySegment.NULL;
-    private int chunkBytes = MIN_CHUNK_BYTES;
+    private int nextChunkBytes = MIN_CHUNK_BYTES;
     private long chunkUsedBytes;
-    private volatile long bytes;
+    private volatile long storedBytes;
 
     /** Stores a value and returns a handle to it. */
     MemTableValue store(byte[] value) {
@@ -43,21 +43,21 @@ final class Slab {
         MemTableValue offHeapValue =
                 new MemTableValue.OffHeap(chunk, (int) chunkUsedBytes, value.length);
         chunkUsedBytes += value.length;
-        bytes += value.length;
+        storedBytes += value.length;
         return offHeapValue;
     }
 
     @SuppressWarnings("MustBeClosedChecker") // The arena is closed when the slab is released.
     private void addChunk(int minBytes) {
         if (arena == null) arena = Arena.ofShared();
-        chunk = arena.allocate(Math.max(minBytes, chunkBytes));
+        chunk = arena.allocate(Math.max(minBytes, nextChunkBytes));
         chunkUsedBytes = 0;
-        chunkBytes = Math.min(MAX_CHUNK_BYTES, 2 * chunkBytes);
+        nextChunkBytes = Math.min(MAX_CHUNK_BYTES, 2 * nextChunkBytes);
     }
 
     /** Returns the total size of all stored values, including overwritten ones. */
-    long bytes() {
-        return bytes;
+    long storedBytes() {
+        return storedBytes;
     }
 
     void retain() {

@@ -38,7 +38,7 @@ final class SsTable {
     private final long bytes;
     private final FileIo.Channel channel;
     private final BlockCache cache;
-    private final KeyspaceIndex[] keyspaces = new KeyspaceIndex[256];
+    private final KeyspaceIndex[] keyspaceIndexes = new KeyspaceIndex[256];
     private long entryCount;
     private long tombstoneCount;
     private final AtomicInteger refCount = new AtomicInteger();
@@ -111,36 +111,37 @@ final class SsTable {
     }
 
     boolean isCleared(int keyspace) {
-        return keyspaces[keyspace] != null && keyspaces[keyspace].cleared;
+        return keyspaceIndexes[keyspace] != null && keyspaceIndexes[keyspace].cleared;
     }
 
     boolean containsKeyspace(int keyspace) {
-        return keyspaces[keyspace] != null;
+        return keyspaceIndexes[keyspace] != null;
     }
 
     /** Returns the entry for a key, which may be a tombstone, or null if there is none. */
-    @Nullable Entry find(int keyspace, byte[] key) {
-        KeyspaceIndex blocks = keyspaces[keyspace];
-        if (blocks == null || blocks.firstKeys.length == 0) return null;
-        if (Arrays.compareUnsigned(key, blocks.lastKey) > 0) return null;
-        int blockIndex = findBlockIndex(blocks, key);
+    @Nullable Entry find(int keyspace, byte[] readIndexKey) {
+        KeyspaceIndex keyspaceIndex = keyspaceIndexes[keyspace];
+        if (keyspaceIndex == null || keyspaceIndex.firstKeys.length == 0) return null;
+        if (Arrays.compareUnsigned(readIndexKey, keyspaceIndex.lastKey) > 0) return null;
+        int blockIndex = findBlockIndex(keyspaceIndex, readIndexKey);
         if (blockIndex < 0) return null;
-        DataBlock block = readBlock(blocks, blockIndex, true);
-        int entryIndex = block.search(key);
+        DataBlock block = readBlock(keyspaceIndex, blockIndex, true);
+        int entryIndex = block.search(readIndexKey);
         return entryIndex < 0 ? null : new Entry(block, entryIndex, this::readCached);
     }
 
     /**
-     * Returns the index of the last block whose first key is at most {@code key}, or -1 if there is
-     * none.
+     * Returns the index of the last block whose first key is at most {@code readIndexKey}, or -1 if
+     * there is none.
      */
-    private static int findBlockIndex(KeyspaceIndex blocks, byte[] key) {
+    private static int findBlockIndex(KeyspaceIndex keyspaceIndex, byte[] readIndexKey) {
         int low = 0;
-        int high = blocks.firstKeys.length - 1;
+        int high = keyspaceIndex.firstKeys.length - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            if (Arrays.compareUnsigned(blocks.firstKeys[middle], key) <= 0) low = middle + 1;
-            else high = middle - 1;
+            if (Arrays.compareUnsigned(keyspaceIndex.firstKeys[middle], readIndexKey) <= 0) {
+                low = middle + 1;
+            } else high = middle - 1;
         }
         return high;
     }
@@ -156,15 +157,19 @@ final class SsTable {
             byte @Nullable [] toExclusive,
             boolean descending,
             boolean fillCache) {
-        KeyspaceIndex blocks = keyspaces[keyspace];
-        if (blocks == null || blocks.firstKeys.length == 0) return EntryIterator.EMPTY;
-        // Revisions ascend, so most SSTables do not overlap the range and need no I/O.
-        boolean belowRange = from != null && Arrays.compareUnsigned(blocks.lastKey, from) < 0;
+        KeyspaceIndex keyspaceIndex = keyspaceIndexes[keyspace];
+        if (keyspaceIndex == null || keyspaceIndex.firstKeys.length == 0) {
+            return EntryIterator.EMPTY;
+        }
+        // Revision keys are written in ascending order, so most SSTables do not overlap the range
+        // and need no I/O.
+        boolean belowRange =
+                from != null && Arrays.compareUnsigned(keyspaceIndex.lastKey, from) < 0;
         boolean aboveRange =
                 toExclusive != null
-                        && Arrays.compareUnsigned(blocks.firstKeys[0], toExclusive) >= 0;
+                        && Arrays.compareUnsigned(keyspaceIndex.firstKeys[0], toExclusive) >= 0;
         if (belowRange || aboveRange) return EntryIterator.EMPTY;
-        return new TableIterator(blocks, from, toExclusive, descending, fillCache);
+        return new TableIterator(keyspaceIndex, from, toExclusive, descending, fillCache);
     }
 
     /**
@@ -173,27 +178,30 @@ final class SsTable {
     void verify() throws IOException {
         readIndex();
         long seenCount = 0;
-        for (int keyspace = 0; keyspace < keyspaces.length; keyspace++) {
-            KeyspaceIndex blocks = keyspaces[keyspace];
-            if (blocks == null) continue;
+        for (int keyspace = 0; keyspace < keyspaceIndexes.length; keyspace++) {
+            KeyspaceIndex keyspaceIndex = keyspaceIndexes[keyspace];
+            if (keyspaceIndex == null) continue;
             byte[] previousKey = null;
-            for (int i = 0; i < blocks.firstKeys.length; i++) {
-                DataBlock block = readBlock(blocks, i, false);
+            for (int i = 0; i < keyspaceIndex.firstKeys.length; i++) {
+                DataBlock block = readBlock(keyspaceIndex, i, false);
                 for (int overflowIndex = 0;
                         overflowIndex < block.overflowCount();
                         overflowIndex++) {
                     block.readOverflow(
                             overflowIndex, (offset, length) -> bytes(offset, length, false));
                 }
-                for (int entryIndex = 0; entryIndex < block.count(); entryIndex++, seenCount++) {
-                    byte[] key = block.key(entryIndex);
-                    if (previousKey != null && Arrays.compareUnsigned(key, previousKey) <= 0) {
+                for (int entryIndex = 0;
+                        entryIndex < block.entryCount();
+                        entryIndex++, seenCount++) {
+                    byte[] readIndexKey = block.key(entryIndex);
+                    if (previousKey != null
+                            && Arrays.compareUnsigned(readIndexKey, previousKey) <= 0) {
                         throw corruptionError(
                                 path,
                                 "has keys out of order in the block at offset "
-                                        + blocks.offsets[i]);
+                                        + keyspaceIndex.offsets[i]);
                     }
-                    previousKey = key;
+                    previousKey = readIndexKey;
                 }
             }
         }
@@ -255,7 +263,7 @@ final class SsTable {
             int keyspace = Byte.toUnsignedInt(index.get());
             boolean cleared = index.get() != 0;
             int count = index.getInt();
-            byte[] lastKey = key(index);
+            byte[] lastKey = readIndexKey(index);
             requireIndexBytes(index, (long) count * INDEX_ENTRY_BYTES);
             byte[][] firstKeys = new byte[count][];
             long[] offsets = new long[count];
@@ -264,9 +272,10 @@ final class SsTable {
                 requireIndexBytes(index, INDEX_ENTRY_BYTES);
                 offsets[i] = index.getLong();
                 lengths[i] = index.getInt();
-                firstKeys[i] = key(index);
+                firstKeys[i] = readIndexKey(index);
             }
-            keyspaces[keyspace] = new KeyspaceIndex(cleared, lastKey, firstKeys, offsets, lengths);
+            keyspaceIndexes[keyspace] =
+                    new KeyspaceIndex(cleared, lastKey, firstKeys, offsets, lengths);
         }
     }
 
@@ -276,18 +285,22 @@ final class SsTable {
         }
     }
 
-    private byte[] key(ByteBuffer buffer) {
+    private byte[] readIndexKey(ByteBuffer buffer) {
         requireIndexBytes(buffer, Integer.BYTES);
         int length = buffer.getInt();
         requireIndexBytes(buffer, length);
-        byte[] key = new byte[length];
-        buffer.get(key);
-        return key;
+        byte[] readIndexKey = new byte[length];
+        buffer.get(readIndexKey);
+        return readIndexKey;
     }
 
-    private DataBlock readBlock(KeyspaceIndex blocks, int blockIndex, boolean fillCache) {
+    private DataBlock readBlock(KeyspaceIndex keyspaceIndex, int blockIndex, boolean fillCache) {
         return new DataBlock(
-                bytes(blocks.offsets[blockIndex], blocks.lengths[blockIndex], fillCache, true));
+                bytes(
+                        keyspaceIndex.offsets[blockIndex],
+                        keyspaceIndex.lengths[blockIndex],
+                        fillCache,
+                        true));
     }
 
     private byte[] readCached(long offset, int length) {
@@ -341,7 +354,7 @@ final class SsTable {
     }
 
     private final class TableIterator implements EntryIterator {
-        private final KeyspaceIndex blocks;
+        private final KeyspaceIndex keyspaceIndex;
         private final byte @Nullable [] endKey;
         private final boolean descending;
         private final boolean fillCache;
@@ -354,12 +367,12 @@ final class SsTable {
         private long overflowOffset = -1;
 
         TableIterator(
-                KeyspaceIndex blocks,
+                KeyspaceIndex keyspaceIndex,
                 byte @Nullable [] from,
                 byte @Nullable [] toExclusive,
                 boolean descending,
                 boolean fillCache) {
-            this.blocks = blocks;
+            this.keyspaceIndex = keyspaceIndex;
             this.descending = descending;
             this.fillCache = fillCache;
             endKey = descending ? from : toExclusive;
@@ -368,13 +381,13 @@ final class SsTable {
 
         private void seek(byte @Nullable [] start) {
             if (start == null) {
-                blockIndex = descending ? blocks.firstKeys.length - 1 : 0;
-                block = readBlock(blocks, blockIndex, fillCache);
-                entryIndex = descending ? block.count() : -1;
+                blockIndex = descending ? keyspaceIndex.firstKeys.length - 1 : 0;
+                block = readBlock(keyspaceIndex, blockIndex, fillCache);
+                entryIndex = descending ? block.entryCount() : -1;
                 return;
             }
-            blockIndex = Math.max(0, findBlockIndex(blocks, start));
-            block = readBlock(blocks, blockIndex, fillCache);
+            blockIndex = Math.max(0, findBlockIndex(keyspaceIndex, start));
+            block = readBlock(keyspaceIndex, blockIndex, fillCache);
             int searchResult = block.search(start);
             int lowerBound = searchResult < 0 ? -searchResult - 1 : searchResult;
             entryIndex = descending ? lowerBound : lowerBound - 1;
@@ -384,11 +397,11 @@ final class SsTable {
         public boolean next() {
             if (block == null) return false;
             entryIndex += descending ? -1 : 1;
-            if (entryIndex < 0 || entryIndex >= block.count()) {
+            if (entryIndex < 0 || entryIndex >= block.entryCount()) {
                 blockIndex += descending ? -1 : 1;
-                if (blockIndex < 0 || blockIndex >= blocks.firstKeys.length) return finish();
-                block = readBlock(blocks, blockIndex, fillCache);
-                entryIndex = descending ? block.count() - 1 : 0;
+                if (blockIndex < 0 || blockIndex >= keyspaceIndex.firstKeys.length) return finish();
+                block = readBlock(keyspaceIndex, blockIndex, fillCache);
+                entryIndex = descending ? block.entryCount() - 1 : 0;
             }
             key = block.key(entryIndex);
             if (endKey == null) return true;

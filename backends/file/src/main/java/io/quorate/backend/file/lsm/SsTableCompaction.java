@@ -63,10 +63,11 @@ final class SsTableCompaction {
      * Selects adjacent SSTables to compact, newest first, or none if no compaction is needed.
      * Selects all of them if more than half of their total size is garbage.
      *
-     * @param fits tests whether there is disk space for an output of the given size, so that no
-     *     compaction starts that cannot finish
+     * @param hasSpaceFor tests whether there is disk space for an output of the given size, so that
+     *     no compaction starts that cannot finish
      */
-    static List<SsTable> pickInputs(VersionResources resources, int maxTables, LongPredicate fits) {
+    static List<SsTable> pickInputs(
+            VersionResources resources, int maxTables, LongPredicate hasSpaceFor) {
         List<SsTable> tables = resources.tables();
         long liveBytes = resources.totalTableLiveBytes();
         long garbageBytes = resources.tableBytes() - liveBytes;
@@ -74,10 +75,10 @@ final class SsTableCompaction {
                 garbageBytes > MIN_GARBAGE_BYTES
                         && garbageBytes > resources.tableBytes() / 2
                         && tables.size() > 1;
-        if (mostlyGarbage && fits.test(liveBytes)) return tables;
-        long[] bytes = tables.stream().mapToLong(SsTable::bytes).toArray();
-        int count = countTablesToCompact(bytes, maxTables);
-        return fits.test(Arrays.stream(bytes, 0, count).sum())
+        if (mostlyGarbage && hasSpaceFor.test(liveBytes)) return tables;
+        long[] tableSizes = tables.stream().mapToLong(SsTable::bytes).toArray();
+        int count = countTablesToCompact(tableSizes, maxTables);
+        return hasSpaceFor.test(Arrays.stream(tableSizes, 0, count).sum())
                 ? tables.subList(0, count)
                 : List.of();
     }
@@ -112,7 +113,7 @@ final class SsTableCompaction {
      */
     static boolean hasTombstones(SsTable oldest) {
         if (oldest.tombstoneCount() > 0) return true;
-        for (int keyspace = 0; keyspace < Manifest.KEYSPACES; keyspace++) {
+        for (int keyspace = 0; keyspace < Manifest.KEYSPACE_COUNT; keyspace++) {
             if (oldest.isCleared(keyspace)) return true;
         }
         return false;
@@ -121,33 +122,33 @@ final class SsTableCompaction {
     /**
      * Merges layers into one SSTable.
      *
-     * @param newestFirst layers that are adjacent in age
+     * @param layersNewestFirst layers that are adjacent in age
      * @param bottommost whether no older layer exists, so that tombstones can be dropped
      * @param cancelled polled after each MiB; if true, the merge throws {@link
      *     StorageException.ClosedException}
      */
     static void merge(
-            List<Layer> newestFirst,
+            List<Layer> layersNewestFirst,
             boolean bottommost,
             SsTableWriter writer,
             BooleanSupplier cancelled)
             throws IOException {
         int bytesSinceCheck = 0;
-        for (int keyspace = 0; keyspace < Manifest.KEYSPACES; keyspace++) {
+        for (int keyspace = 0; keyspace < Manifest.KEYSPACE_COUNT; keyspace++) {
             List<EntryIterator> iterators = new ArrayList<>();
             boolean cleared = false;
-            for (int i = 0; !cleared && i < newestFirst.size(); i++) {
-                EntryIterator iterator = newestFirst.get(i).iterator(keyspace);
+            for (int i = 0; !cleared && i < layersNewestFirst.size(); i++) {
+                EntryIterator iterator = layersNewestFirst.get(i).iterator(keyspace);
                 if (iterator != EntryIterator.EMPTY) iterators.add(iterator);
-                cleared = newestFirst.get(i).isCleared(keyspace);
+                cleared = layersNewestFirst.get(i).isCleared(keyspace);
             }
             boolean dropTombstones = bottommost || cleared;
-            if (cleared && !bottommost) writer.clear(keyspace);
+            if (cleared && !bottommost) writer.markCleared(keyspace);
             if (iterators.isEmpty()) continue;
-            EntryIterator merged = EntryIterator.merge(iterators, false);
-            while (merged.next()) {
-                byte[] value = merged.value();
-                bytesSinceCheck += merged.key().length + value.length;
+            EntryIterator mergedIterator = EntryIterator.merge(iterators, false);
+            while (mergedIterator.next()) {
+                byte[] value = mergedIterator.value();
+                bytesSinceCheck += mergedIterator.key().length + value.length;
                 if (bytesSinceCheck >= CANCEL_CHECK_INTERVAL_BYTES) {
                     bytesSinceCheck = 0;
                     if (cancelled.getAsBoolean()) {
@@ -155,7 +156,7 @@ final class SsTableCompaction {
                     }
                 }
                 if (value == MemTable.TOMBSTONE && dropTombstones) continue;
-                writer.add(keyspace, merged.key(), value);
+                writer.add(keyspace, mergedIterator.key(), value);
             }
         }
     }

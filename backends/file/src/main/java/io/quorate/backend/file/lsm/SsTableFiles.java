@@ -57,7 +57,7 @@ final class SsTableFiles {
      * would be empty.
      */
     @Nullable SsTable write(TableContent content) throws IOException {
-        PendingTable pendingTable = create();
+        PendingTable pendingTable = createPendingTable();
         boolean success = false;
         try {
             SsTableWriter writer = pendingTable.writer();
@@ -70,7 +70,7 @@ final class SsTableFiles {
         }
     }
 
-    PendingTable create() throws IOException {
+    PendingTable createPendingTable() throws IOException {
         long id = nextId.getAndIncrement();
         Path path = directory.resolve(SsTable.fileName(id));
         return new PendingTable(id, path, io.open(path, FileIo.Mode.CREATE_NEW));
@@ -156,8 +156,8 @@ final class SsTableFiles {
         io.delete(table.path());
     }
 
-    void dispose(SsTable table, Consumer<StorageException> failureHandler) {
-        closeOnly(table, failureHandler);
+    void closeAndDeleteIfObsolete(SsTable table, Consumer<StorageException> failureHandler) {
+        closeWithoutDeleting(table, failureHandler);
         if (!table.isObsolete()) return;
         try {
             io.delete(table.path());
@@ -166,7 +166,7 @@ final class SsTableFiles {
         }
     }
 
-    void closeOnly(SsTable table, Consumer<StorageException> failureHandler) {
+    void closeWithoutDeleting(SsTable table, Consumer<StorageException> failureHandler) {
         try {
             table.close();
         } catch (IOException e) {

@@ -46,7 +46,7 @@ final class SsTableWriter {
     // The data block being filled.
     private byte[] block;
     private int blockLength;
-    private int[] offsets = new int[64];
+    private int[] entryOffsets = new int[64];
     private int blockEntryCount;
     private byte[] firstKey = new byte[0];
     private byte[] lastKey = new byte[0];
@@ -107,10 +107,10 @@ final class SsTableWriter {
                         + (large ? DataBlock.LARGE_VALUE_STUB_BYTES : valueOrTombstone.length);
         block = ensureCapacity(block, blockLength, length);
         if (blockEntryCount == 0) firstKey = key;
-        if (blockEntryCount == offsets.length) {
-            offsets = Arrays.copyOf(offsets, 2 * blockEntryCount);
+        if (blockEntryCount == entryOffsets.length) {
+            entryOffsets = Arrays.copyOf(entryOffsets, 2 * blockEntryCount);
         }
-        offsets[blockEntryCount++] = blockLength;
+        entryOffsets[blockEntryCount++] = blockLength;
         DataBlock.putInt32(block, blockLength, key.length);
         int valueLength = large ? -valueOrTombstone.length : valueOrTombstone.length;
         DataBlock.putInt32(block, blockLength + 4, tombstone ? -1 : valueLength);
@@ -161,7 +161,7 @@ final class SsTableWriter {
     }
 
     /** Marks a keyspace as cleared, which shadows its entries in older SSTables. */
-    void clear(int keyspace) {
+    void markCleared(int keyspace) {
         clearedKeyspaces.set(keyspace);
     }
 
@@ -230,7 +230,7 @@ final class SsTableWriter {
                         + DataBlock.TRAILER_BYTES;
         block = ensureCapacity(block, blockLength, extraBytes);
         for (int i = 0; i < blockEntryCount; i++, blockLength += 4) {
-            DataBlock.putInt32(block, blockLength, offsets[i]);
+            DataBlock.putInt32(block, blockLength, entryOffsets[i]);
         }
         for (OverflowHandle handle : overflowHandles) {
             DataBlock.putInt64(block, blockLength, handle.offset);

@@ -43,7 +43,7 @@ record Version(
      *
      * @param onUnreferenced receives each SSTable when its last reference is released
      */
-    static Version of(
+    static Version ofTables(
             LogPosition position,
             long[] liveBytes,
             List<SsTable> tables,
@@ -102,7 +102,7 @@ record Version(
         List<Slab> slabs = new ArrayList<>(newFrozen.size() + 1);
         slabs.add(newSlab);
         for (FrozenMemTable frozenMemtable : newFrozen) slabs.add(frozenMemtable.slab);
-        VersionResources newResources = resources.successor(tables, newLiveBytes, slabs);
+        VersionResources newResources = resources.createSuccessor(tables, newLiveBytes, slabs);
         return new Version(applied, liveBytes, newMemtable, newSlab, newFrozen, newResources);
     }
 
@@ -198,7 +198,7 @@ record Version(
     }
 
     private static long memoryBytes(MemTable memtable, Slab slab) {
-        return Math.max(memtable.memoryBytes(), slab.bytes());
+        return Math.max(memtable.memoryBytes(), slab.storedBytes());
     }
 
     long frozenMemoryBytes() {

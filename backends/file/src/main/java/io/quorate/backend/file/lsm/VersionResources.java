@@ -42,7 +42,8 @@ final class VersionResources {
     }
 
     /** Returns a new instance with one reference and the same callback. */
-    VersionResources successor(List<SsTable> newTables, long[] liveBytes, List<Slab> newSlabs) {
+    VersionResources createSuccessor(
+            List<SsTable> newTables, long[] liveBytes, List<Slab> newSlabs) {
         return new VersionResources(newTables, liveBytes, newSlabs, onUnreferenced);
     }
 

@@ -15,7 +15,7 @@ import java.util.List;
 final class AppendCompleter {
     private final Thread thread;
     // Guarded by this.
-    private final ArrayDeque<Completion> queue = new ArrayDeque<>();
+    private final ArrayDeque<Completion> pendingCompletions = new ArrayDeque<>();
     private boolean completing;
     private boolean closing;
 
@@ -52,7 +52,7 @@ final class AppendCompleter {
 
     /** Queues the futures for the completer thread. */
     synchronized void completeAsync(List<WalBatch> batches, @Nullable StorageException failure) {
-        queue.add(new Completion(batches, failure));
+        pendingCompletions.add(new Completion(batches, failure));
         completing = true;
         notifyAll();
     }
@@ -77,8 +77,8 @@ final class AppendCompleter {
      * completion as done.
      */
     private synchronized Completion takeNext() {
-        completing = !queue.isEmpty();
-        while (queue.isEmpty() && !closing) {
+        completing = !pendingCompletions.isEmpty();
+        while (pendingCompletions.isEmpty() && !closing) {
             try {
                 wait();
             } catch (InterruptedException e) {
@@ -86,6 +86,6 @@ final class AppendCompleter {
                 Thread.interrupted();
             }
         }
-        return queue.poll();
+        return pendingCompletions.poll();
     }
 }

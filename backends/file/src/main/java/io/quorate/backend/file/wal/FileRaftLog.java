@@ -54,7 +54,7 @@ public final class FileRaftLog implements RaftLog {
     private final AutoCloseable directoryLock;
     private final SegmentPreallocator preallocator;
     private final long maxCacheBytes;
-    private final Thread writer;
+    private final Thread writerThread;
     private final AppendCompleter completer = new AppendCompleter();
 
     // Confined to the writer thread, and to the opening thread before the writer starts.
@@ -62,12 +62,13 @@ public final class FileRaftLog implements RaftLog {
     private @Nullable WalSegment currentSegment; // null until the first batch of a new log
     // Null in a format 1 directory that has no head marker yet.
     private @Nullable WalHeadMarker head;
-    // A segment may exist on disk that records the current segment's end offset.
+    // Set after a failed roll: a newer segment may exist on disk that records the current segment's
+    // end offset, so nothing more may be appended to the current segment.
     private boolean mustRoll;
     private long writeOffset;
     private long groupNumber;
     // If positive, a RESUME record must first invalidate a failed or torn group.
-    private long resumeGroup;
+    private long resumeGroupNumber;
     private WalState logState; // as of the last synced group
     private @Nullable WalGroup spareGroup = new WalGroup();
 
@@ -95,29 +96,30 @@ public final class FileRaftLog implements RaftLog {
             WalSettings settings,
             AutoCloseable directoryLock,
             @Nullable WalHeadMarker headMarker,
-            WalRecovery.Result recovered)
+            WalRecovery.Result recoveryResult)
             throws IOException {
         this.env = env;
         this.directory = env.directory();
         this.directoryLock = directoryLock;
         this.maxCacheBytes = settings.cacheBytes();
         this.watermark = new WalWatermark(env.io(), directory);
-        index = recovered.index();
-        identity = recovered.identity();
-        hardState = recovered.hardState();
+        index = recoveryResult.index();
+        identity = recoveryResult.identity();
+        hardState = recoveryResult.hardState();
         durableIndex = index.lastIndex();
-        segments.addAll(recovered.chain());
+        segments.addAll(recoveryResult.chain());
         currentSegment = segments.peekLast();
         head = headMarker;
-        writeOffset = recovered.end();
-        groupNumber = recovered.group();
-        resumeGroup = recovered.mustResume() ? recovered.highestGroup() + 1 : 0;
-        logState = new WalState(recovered);
-        preallocator = createPreallocator(settings, recovered);
+        writeOffset = recoveryResult.endOffset();
+        groupNumber = recoveryResult.groupNumber();
+        resumeGroupNumber =
+                recoveryResult.mustResume() ? recoveryResult.highestGroupNumber() + 1 : 0;
+        logState = new WalState(recoveryResult);
+        preallocator = createPreallocator(settings, recoveryResult);
         boolean durable = false;
         try {
             if (currentSegment != null) syncRecoveredTail();
-            if (currentSegment != null && resumeGroup == 0) {
+            if (currentSegment != null && resumeGroupNumber == 0) {
                 stagingGroup.open(currentSegment, writeOffset, groupNumber + 1, logState);
             }
             segmentFreeBytes = stagingGroup.segmentFreeBytes();
@@ -126,7 +128,8 @@ public final class FileRaftLog implements RaftLog {
             if (!durable) closeFiles();
         }
         preallocator.prepareAsync();
-        writer = Thread.ofPlatform().daemon().name("quorate-log-writer").unstarted(this::writeLoop);
+        writerThread =
+                Thread.ofPlatform().daemon().name("quorate-log-writer").unstarted(this::writeLoop);
     }
 
     /** Opens and recovers the log in a directory, or creates a new one. */
@@ -134,15 +137,15 @@ public final class FileRaftLog implements RaftLog {
         WalSettings settings = WalSettings.of(env.settings());
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
-        IoThread opener = new IoThread("quorate-log-open");
+        IoThread openerThread = new IoThread("quorate-log-open");
         try {
-            FileRaftLog log = opener.call(() -> openLocked(env, settings, directoryLock));
-            log.writer.start();
+            FileRaftLog log = openerThread.call(() -> openLocked(env, settings, directoryLock));
+            log.writerThread.start();
             log.completer.start();
             opened = true;
             return log;
         } finally {
-            opener.shutdown();
+            openerThread.shutdown();
             if (!opened) DirectoryLock.release(directoryLock);
         }
     }
@@ -152,9 +155,9 @@ public final class FileRaftLog implements RaftLog {
         Path directory = env.directory();
         try {
             WalHeadMarker head = verifyOrCreateMarkers(env.io(), directory);
-            WalRecovery.Result recovered =
+            WalRecovery.Result recoveryResult =
                     WalRecovery.recover(env.io(), directory, head, settings.cacheBytes());
-            return new FileRaftLog(env, settings, directoryLock, head, recovered);
+            return new FileRaftLog(env, settings, directoryLock, head, recoveryResult);
         } catch (IOException e) {
             throw StorageException.of("cannot open the raft log in " + directory, e);
         }
@@ -168,10 +171,10 @@ public final class FileRaftLog implements RaftLog {
      */
     private static @Nullable WalHeadMarker verifyOrCreateMarkers(FileIo io, Path directory)
             throws IOException {
-        FormatMarker marker = new FormatMarker(PLUGIN_NAME, StorageProvider.Part.LOG, FORMAT);
+        FormatMarker formatMarker = new FormatMarker(PLUGIN_NAME, StorageProvider.Part.LOG, FORMAT);
         WalHeadMarker head = WalHeadMarker.find(io, directory);
         if (FormatMarker.find(io, directory).isPresent()) {
-            int format = marker.verifyOrCreate(io, directory);
+            int format = formatMarker.verifyOrCreate(io, directory);
             if (head == null && format == FORMAT) throw missingFileError(directory, "*.head");
             DirectoryLock.recover(io, directory);
             return head;
@@ -183,7 +186,7 @@ public final class FileRaftLog implements RaftLog {
         }
         DirectoryLock.recover(io, directory);
         if (head == null) WalHeadMarker.EMPTY.write(io, directory, null);
-        marker.verifyOrCreate(io, directory);
+        formatMarker.verifyOrCreate(io, directory);
         return WalHeadMarker.EMPTY;
     }
 
@@ -198,10 +201,12 @@ public final class FileRaftLog implements RaftLog {
     }
 
     private SegmentPreallocator createPreallocator(
-            WalSettings settings, WalRecovery.Result recovered) throws IOException {
+            WalSettings settings, WalRecovery.Result recoveryResult) throws IOException {
         long highestId = 0;
-        for (WalSegment segment : recovered.chain()) highestId = Math.max(highestId, segment.id);
-        for (WalSegment segment : recovered.unusedSegments()) {
+        for (WalSegment segment : recoveryResult.chain()) {
+            highestId = Math.max(highestId, segment.id);
+        }
+        for (WalSegment segment : recoveryResult.unusedSegments()) {
             highestId = Math.max(highestId, segment.id);
         }
         SegmentPreallocator newPreallocator =
@@ -212,7 +217,7 @@ public final class FileRaftLog implements RaftLog {
                         currentSegment == null ? 0 : currentSegment.bytes,
                         highestId + 1,
                         this::markFailed);
-        for (WalSegment segment : recovered.unusedSegments()) newPreallocator.release(segment);
+        for (WalSegment segment : recoveryResult.unusedSegments()) newPreallocator.release(segment);
         return newPreallocator;
     }
 
@@ -223,7 +228,7 @@ public final class FileRaftLog implements RaftLog {
     @SuppressWarnings("NullAway") // called only while there is a current segment
     private void syncRecoveredTail() throws IOException {
         currentSegment.sync();
-        if (resumeGroup > 0) writeResume();
+        if (resumeGroupNumber > 0) writeResumeRecord();
     }
 
     @Override
@@ -243,7 +248,7 @@ public final class FileRaftLog implements RaftLog {
                 throw new IllegalArgumentException(directory + " belongs to " + identity);
             }
             batch =
-                    WalBatch.control(
+                    WalBatch.forControlRecord(
                             WalFormat.IDENTITY,
                             undoState(),
                             newIdentity.clusterId(),
@@ -307,7 +312,7 @@ public final class FileRaftLog implements RaftLog {
     public CompletableFuture<Void> append(
             List<LogEntry> entries, @Nullable HardState newHardState) {
         List<LogEntry> newEntries = List.copyOf(entries);
-        long bytes = WalBatch.bytes(newEntries, newHardState);
+        long bytes = WalBatch.encodedSize(newEntries, newHardState);
         if (bytes > MAX_BATCH_BYTES) {
             throw new IllegalArgumentException(
                     "the batch has " + bytes + " bytes, but the limit is " + MAX_BATCH_BYTES);
@@ -321,7 +326,7 @@ public final class FileRaftLog implements RaftLog {
             WalBatch.UndoState undoState = undoState();
             LogIndex.Suffix replacedSuffix = addToIndex(newEntries);
             WalBatch batch =
-                    WalBatch.append(newEntries, newHardState, bytes, undoState, replacedSuffix);
+                    WalBatch.forAppend(newEntries, newHardState, bytes, undoState, replacedSuffix);
             if (newHardState != null) hardState = newHardState;
             enqueue(batch);
             return batch.future;
@@ -338,7 +343,7 @@ public final class FileRaftLog implements RaftLog {
      */
     private void requireSpace(long bytes) {
         if (closing || bytes <= segmentFreeBytes) return;
-        StorageException allocationFailure = preallocator.failureAfterRetry();
+        StorageException allocationFailure = preallocator.retryAndGetFailure();
         if (allocationFailure != null) throw allocationFailure;
     }
 
@@ -438,7 +443,9 @@ public final class FileRaftLog implements RaftLog {
                                 + durableIndex);
             }
             index.truncatePrefix(newBaseIndex);
-            enqueue(WalBatch.control(WalFormat.BASE, undoState(), newBaseIndex, index.baseTerm()));
+            enqueue(
+                    WalBatch.forControlRecord(
+                            WalFormat.BASE, undoState(), newBaseIndex, index.baseTerm()));
         }
     }
 
@@ -447,7 +454,7 @@ public final class FileRaftLog implements RaftLog {
         WalBatch batch;
         synchronized (lock) {
             requireUsable();
-            batch = WalBatch.control(WalFormat.RESET, undoState(), newBaseIndex, term);
+            batch = WalBatch.forControlRecord(WalFormat.RESET, undoState(), newBaseIndex, term);
             index = new LogIndex(maxCacheBytes, newBaseIndex, term);
             hardState = withCommitAtLeast(hardState, newBaseIndex);
             durableIndex = newBaseIndex;
@@ -478,7 +485,7 @@ public final class FileRaftLog implements RaftLog {
             closing = true;
             lock.notifyAll();
         }
-        if (Thread.currentThread() != writer) joinUninterruptibly(writer);
+        if (Thread.currentThread() != writerThread) joinUninterruptibly(writerThread);
         completer.close();
         try {
             closeFiles();
@@ -539,12 +546,12 @@ public final class FileRaftLog implements RaftLog {
     /** Waits until there is something to write. Returns false once the log is closing and idle. */
     private boolean awaitWork() {
         synchronized (lock) {
-            while (isIdle() && !closing) waitForWork();
+            while (isIdle() && !closing) waitOnLock();
             return !isIdle();
         }
     }
 
-    private void waitForWork() {
+    private void waitOnLock() {
         try {
             lock.wait();
         } catch (InterruptedException e) {
@@ -583,7 +590,7 @@ public final class FileRaftLog implements RaftLog {
     private @Nullable WalGroup commitGroup(@Nullable WalGroup group) {
         List<WalBatch> batches = group == null ? List.of() : group.batches();
         try {
-            if (group == null) return nextGroup();
+            if (group == null) return takeNextGroup();
             writeAndSync(group);
             return completeGroup(group);
         } catch (StorageException.NoSpaceException e) {
@@ -605,7 +612,7 @@ public final class FileRaftLog implements RaftLog {
         }
     }
 
-    private WalGroup nextGroup() throws IOException {
+    private WalGroup takeNextGroup() throws IOException {
         synchronized (lock) {
             if (failure != null) throw failure;
             if (!stagingGroup.isEmpty()) return takeStagedGroup();
@@ -619,7 +626,7 @@ public final class FileRaftLog implements RaftLog {
      * a new segment, as needed.
      */
     private WalGroup openStagingGroup() throws IOException {
-        if (resumeGroup > 0 && currentSegment != null) writeResume();
+        if (resumeGroupNumber > 0 && currentSegment != null) writeResumeRecord();
         long neededBytes;
         synchronized (lock) {
             neededBytes = backlog.peek().bytes;
@@ -633,7 +640,7 @@ public final class FileRaftLog implements RaftLog {
             stagingGroup.open(
                     Objects.requireNonNull(currentSegment),
                     writeOffset,
-                    Math.max(groupNumber, resumeGroup) + 1,
+                    Math.max(groupNumber, resumeGroupNumber) + 1,
                     logState);
             stagingGroup.reserve(neededBytes);
             stageBacklog();
@@ -648,14 +655,15 @@ public final class FileRaftLog implements RaftLog {
      */
     private void rollSegment(long batchBytes) throws IOException {
         WalSegment segment = preallocator.take(batchBytes + WalFormat.SEGMENT_HEADER_BYTES);
-        long headerGroupNumber = Math.max(groupNumber, resumeGroup) + 1;
+        long headerGroupNumber = Math.max(groupNumber, resumeGroupNumber) + 1;
         long[] headerValues =
                 logState.toSegmentHeader(
                                 currentSegment == null ? 0 : currentSegment.id, writeOffset)
                         .toValues();
         ByteBuffer record = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
-        long flags = WalFormat.groupField(headerGroupNumber, true, true);
-        WalFormat.putControl(record, 0, segment.id, flags, WalFormat.SEGMENT_HEADER, headerValues);
+        long groupField = WalFormat.groupField(headerGroupNumber, true, true);
+        WalFormat.putControl(
+                record, 0, segment.id, groupField, WalFormat.SEGMENT_HEADER, headerValues);
         try {
             segment.write(record.flip(), 0);
         } catch (FileIo.DiskFullException e) {
@@ -670,14 +678,14 @@ public final class FileRaftLog implements RaftLog {
         currentSegment = segment;
         writeOffset = WalFormat.SEGMENT_HEADER_BYTES;
         groupNumber = headerGroupNumber;
-        resumeGroup = 0;
+        resumeGroupNumber = 0;
         mustRoll = false;
         preallocator.prepareAsync();
     }
 
     /** Updates the head marker to the current segment, before the first batch is written to it. */
     @SuppressWarnings("NullAway") // called only while there is a current segment
-    private void advanceHead() {
+    private void advanceHeadMarker() {
         if (head != null && head.segmentId() == currentSegment.id) return;
         WalHeadMarker newHeadMarker = new WalHeadMarker(currentSegment.id, currentSegment.bytes);
         try {
@@ -693,13 +701,13 @@ public final class FileRaftLog implements RaftLog {
      * after {@link #writeOffset}.
      */
     @SuppressWarnings("NullAway") // called only while there is a current segment
-    private void writeResume() throws IOException {
+    private void writeResumeRecord() throws IOException {
         if (currentSegment.bytes - writeOffset < WalFormat.controlBytes(0)) {
             return; // no record fits, so there is nothing to invalidate
         }
         ByteBuffer record = ByteBuffer.allocate(WalFormat.controlBytes(0));
-        long flags = WalFormat.groupField(resumeGroup, true, true);
-        WalFormat.putControl(record, writeOffset, currentSegment.id, flags, WalFormat.RESUME);
+        long groupField = WalFormat.groupField(resumeGroupNumber, true, true);
+        WalFormat.putControl(record, writeOffset, currentSegment.id, groupField, WalFormat.RESUME);
         try {
             currentSegment.write(record.flip(), writeOffset);
         } catch (FileIo.DiskFullException e) {
@@ -707,18 +715,18 @@ public final class FileRaftLog implements RaftLog {
         }
         currentSegment.sync();
         writeOffset += WalFormat.controlBytes(0);
-        groupNumber = resumeGroup;
-        resumeGroup = 0;
+        groupNumber = resumeGroupNumber;
+        resumeGroupNumber = 0;
     }
 
     private void writeAndSync(WalGroup writeGroup) throws IOException {
-        advanceHead();
+        advanceHeadMarker();
         WalSegment segment = writeGroup.segment();
         long startNanos = System.nanoTime();
         try {
             segment.write(writeGroup.bytes(), writeGroup.start());
         } catch (FileIo.DiskFullException e) {
-            resumeGroup = Math.max(groupNumber, resumeGroup) + 2;
+            resumeGroupNumber = Math.max(groupNumber, resumeGroupNumber) + 2;
             throw StorageException.of("cannot write " + segment.path, e);
         }
         long writtenNanos = System.nanoTime();
@@ -747,7 +755,7 @@ public final class FileRaftLog implements RaftLog {
     private @Nullable WalGroup completeGroup(WalGroup syncedGroup) {
         List<WalBatch> batches = syncedGroup.batches();
         groupNumber = syncedGroup.number();
-        resumeGroup = 0;
+        resumeGroupNumber = 0;
         writeOffset = syncedGroup.end();
         List<WalSegment> releasedSegments = new ArrayList<>();
         WalGroup nextGroup = null;
@@ -835,17 +843,17 @@ public final class FileRaftLog implements RaftLog {
     }
 
     private void failAll(List<WalBatch> batches, StorageException cause) {
-        StorageException fatal =
+        StorageException fatalException =
                 cause instanceof StorageException.FatalException
                         ? cause
                         : new StorageException.FatalException(
                                 Objects.requireNonNull(cause.getMessage()), cause);
-        markFailed(fatal);
+        markFailed(fatalException);
         List<WalBatch> failedBatches;
         synchronized (lock) {
             failedBatches = drainPending(batches);
         }
-        completer.complete(failedBatches, fatal);
+        completer.complete(failedBatches, fatalException);
     }
 
     private StorageException markFailed(StorageException cause) {

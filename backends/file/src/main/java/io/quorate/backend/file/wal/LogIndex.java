@@ -12,7 +12,7 @@ final class LogIndex {
     private final long maxCacheBytes;
     private long baseIndex;
     private long baseTerm;
-    private int head; // array slot of baseIndex + 1
+    private int firstSlot; // array slot of baseIndex + 1
     private int count;
     private long[] terms = new long[64];
     private int[] lengths = new int[64];
@@ -116,7 +116,7 @@ final class LogIndex {
     /** Removes and returns the entries from {@code index} onward. */
     Suffix truncateSuffix(long index) {
         int from = slotOf(index);
-        int to = head + count;
+        int to = firstSlot + count;
         Suffix removedSuffix =
                 new Suffix(
                         Arrays.copyOfRange(terms, from, to),
@@ -127,7 +127,7 @@ final class LogIndex {
         for (int i = from; i < to; i++) if (cached[i] != null) cachedBytes -= lengths[i];
         Arrays.fill(segments, from, to, null);
         Arrays.fill(cached, from, to, null);
-        count = from - head;
+        count = from - firstSlot;
         firstCachedIndex = Math.min(firstCachedIndex, index);
         return removedSuffix;
     }
@@ -150,11 +150,11 @@ final class LogIndex {
     void truncatePrefix(long index) {
         long term = term(index);
         int removedCount = (int) (index - baseIndex);
-        int to = head + removedCount;
-        for (int i = head; i < to; i++) if (cached[i] != null) cachedBytes -= lengths[i];
-        Arrays.fill(segments, head, to, null);
-        Arrays.fill(cached, head, to, null);
-        head = to;
+        int to = firstSlot + removedCount;
+        for (int i = firstSlot; i < to; i++) if (cached[i] != null) cachedBytes -= lengths[i];
+        Arrays.fill(segments, firstSlot, to, null);
+        Arrays.fill(cached, firstSlot, to, null);
+        firstSlot = to;
         count -= removedCount;
         baseIndex = index;
         baseTerm = term;
@@ -162,22 +162,22 @@ final class LogIndex {
     }
 
     private int slotOf(long index) {
-        return head + (int) (index - baseIndex - 1);
+        return firstSlot + (int) (index - baseIndex - 1);
     }
 
     /** Ensures capacity for one more entry and returns its slot. */
     private int ensureSlot() {
-        int end = head + count;
+        int end = firstSlot + count;
         if (end < terms.length) return end;
         // If half of the array is unused, shifting down suffices. Either way, the amortized cost is
         // constant.
-        int capacity = head >= terms.length / 2 ? terms.length : terms.length * 2;
-        terms = Arrays.copyOf(Arrays.copyOfRange(terms, head, end), capacity);
-        lengths = Arrays.copyOf(Arrays.copyOfRange(lengths, head, end), capacity);
-        segments = Arrays.copyOf(Arrays.copyOfRange(segments, head, end), capacity);
-        offsets = Arrays.copyOf(Arrays.copyOfRange(offsets, head, end), capacity);
-        cached = Arrays.copyOf(Arrays.copyOfRange(cached, head, end), capacity);
-        head = 0;
+        int capacity = firstSlot >= terms.length / 2 ? terms.length : terms.length * 2;
+        terms = Arrays.copyOf(Arrays.copyOfRange(terms, firstSlot, end), capacity);
+        lengths = Arrays.copyOf(Arrays.copyOfRange(lengths, firstSlot, end), capacity);
+        segments = Arrays.copyOf(Arrays.copyOfRange(segments, firstSlot, end), capacity);
+        offsets = Arrays.copyOf(Arrays.copyOfRange(offsets, firstSlot, end), capacity);
+        cached = Arrays.copyOf(Arrays.copyOfRange(cached, firstSlot, end), capacity);
+        firstSlot = 0;
         return count;
     }
 }

@@ -39,25 +39,25 @@ final class SegmentPreallocator {
     private final IoThread thread;
 
     // Guarded by this.
-    private final ArrayDeque<Spare> spares = new ArrayDeque<>();
+    private final ArrayDeque<SpareFile> spares = new ArrayDeque<>();
     private long nextId;
-    private long nextBytes; // minimum size of the next segment; at most segmentBytes
+    private long nextSegmentBytes; // minimum size of the next segment; at most segmentBytes
     private @Nullable WalSegment nextSegment;
     private boolean preparing;
     private @Nullable StorageException failure; // why the next segment could not be prepared
     private long idleBytes; // total size of the spares and the next segment
 
-    private record Spare(Path path, long bytes) {}
+    private record SpareFile(Path path, long bytes) {}
 
     /**
-     * @param lastBytes the size of the current segment, or 0 if there is none
+     * @param currentSegmentBytes the size of the current segment, or 0 if there is none
      * @param nextId greater than the ID of every segment in the directory
      */
     SegmentPreallocator(
             FileIo io,
             Path directory,
             long segmentBytes,
-            long lastBytes,
+            long currentSegmentBytes,
             long nextId,
             Consumer<StorageException> failureHandler) {
         this.io = io;
@@ -65,8 +65,8 @@ final class SegmentPreallocator {
         this.segmentBytes = segmentBytes;
         this.nextId = nextId;
         this.failureHandler = failureHandler;
-        nextBytes = Math.min(segmentBytes / FIRST_SEGMENT_DIVISOR, MAX_FIRST_SEGMENT_BYTES);
-        if (lastBytes > 0) growNextSegmentSize(lastBytes);
+        nextSegmentBytes = Math.min(segmentBytes / FIRST_SEGMENT_DIVISOR, MAX_FIRST_SEGMENT_BYTES);
+        if (currentSegmentBytes > 0) growNextSegmentSize(currentSegmentBytes);
         thread = new IoThread("quorate-log-files");
     }
 
@@ -82,7 +82,7 @@ final class SegmentPreallocator {
      * Returns the failure of the last preparation, or null if there was none. If the disk was full,
      * retries once first.
      */
-    @Nullable StorageException failureAfterRetry() {
+    @Nullable StorageException retryAndGetFailure() {
         synchronized (this) {
             if (!(failure instanceof StorageException.NoSpaceException)) return failure;
         }
@@ -116,7 +116,7 @@ final class SegmentPreallocator {
             // later.
             id = nextId++;
             // Round up to a multiple of 4 KiB, which leaves some space for the next group.
-            bytes = Math.max(nextBytes, minBytes + 4095 & ~4095L);
+            bytes = Math.max(nextSegmentBytes, minBytes + 4095 & ~4095L);
             growNextSegmentSize(bytes);
         }
         release(undersizedSegment);
@@ -124,7 +124,8 @@ final class SegmentPreallocator {
     }
 
     private void growNextSegmentSize(long bytes) {
-        nextBytes = Math.min(segmentBytes, Math.max(nextBytes, bytes * GROWTH_FACTOR));
+        nextSegmentBytes =
+                Math.min(segmentBytes, Math.max(nextSegmentBytes, bytes * GROWTH_FACTOR));
     }
 
     /** Asynchronously recycles or deletes a segment whose content is no longer needed. */
@@ -153,19 +154,19 @@ final class SegmentPreallocator {
     }
 
     private void prepareNext() {
-        List<Spare> undersizedSpares = new ArrayList<>();
-        Spare spare;
+        List<SpareFile> undersizedSpares = new ArrayList<>();
+        SpareFile spare;
         long id;
         long bytes;
         synchronized (this) {
             spare = pollSpare(undersizedSpares);
             id = nextId++;
-            bytes = nextBytes;
+            bytes = nextSegmentBytes;
         }
         WalSegment newSegment = null;
         StorageException error = null;
         try {
-            for (Spare undersizedSpare : undersizedSpares) delete(undersizedSpare.path);
+            for (SpareFile undersizedSpare : undersizedSpares) delete(undersizedSpare.path);
             newSegment = allocate(id, bytes, spare);
         } catch (StorageException e) {
             error = e;
@@ -188,10 +189,10 @@ final class SegmentPreallocator {
      * Returns a spare file that is large enough, or null. Smaller spare files are moved to the
      * given list for deletion.
      */
-    private @Nullable Spare pollSpare(List<Spare> undersizedSpares) {
-        for (Spare spare = spares.poll(); spare != null; spare = spares.poll()) {
+    private @Nullable SpareFile pollSpare(List<SpareFile> undersizedSpares) {
+        for (SpareFile spare = spares.poll(); spare != null; spare = spares.poll()) {
             idleBytes -= spare.bytes;
-            if (spare.bytes >= nextBytes) return spare;
+            if (spare.bytes >= nextSegmentBytes) return spare;
             undersizedSpares.add(spare);
         }
         return null;
@@ -205,11 +206,11 @@ final class SegmentPreallocator {
         }
     }
 
-    private WalSegment allocate(long id, long bytes, @Nullable Spare spare) {
+    private WalSegment allocate(long id, long bytes, @Nullable SpareFile spare) {
         Path path = directory.resolve(WalSegment.fileName(id));
         try {
             if (spare != null) io.rename(spare.path, path);
-            else create(path, bytes);
+            else createPreallocatedFile(path, bytes);
             io.syncDirectory(directory);
             return new WalSegment(io, path, id);
         } catch (IOException e) {
@@ -217,7 +218,7 @@ final class SegmentPreallocator {
         }
     }
 
-    private void create(Path path, long bytes) throws IOException {
+    private void createPreallocatedFile(Path path, long bytes) throws IOException {
         Path tempFile = path.resolveSibling(path.getFileName() + ".tmp");
         boolean success = false;
         try {
@@ -234,9 +235,9 @@ final class SegmentPreallocator {
 
     private void recycleOrDelete(Path path, long bytes) throws IOException {
         synchronized (this) {
-            boolean fits = bytes >= nextBytes && bytes <= segmentBytes;
-            if (fits && spares.size() < MAX_SPARES) {
-                spares.add(new Spare(path, bytes));
+            boolean isRecyclable = bytes >= nextSegmentBytes && bytes <= segmentBytes;
+            if (isRecyclable && spares.size() < MAX_SPARES) {
+                spares.add(new SpareFile(path, bytes));
                 idleBytes += bytes;
                 return;
             }

@@ -50,7 +50,7 @@ final class WalBatch {
      *
      * @param bytes the result of {@link #bytes(List, HardState)}
      */
-    static WalBatch append(
+    static WalBatch forAppend(
             List<LogEntry> entries,
             @Nullable HardState hardState,
             long bytes,
@@ -60,13 +60,13 @@ final class WalBatch {
                 entries, hardState, (byte) 0, NO_VALUES, bytes, undoState, replacedSuffix);
     }
 
-    static WalBatch control(byte kind, UndoState undoState, long... values) {
+    static WalBatch forControlRecord(byte kind, UndoState undoState, long... values) {
         long bytes = WalFormat.controlBytes(values.length);
         return new WalBatch(List.of(), null, kind, values, bytes, undoState, null);
     }
 
     /** Returns the on-disk size of an append. */
-    static long bytes(List<LogEntry> entries, @Nullable HardState hardState) {
+    static long encodedSize(List<LogEntry> entries, @Nullable HardState hardState) {
         long sum = hardState == null ? 0 : WalFormat.controlBytes(3);
         for (LogEntry entry : entries) {
             sum += WalFormat.recordBytes((long) WalFormat.ENTRY_PREFIX_BYTES + entry.data().length);

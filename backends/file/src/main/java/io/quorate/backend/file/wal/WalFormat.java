@@ -123,14 +123,14 @@ final class WalFormat {
             ByteBuffer buffer,
             long fileOffset,
             long segmentId,
-            long group,
+            long groupField,
             long index,
             long term,
             int type,
             byte[] data) {
         int start = buffer.position();
         int length = ENTRY_PREFIX_BYTES + data.length;
-        buffer.putInt(length).putInt(0).putLong(segmentId).putLong(group).putLong(index);
+        buffer.putInt(length).putInt(0).putLong(segmentId).putLong(groupField).putLong(index);
         buffer.put(ENTRY).put((byte) type).putShort((short) 0).putInt(0).putLong(term).put(data);
         padAndChecksum(buffer, start, fileOffset, length);
     }
@@ -140,7 +140,7 @@ final class WalFormat {
             ByteBuffer buffer,
             long fileOffset,
             long segmentId,
-            long group,
+            long groupField,
             byte kind,
             long... values) {
         if (values.length > MAX_CONTROL_VALUES) {
@@ -148,14 +148,14 @@ final class WalFormat {
         }
         int start = buffer.position();
         int length = 8 + 8 * values.length;
-        buffer.putInt(length).putInt(0).putLong(segmentId).putLong(group).putLong(0);
+        buffer.putInt(length).putInt(0).putLong(segmentId).putLong(groupField).putLong(0);
         buffer.putLong((long) kind << 56);
         for (long value : values) buffer.putLong(value);
         padAndChecksum(buffer, start, fileOffset, length);
     }
 
-    static long groupField(long number, boolean endOfGroup, boolean endOfBatch) {
-        return number << 2 | (endOfGroup ? 2 : 0) | (endOfBatch ? 1 : 0);
+    static long groupField(long groupNumber, boolean endOfGroup, boolean endOfBatch) {
+        return groupNumber << 2 | (endOfGroup ? 2 : 0) | (endOfBatch ? 1 : 0);
     }
 
     private static void padAndChecksum(ByteBuffer buffer, int start, long fileOffset, int length) {
@@ -212,8 +212,8 @@ final class WalFormat {
         };
     }
 
-    private static boolean isValidIndex(long number) {
-        return number >= 0 && number < Long.MAX_VALUE;
+    private static boolean isValidIndex(long index) {
+        return index >= 0 && index < Long.MAX_VALUE;
     }
 
     /** Sets the end-of-group flag of the record at {@code offset} and updates its checksum. */
@@ -270,15 +270,15 @@ final class WalFormat {
 
     private static int crc(ByteBuffer buffer, int offset, long fileOffset, int length) {
         CRC32C crc = new CRC32C();
-        update(crc, (int) fileOffset);
-        update(crc, length);
-        ByteBuffer covered = buffer.duplicate();
-        covered.limit(offset + HEADER_BYTES + length).position(offset + 8);
-        crc.update(covered);
+        updateCrc(crc, (int) fileOffset);
+        updateCrc(crc, length);
+        ByteBuffer checksummedBytes = buffer.duplicate();
+        checksummedBytes.limit(offset + HEADER_BYTES + length).position(offset + 8);
+        crc.update(checksummedBytes);
         return (int) crc.getValue();
     }
 
-    private static void update(CRC32C crc, int value) {
+    private static void updateCrc(CRC32C crc, int value) {
         crc.update(value >>> 24);
         crc.update(value >>> 16);
         crc.update(value >>> 8);

@@ -92,7 +92,7 @@ final class WalGroup {
 
     /** Updates the highest entry index of the log's segments, after this group has been synced. */
     void updateMaxIndexes(Iterable<WalSegment> segments) {
-        if (containsReset) for (WalSegment other : segments) other.maxIndex = 0;
+        if (containsReset) for (WalSegment logSegment : segments) logSegment.maxIndex = 0;
         segment().maxIndex = Math.max(segment().maxIndex, maxIndex);
     }
 
@@ -143,8 +143,9 @@ final class WalGroup {
         }
         if (batch.hardState != null) {
             HardState state = batch.hardState;
-            boolean last = --remainingRecords == 0;
-            putControl(WalFormat.HARD_STATE, last, state.term(), state.vote(), state.commit());
+            boolean endOfBatch = --remainingRecords == 0;
+            putControl(
+                    WalFormat.HARD_STATE, endOfBatch, state.term(), state.vote(), state.commit());
         }
         if (batch.controlKind != 0) putControl(batch.controlKind, true, batch.controlValues);
     }
@@ -164,8 +165,8 @@ final class WalGroup {
 
     private void putControl(byte kind, boolean endOfBatch, long... values) {
         lastRecordOffset = buffer.position();
-        long flags = WalFormat.groupField(number, false, endOfBatch);
-        WalFormat.putControl(buffer, end(), segment().id, flags, kind, values);
+        long groupField = WalFormat.groupField(number, false, endOfBatch);
+        WalFormat.putControl(buffer, end(), segment().id, groupField, kind, values);
     }
 
     /** Marks the last record as the end of the group. No more batches may be added. */

@@ -27,7 +27,7 @@ public record WalHeadMarker(long segmentId, long segmentBytes) {
     private static final Pattern FILE_NAME_PATTERN =
             Pattern.compile("([0-7][0-9a-f]{15})-([0-9]{1,18})\\.head");
 
-    /** Returns the marker with the highest segment id, or null if the directory has none. */
+    /** Returns the marker with the highest segment ID, or null if the directory has none. */
     public static @Nullable WalHeadMarker find(FileIo io, Path directory) throws IOException {
         WalHeadMarker newest = null;
         for (Path path : io.list(directory)) {

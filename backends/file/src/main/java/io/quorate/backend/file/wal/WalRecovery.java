@@ -50,11 +50,11 @@ final class WalRecovery {
     private long baseIndex;
     private long baseTerm;
     // State as of the last replayed record.
-    private long group;
+    private long groupNumber;
     private boolean groupEnded = true;
-    private int end;
+    private int endOffset;
     private boolean hasTornTail;
-    private long highestGroup;
+    private long highestGroupNumber;
     private ByteBuffer buffer = ByteBuffer.allocate(0);
 
     /**
@@ -62,10 +62,10 @@ final class WalRecovery {
      *
      * @param chain the segments of the log, oldest first; empty for a new log
      * @param unusedSegments the segments that are not part of the log
-     * @param end the offset in the last segment at which to append
-     * @param group the number of the last accepted group, or 0 if there is none
+     * @param endOffset the offset in the last segment at which to append
+     * @param groupNumber the number of the last accepted group, or 0 if there is none
      * @param mustResume whether a {@link WalFormat#RESUME} record must first invalidate a torn tail
-     * @param highestGroup the highest group number in any intact record
+     * @param highestGroupNumber the highest group number in any intact record
      */
     record Result(
             List<WalSegment> chain,
@@ -73,10 +73,10 @@ final class WalRecovery {
             LogIndex index,
             @Nullable LogIdentity identity,
             HardState hardState,
-            int end,
-            long group,
+            int endOffset,
+            long groupNumber,
             boolean mustResume,
-            long highestGroup) {}
+            long highestGroupNumber) {}
 
     private WalRecovery(FileIo io, Path directory, long maxCacheBytes) {
         this.io = io;
@@ -86,12 +86,12 @@ final class WalRecovery {
     }
 
     static Result recover(
-            FileIo io, Path directory, @Nullable WalHeadMarker head, long maxCacheBytes)
+            FileIo io, Path directory, @Nullable WalHeadMarker headMarker, long maxCacheBytes)
             throws IOException {
         WalRecovery recovery = new WalRecovery(io, directory, maxCacheBytes);
         boolean success = false;
         try {
-            Result result = recovery.run(head);
+            Result result = recovery.run(headMarker);
             success = true;
             return result;
         } finally {
@@ -99,12 +99,12 @@ final class WalRecovery {
         }
     }
 
-    private Result run(@Nullable WalHeadMarker head) throws IOException {
+    private Result run(@Nullable WalHeadMarker headMarker) throws IOException {
         findChain();
-        if (head != null) requireHead(head);
+        if (headMarker != null) verifyAgainstHeadMarker(headMarker);
         for (int i = 0; i < chain.size(); i++) {
             WalSegment segment = chain.get(i);
-            load(segment, segment.bytes);
+            loadIntoBuffer(segment, segment.bytes);
             if (i + 1 < chain.size()) {
                 WalFormat.SegmentHeader nextHeader =
                         Objects.requireNonNull(readHeader(chain.get(i + 1)));
@@ -113,8 +113,8 @@ final class WalRecovery {
                 replayNewest(segment, i == 0);
             }
         }
-        for (WalSegment other : unusedSegments) checkUnused(other);
-        applyBase();
+        for (WalSegment unusedSegment : unusedSegments) verifyUnusedSegment(unusedSegment);
+        truncateToBaseIndex();
         boolean mustResume = !chain.isEmpty() && (hasTornTail || !groupEnded);
         return new Result(
                 chain,
@@ -122,15 +122,15 @@ final class WalRecovery {
                 index,
                 identity,
                 hardState,
-                end,
-                group,
+                endOffset,
+                groupNumber,
                 mustResume,
-                Math.max(highestGroup, group));
+                Math.max(highestGroupNumber, groupNumber));
     }
 
     private void findChain() throws IOException {
         Map<Long, WalSegment> segmentsById = new HashMap<>();
-        WalSegment newest = null;
+        WalSegment newestSegment = null;
         for (Path path : io.list(directory)) {
             long id = WalSegment.parseId(path);
             if (id == 0) continue;
@@ -138,9 +138,9 @@ final class WalRecovery {
             unusedSegments.add(segment);
             if (readHeader(segment) == null) continue;
             segmentsById.put(id, segment);
-            if (newest == null || id > newest.id) newest = segment;
+            if (newestSegment == null || id > newestSegment.id) newestSegment = segment;
         }
-        for (WalSegment current = newest; current != null; ) {
+        for (WalSegment current = newestSegment; current != null; ) {
             chain.addFirst(current);
             unusedSegments.remove(current);
             // Each segment is visited once, so a cycle ends the chain just as a missing segment
@@ -155,21 +155,21 @@ final class WalRecovery {
      * Verifies the newest segment against the head marker. A segment newer than the marker is
      * valid: the process crashed before renaming the marker, and so before writing any batch.
      */
-    private void requireHead(WalHeadMarker head) throws IOException {
+    private void verifyAgainstHeadMarker(WalHeadMarker headMarker) throws IOException {
         long newestId = chain.isEmpty() ? 0 : chain.getLast().id;
         long newestBytes = chain.isEmpty() ? 0 : chain.getLast().bytes;
-        if (newestId > head.segmentId()) return;
-        if (newestId == head.segmentId() && newestBytes >= head.segmentBytes()) return;
-        Path path = directory.resolve(WalSegment.fileName(head.segmentId()));
+        if (newestId > headMarker.segmentId()) return;
+        if (newestId == headMarker.segmentId() && newestBytes >= headMarker.segmentBytes()) return;
+        Path path = directory.resolve(WalSegment.fileName(headMarker.segmentId()));
         String problem = "is missing";
         if (io.exists(path)) {
             try (FileIo.Channel file = io.open(path, FileIo.Mode.READ)) {
                 problem =
-                        file.size() < head.segmentBytes()
+                        file.size() < headMarker.segmentBytes()
                                 ? "is truncated to "
                                         + file.size()
                                         + " of "
-                                        + head.segmentBytes()
+                                        + headMarker.segmentBytes()
                                         + " bytes"
                                 : "has a corrupt header";
             }
@@ -193,7 +193,7 @@ final class WalRecovery {
         return WalFormat.SegmentHeader.read(headerBuffer, 0);
     }
 
-    private void load(WalSegment segment, long bytes) throws IOException {
+    private void loadIntoBuffer(WalSegment segment, long bytes) throws IOException {
         if (bytes > Integer.MAX_VALUE - 64) throw corruptionError(segment, 0, "is too large");
         if (buffer.capacity() < bytes) buffer = ByteBuffer.allocate((int) bytes);
         buffer.clear().limit((int) bytes);
@@ -211,7 +211,7 @@ final class WalRecovery {
         }
         buffer.limit((int) expectedEnd);
         int validEnd = replay(segment, isFirstSegment);
-        if (validEnd != expectedEnd || end != expectedEnd) {
+        if (validEnd != expectedEnd || endOffset != expectedEnd) {
             throw corruptionError(
                     segment, validEnd, "is corrupt: later segments have valid records");
         }
@@ -219,10 +219,10 @@ final class WalRecovery {
 
     private void replayNewest(WalSegment segment, boolean isFirstSegment) throws IOException {
         int validEnd = replay(segment, isFirstSegment);
-        hasTornTail = validEnd > end;
+        hasTornTail = validEnd > endOffset;
         requireNoLaterGroup(segment, validEnd);
         long syncedOffset = WalWatermark.read(io, directory, segment.id);
-        if (end < syncedOffset) {
+        if (endOffset < syncedOffset) {
             throw corruptionError(
                     segment, validEnd, "is corrupt: it was synced up to offset " + syncedOffset);
         }
@@ -232,19 +232,19 @@ final class WalRecovery {
      * Verifies that a segment outside the chain has no records that were written after the end of
      * the chain.
      */
-    private void checkUnused(WalSegment segment) throws IOException {
-        WalSegment newest = chain.isEmpty() ? null : chain.getLast();
-        if (newest != null && segment.id < newest.id) return;
-        load(segment, segment.bytes);
+    private void verifyUnusedSegment(WalSegment segment) throws IOException {
+        WalSegment newestSegment = chain.isEmpty() ? null : chain.getLast();
+        if (newestSegment != null && segment.id < newestSegment.id) return;
+        loadIntoBuffer(segment, segment.bytes);
         requireNoLaterGroup(segment, 0);
     }
 
     private void requireNoLaterGroup(WalSegment segment, int from) {
-        long maxTornGroup = groupEnded ? group + 1 : group;
+        long maxTornGroupNumber = groupEnded ? groupNumber + 1 : groupNumber;
         for (int offset = from; offset + WalFormat.HEADER_BYTES <= buffer.limit(); offset += 8) {
             if (!WalFormat.isIntact(buffer, offset, offset, segment.id)) continue;
             long number = WalFormat.groupNumber(buffer, offset);
-            if (number > maxTornGroup) {
+            if (number > maxTornGroupNumber) {
                 throw corruptionError(
                         segment,
                         from,
@@ -252,7 +252,7 @@ final class WalRecovery {
                                 + offset);
             }
             hasTornTail = true;
-            highestGroup = Math.max(highestGroup, number);
+            highestGroupNumber = Math.max(highestGroupNumber, number);
         }
     }
 
@@ -263,15 +263,15 @@ final class WalRecovery {
     private int replay(WalSegment segment, boolean isFirstSegment) {
         int offset = 0;
         int batchStart = 0;
-        end = 0;
+        endOffset = 0;
         while (WalFormat.isIntact(buffer, offset, offset, segment.id) && isInSequence(offset)) {
-            group = WalFormat.groupNumber(buffer, offset);
+            groupNumber = WalFormat.groupNumber(buffer, offset);
             groupEnded = WalFormat.isEndOfGroup(buffer, offset);
             int nextOffset = offset + (int) WalFormat.recordBytes(buffer.getInt(offset));
             if (WalFormat.isEndOfBatch(buffer, offset)) {
                 replayBatch(segment, batchStart, nextOffset, isFirstSegment);
                 batchStart = nextOffset;
-                end = nextOffset;
+                endOffset = nextOffset;
             }
             offset = nextOffset;
         }
@@ -280,11 +280,11 @@ final class WalRecovery {
 
     private boolean isInSequence(int offset) {
         long number = WalFormat.groupNumber(buffer, offset);
-        if (!groupEnded && number == group) return true;
+        if (!groupEnded && number == groupNumber) return true;
         return switch (WalFormat.kind(buffer, offset)) {
-            case WalFormat.RESUME -> number > group;
-            case WalFormat.SEGMENT_HEADER -> offset == 0 && number > group;
-            default -> groupEnded && number == group + 1;
+            case WalFormat.RESUME -> number > groupNumber;
+            case WalFormat.SEGMENT_HEADER -> offset == 0 && number > groupNumber;
+            default -> groupEnded && number == groupNumber + 1;
         };
     }
 
@@ -375,7 +375,7 @@ final class WalRecovery {
     /**
      * Discards the entries up to the base index, and verifies that no entries are missing after it.
      */
-    private void applyBase() {
+    private void truncateToBaseIndex() {
         if (index.contains(baseIndex)) index.truncatePrefix(baseIndex);
         if (index.baseIndex() != baseIndex) {
             throw new StorageException.CorruptionException(

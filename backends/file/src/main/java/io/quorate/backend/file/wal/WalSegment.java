@@ -24,7 +24,7 @@ final class WalSegment {
     long maxIndex;
     // The following are guarded by this.
     private FileIo.@Nullable Channel readChannel;
-    private int readers;
+    private int readerCount;
     private @Nullable Runnable onLastRelease;
 
     WalSegment(FileIo io, Path path, long id) throws IOException {
@@ -55,14 +55,14 @@ final class WalSegment {
 
     /** Prevents the file from being recycled until {@link #release()} is called. */
     synchronized void retain() {
-        readers++;
+        readerCount++;
     }
 
     void release() {
         Runnable action = null;
         synchronized (this) {
-            readers--;
-            if (readers == 0) action = onLastRelease;
+            readerCount--;
+            if (readerCount == 0) action = onLastRelease;
             if (action != null) onLastRelease = null;
         }
         if (action != null) action.run();
@@ -71,7 +71,7 @@ final class WalSegment {
     /** Runs the action as soon as the segment has no readers, which may be immediately. */
     void runWhenUnreferenced(Runnable action) {
         synchronized (this) {
-            if (readers > 0) {
+            if (readerCount > 0) {
                 onLastRelease = action;
                 return;
             }

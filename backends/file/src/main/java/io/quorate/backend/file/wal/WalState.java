@@ -17,12 +17,12 @@ final class WalState {
     private long baseIndex;
     private long baseTerm;
 
-    WalState(WalRecovery.Result recovered) {
-        lastIndex = recovered.index().lastIndex();
-        identity = recovered.identity();
-        hardState = recovered.hardState();
-        baseIndex = recovered.index().baseIndex();
-        baseTerm = recovered.index().baseTerm();
+    WalState(WalRecovery.Result recoveryResult) {
+        lastIndex = recoveryResult.index().lastIndex();
+        identity = recoveryResult.identity();
+        hardState = recoveryResult.hardState();
+        baseIndex = recoveryResult.index().baseIndex();
+        baseTerm = recoveryResult.index().baseTerm();
     }
 
     WalState(WalState other) {

@@ -31,8 +31,8 @@ class CompactionOnFullDiskTest {
             TestStorageEnv.forDirectory(Path.of("/simulated/state"))
                     .withFileIo(disk)
                     .with("tables-max", Integer.toString(MAX_TABLES));
-    private final long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    private long index;
+    private final long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    private long appliedIndex;
 
     @Test
     void deferredCompactionRunsAfterSpaceIsFreed() {
@@ -42,8 +42,8 @@ class CompactionOnFullDiskTest {
         disk.setCapacity(Long.MAX_VALUE);
         // The compaction runs in the background.
         long remainingTables = tableCount();
-        while (remainingTables > MAX_TABLES + 1 && System.nanoTime() < deadline) {
-            sync(store);
+        while (remainingTables > MAX_TABLES + 1 && System.nanoTime() < deadlineNanos) {
+            syncWithRetry(store);
             remainingTables = tableCount();
         }
         assertTrue(remainingTables <= MAX_TABLES + 1, remainingTables + " SSTables remain");
@@ -58,7 +58,7 @@ class CompactionOnFullDiskTest {
         store.close();
         disk.setCapacity(disk.totalBytes());
         store = new FileStorageProvider().openState(env);
-        assertEquals(index, store.applied().index());
+        assertEquals(appliedIndex, store.applied().index());
         store.close();
         assertEquals(List.of(), env.reportedFailures());
     }
@@ -66,19 +66,20 @@ class CompactionOnFullDiskTest {
     private void commitWithSpaceForOneTable(StateStore store) {
         disk.setCapacity(disk.totalBytes() + VALUE_BYTES * 3 / 2);
         WriteBatch batch = new WriteBatch();
-        batch.put(KEYS, new byte[] {(byte) index}, new byte[VALUE_BYTES]);
-        store.commit(batch, new LogPosition(++index, 1), Durability.LAZY);
-        sync(store);
+        batch.put(KEYS, new byte[] {(byte) appliedIndex}, new byte[VALUE_BYTES]);
+        store.commit(batch, new LogPosition(++appliedIndex, 1), Durability.LAZY);
+        syncWithRetry(store);
     }
 
     /** Syncs with retries, because a compaction may temporarily occupy the free space. */
-    private void sync(StateStore store) {
+    private void syncWithRetry(StateStore store) {
         while (true) {
             try {
-                store.commit(new WriteBatch(), new LogPosition(index, 1), Durability.SYNC).join();
+                store.commit(new WriteBatch(), new LogPosition(appliedIndex, 1), Durability.SYNC)
+                        .join();
                 return;
             } catch (StorageException.NoSpaceException | CompletionException e) {
-                if (System.nanoTime() > deadline) throw e;
+                if (System.nanoTime() > deadlineNanos) throw e;
             }
         }
     }

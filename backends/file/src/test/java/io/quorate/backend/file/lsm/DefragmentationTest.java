@@ -32,7 +32,7 @@ class DefragmentationTest {
 
     private final CountDownLatch compactionStarted = new CountDownLatch(1);
     private final CountDownLatch resumeCompaction = new CountDownLatch(1);
-    private long index;
+    private long appliedIndex;
 
     @TempDir Path directory;
 
@@ -76,7 +76,7 @@ class DefragmentationTest {
                             (write, writeArgs) -> {
                                 if (Thread.currentThread()
                                         .getName()
-                                        .equals("quorate-state-merge")) {
+                                        .equals("quorate-lsm-compaction")) {
                                     compactionStarted.countDown();
                                     resumeCompaction.await();
                                 }
@@ -97,7 +97,7 @@ class DefragmentationTest {
     private void put(StateStore store, int i, Durability durability) {
         WriteBatch batch = new WriteBatch();
         batch.put(KEYS, key(i), value(i));
-        store.commit(batch, new LogPosition(++index, 1), durability).join();
+        store.commit(batch, new LogPosition(++appliedIndex, 1), durability).join();
     }
 
     private static void assertContainsKeys(StateStore store, int count) {

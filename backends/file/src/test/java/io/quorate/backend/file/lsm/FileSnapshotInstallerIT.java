@@ -2,11 +2,11 @@ package io.quorate.backend.file.lsm;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.StorageProvider;
-import io.quorate.spi.storage.tck.InstallContract;
+import io.quorate.spi.storage.tck.SnapshotInstallContract;
 
 import java.util.Map;
 
-class FileSnapshotInstallerIT extends InstallContract {
+class FileSnapshotInstallerIT extends SnapshotInstallContract {
     @Override
     protected StorageProvider provider() {
         return new FileStorageProvider();

@@ -36,7 +36,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 class LargeValueTest {
     private static final Keyspace KEYS = new Keyspace(0, "key");
-    private static final int RECORDS = 3000;
+    private static final int RECORD_COUNT = 3000;
     private static final int VALUE_BYTES = 4000;
 
     @TempDir Path directory;
@@ -62,9 +62,9 @@ class LargeValueTest {
                                         new CountingFileIo(new NioFileIo(), bytesRead, failReads)));
     }
 
-    private void install(StateStore store) {
+    private void installSnapshot(StateStore store) {
         try (SnapshotInstaller installer = store.beginInstall(new LogPosition(1, 1))) {
-            for (int number = 0; number < RECORDS; number++) {
+            for (int number = 0; number < RECORD_COUNT; number++) {
                 installer.put(KEYS, key(number), value(number));
             }
             installer.commit();
@@ -74,7 +74,7 @@ class LargeValueTest {
     @Test
     void prefixScanSkipsOverflowBlocks() {
         try (StateStore store = open()) {
-            install(store);
+            installSnapshot(store);
             try (ReadView view = store.view();
                     Cursor cursor = view.cursor(KEYS, null, null, false)) {
                 bytesRead.set(0);
@@ -84,9 +84,9 @@ class LargeValueTest {
                             VALUE_BYTES, cursor.readPrefixAndSuffix(new byte[128], new byte[16]));
                     count++;
                 }
-                assertEquals(RECORDS, count);
-                long limit = (long) RECORDS * VALUE_BYTES / 15;
-                assertTrue(bytesRead.get() < limit, bytesRead + " bytes read");
+                assertEquals(RECORD_COUNT, count);
+                long maxBytesRead = (long) RECORD_COUNT * VALUE_BYTES / 15;
+                assertTrue(bytesRead.get() < maxBytesRead, bytesRead + " bytes read");
             }
         }
     }
@@ -94,7 +94,7 @@ class LargeValueTest {
     @Test
     void largeValueNeedsOneExtraSmallRead() {
         try (StateStore store = open()) {
-            install(store);
+            installSnapshot(store);
             try (ReadView view = store.view()) {
                 bytesRead.set(0);
                 assertArrayEquals(value(1234), view.get(KEYS, key(1234)));
@@ -106,7 +106,7 @@ class LargeValueTest {
     @Test
     void overflowReadErrorFailsStore() {
         try (StateStore store = open()) {
-            install(store);
+            installSnapshot(store);
             try (ReadView view = store.view();
                     Cursor cursor = view.cursor(KEYS, null, null, false)) {
                 assertTrue(cursor.next());

@@ -36,15 +36,15 @@ class SlabTest {
 
     @Test
     void freesMemoryOnLastRelease() {
-        VersionResources first = resources(slab);
-        VersionResources second = resources(new Slab(), slab);
+        VersionResources firstResources = newResources(slab);
+        VersionResources secondResources = newResources(new Slab(), slab);
         MemTableValue value = slab.store(new byte[1000]);
-        assertTrue(first.tryRetain());
-        first.release();
-        first.release();
-        assertFalse(first.tryRetain());
+        assertTrue(firstResources.tryRetain());
+        firstResources.release();
+        firstResources.release();
+        assertFalse(firstResources.tryRetain());
         assertArrayEquals(new byte[1000], value.bytes());
-        second.release();
+        secondResources.release();
         assertThrows(IllegalStateException.class, value::bytes);
     }
 
@@ -54,7 +54,7 @@ class SlabTest {
         assertSame(MemTable.TOMBSTONE, MemTableValue.TOMBSTONE.bytes());
     }
 
-    private static VersionResources resources(Slab... slabs) {
+    private static VersionResources newResources(Slab... slabs) {
         return new VersionResources(List.of(), new long[0], List.of(slabs), table -> {});
     }
 }

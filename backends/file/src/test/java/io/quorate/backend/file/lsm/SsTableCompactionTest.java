@@ -40,24 +40,24 @@ final class SsTableCompactionTest {
      */
     @Test
     void writeAmplificationIsLogarithmic() {
-        int flushes = 10_000;
-        List<Long> tables = new ArrayList<>();
+        int flushCount = 10_000;
+        List<Long> tableSizes = new ArrayList<>();
         long compactedBytes = 0;
-        for (int flush = 0; flush < flushes; flush++) {
-            tables.addFirst(1L);
+        for (int flush = 0; flush < flushCount; flush++) {
+            tableSizes.addFirst(1L);
             int count =
                     SsTableCompaction.countTablesToCompact(
-                            tables.stream().mapToLong(Long::longValue).toArray(), MAX_TABLES);
+                            tableSizes.stream().mapToLong(Long::longValue).toArray(), MAX_TABLES);
             if (count == 0) continue;
-            List<Long> inputs = tables.subList(0, count);
+            List<Long> inputs = tableSizes.subList(0, count);
             long bytes = inputs.stream().mapToLong(Long::longValue).sum();
             inputs.clear();
-            tables.addFirst(bytes);
+            tableSizes.addFirst(bytes);
             compactedBytes += bytes;
-            assertTrue(tables.size() <= MAX_TABLES, tables::toString);
+            assertTrue(tableSizes.size() <= MAX_TABLES, tableSizes::toString);
         }
         assertTrue(
-                compactedBytes < 12L * flushes,
-                compactedBytes + " bytes compacted for " + flushes + " bytes flushed");
+                compactedBytes < 12L * flushCount,
+                compactedBytes + " bytes compacted for " + flushCount + " bytes flushed");
     }
 }

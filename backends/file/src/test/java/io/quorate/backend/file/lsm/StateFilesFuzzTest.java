@@ -25,17 +25,17 @@ import java.util.zip.CRC32C;
  */
 class StateFilesFuzzTest {
     private static final Path DIRECTORY = Path.of("/state");
-    private static final long ID = 1;
+    private static final long TABLE_ID = 1;
     private static final byte[] TABLE = assertDoesNotThrow(StateFilesFuzzTest::validTable);
     private static final byte[] MANIFEST = assertDoesNotThrow(StateFilesFuzzTest::validManifest);
 
-    private final UnaryOperator<byte[]> corruptTable = FuzzInputs.corrupt(TABLE);
-    private final UnaryOperator<byte[]> corruptManifest = FuzzInputs.corrupt(MANIFEST);
+    private final UnaryOperator<byte[]> tableCorruptor = FuzzInputs.corruptorOf(TABLE);
+    private final UnaryOperator<byte[]> manifestCorruptor = FuzzInputs.corruptorOf(MANIFEST);
     private final List<Integer> checksumEnds = checksumEnds();
 
-    @FuzzTarget(rejects = StorageException.CorruptionException.class, maxLength = 24)
+    @FuzzTarget(allowedExceptions = StorageException.CorruptionException.class, maxLength = 24)
     void manifest(byte[] input) throws IOException {
-        byte[] bytes = corruptManifest.apply(input);
+        byte[] bytes = manifestCorruptor.apply(input);
         var crc = new CRC32C();
         crc.update(bytes, 0, bytes.length - 4);
         DataBlock.putInt32(bytes, bytes.length - 4, (int) crc.getValue());
@@ -46,17 +46,19 @@ class StateFilesFuzzTest {
         return List.of(new byte[0]);
     }
 
-    @FuzzTarget(rejects = StorageException.CorruptionException.class, maxLength = 48)
+    @FuzzTarget(allowedExceptions = StorageException.CorruptionException.class, maxLength = 48)
     void table(byte[] input) throws IOException {
-        byte[] bytes = corruptTable.apply(input);
+        byte[] bytes = tableCorruptor.apply(input);
         int from = 0;
         for (int end : checksumEnds) {
             byte[] region = Arrays.copyOfRange(bytes, from, end);
-            DataBlock.putInt32(bytes, end - 4, DataBlock.crc(region, region.length - 4, ID, from));
+            DataBlock.putInt32(
+                    bytes, end - 4, DataBlock.crc(region, region.length - 4, TABLE_ID, from));
             from = end;
         }
-        FileIo disk = diskWith(DIRECTORY.resolve(SsTable.fileName(ID)), bytes);
-        SsTable table = SsTable.open(disk, DIRECTORY, ID, bytes.length, new BlockCache(1 << 16));
+        FileIo disk = diskWith(DIRECTORY.resolve(SsTable.fileName(TABLE_ID)), bytes);
+        SsTable table =
+                SsTable.open(disk, DIRECTORY, TABLE_ID, bytes.length, new BlockCache(1 << 16));
         for (int keyspace = 1; keyspace <= 3; keyspace++) {
             SsTable.Entry entry = table.find(keyspace, new byte[] {3});
             if (entry != null) entry.value();
@@ -85,7 +87,7 @@ class StateFilesFuzzTest {
     private static List<Integer> checksumEnds() {
         List<Integer> ends = new ArrayList<>();
         for (int from = 0, end = 4; end <= TABLE.length; end++) {
-            if (!DataBlock.hasValidChecksum(Arrays.copyOfRange(TABLE, from, end), ID, from)) {
+            if (!DataBlock.hasValidChecksum(Arrays.copyOfRange(TABLE, from, end), TABLE_ID, from)) {
                 continue;
             }
             ends.add(end);
@@ -103,12 +105,14 @@ class StateFilesFuzzTest {
         var out = new ByteArrayOutputStream();
         var writer =
                 new SsTableWriter(
-                        ID, 64, (bytes, offset) -> out.write(bytes.array(), 0, bytes.limit()));
+                        TABLE_ID,
+                        64,
+                        (bytes, offset) -> out.write(bytes.array(), 0, bytes.limit()));
         for (byte key = 1; key < 6; key++) {
             writer.add(1, new byte[] {key}, new byte[key == 3 ? DataBlock.LARGE_VALUE_BYTES : 20]);
         }
         writer.add(2, new byte[] {3}, MemTable.TOMBSTONE);
-        writer.clear(3);
+        writer.markCleared(3);
         writer.finish();
         return out.toByteArray();
     }
@@ -116,7 +120,7 @@ class StateFilesFuzzTest {
     private static byte[] validManifest() throws IOException {
         var disk = new SimulatedDisk();
         var tables = List.of(new Manifest.TableRef(2, 100), new Manifest.TableRef(1, 200));
-        new Manifest(new LogPosition(5, 2), 3, new long[Manifest.KEYSPACES], tables)
+        new Manifest(new LogPosition(5, 2), 3, new long[Manifest.KEYSPACE_COUNT], tables)
                 .write(disk, DIRECTORY);
         try (FileIo.Channel channel = disk.open(Manifest.path(DIRECTORY), FileIo.Mode.READ)) {
             ByteBuffer bytes = ByteBuffer.allocate((int) channel.size());

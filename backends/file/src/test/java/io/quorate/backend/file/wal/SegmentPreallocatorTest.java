@@ -70,7 +70,7 @@ class SegmentPreallocatorTest {
     @Test
     void segmentsGrowUpToConfiguredSize() throws IOException {
         try (RaftLog log = open(SETTINGS)) {
-            appendTo(log, 400, 500);
+            appendUpToIndex(log, 400, 500);
         }
         assertEquals(
                 List.of(1L << 10, 4L << 10, 16L << 10, 64L << 10), segmentSizes().subList(0, 4));
@@ -81,7 +81,7 @@ class SegmentPreallocatorTest {
     void segmentGrowthContinuesAcrossRestarts() throws IOException {
         for (int lastIndex = 1; lastIndex <= 120; lastIndex += 7) {
             try (RaftLog log = open(SETTINGS)) {
-                appendTo(log, lastIndex, 600);
+                appendUpToIndex(log, lastIndex, 600);
             }
             try (RaftLog log = open(SETTINGS)) {
                 List<LogEntry> entries = log.read(1, log.lastIndex() + 1, Long.MAX_VALUE);
@@ -112,7 +112,7 @@ class SegmentPreallocatorTest {
     void deletesSmallSegmentsAndRecyclesFullSizeOnes() throws IOException {
         try (RaftLog log = open(SETTINGS)) {
             for (int lastIndex = 100; lastIndex <= 1000; lastIndex += 100) {
-                appendTo(log, lastIndex, 1000);
+                appendUpToIndex(log, lastIndex, 1000);
                 log.append(List.of(), new HardState(1, 0, lastIndex)).join();
                 log.compact(lastIndex - 10);
             }
@@ -132,7 +132,7 @@ class SegmentPreallocatorTest {
                 .openLog(TestStorageEnv.forDirectory(directory).with(settings));
     }
 
-    private void appendTo(RaftLog log, int lastIndex, int bytes) {
+    private void appendUpToIndex(RaftLog log, int lastIndex, int bytes) {
         for (long i = log.lastIndex() + 1; i <= lastIndex; i++) {
             log.append(List.of(entry(i, bytes)), null).join();
         }

@@ -23,9 +23,9 @@ class WalFuzzTest {
     private static final Path DIRECTORY = Path.of("/log");
     private static final int SEGMENT_BYTES = 512;
 
-    private final UnaryOperator<byte[]> corruptor = FuzzInputs.corrupt(validSegments());
+    private final UnaryOperator<byte[]> corruptor = FuzzInputs.corruptorOf(validSegments());
 
-    @FuzzTarget(rejects = StorageException.CorruptionException.class, maxLength = 24)
+    @FuzzTarget(allowedExceptions = StorageException.CorruptionException.class, maxLength = 24)
     void segments(byte[] input) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(corruptor.apply(input));
         var disk = new SimulatedDisk();
@@ -96,19 +96,19 @@ class WalFuzzTest {
     }
 
     private static void putControl(
-            ByteBuffer buffer, long segment, long group, byte kind, long... values) {
+            ByteBuffer buffer, long segmentId, long groupNumber, byte kind, long... values) {
         WalFormat.putControl(
                 buffer,
                 buffer.position(),
-                segment,
-                WalFormat.groupField(group, true, true),
+                segmentId,
+                WalFormat.groupField(groupNumber, true, true),
                 kind,
                 values);
     }
 
-    private static void putEntry(ByteBuffer buffer, long segment, long group, long index) {
-        long groupField = WalFormat.groupField(group, true, true);
+    private static void putEntry(ByteBuffer buffer, long segmentId, long groupNumber, long index) {
+        long groupField = WalFormat.groupField(groupNumber, true, true);
         WalFormat.putEntry(
-                buffer, buffer.position(), segment, groupField, index, 1, 0, new byte[] {'x'});
+                buffer, buffer.position(), segmentId, groupField, index, 1, 0, new byte[] {'x'});
     }
 }

@@ -38,17 +38,17 @@ class WalHeadMarkerTest {
         try (RaftLog log = open(disk)) {
             append(log, 10);
             Path segment = DIRECTORY.resolve(WalSegment.fileName(1));
-            AtomicInteger fsyncs = new AtomicInteger();
+            AtomicInteger fsyncCount = new AtomicInteger();
             disk.injectFaults((operation, path) -> {
                 // The next segment is prepared on another thread.
                 boolean isWriterThread =
                         Thread.currentThread().getName().equals("quorate-log-writer");
                 if (operation.isSync() && (isWriterThread || path.equals(segment))) {
-                    fsyncs.incrementAndGet();
+                    fsyncCount.incrementAndGet();
                 }
             });
             for (int i = 0; i < 100; i++) append(log, 10);
-            assertEquals(100, fsyncs.get());
+            assertEquals(100, fsyncCount.get());
         }
     }
 
@@ -93,7 +93,7 @@ class WalHeadMarkerTest {
     void appendAfterAFailedSegmentSwitchSurvivesARestart() {
         AtomicBoolean diskFull = new AtomicBoolean();
         TestStorageEnv env =
-                TestStorageEnv.forDirectory(DIRECTORY).withFileIo(failingAfterWrites(diskFull));
+                TestStorageEnv.forDirectory(DIRECTORY).withFileIo(partiallyWritingFileIo(diskFull));
         // Each large entry needs its own segment. The failed segment has the full size, so it is
         // recycled instead of deleted.
         try (RaftLog log = new FileStorageProvider().openLog(env.with("segment-bytes", "64KiB"))) {
@@ -115,7 +115,7 @@ class WalHeadMarkerTest {
      * Returns a file system on which, while the flag is set, a write stores its first bytes and
      * then reports a full disk.
      */
-    private FileIo failingAfterWrites(AtomicBoolean diskFull) {
+    private FileIo partiallyWritingFileIo(AtomicBoolean diskFull) {
         return intercept(
                 FileIo.class,
                 disk,

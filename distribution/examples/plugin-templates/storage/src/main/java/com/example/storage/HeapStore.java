@@ -32,11 +32,11 @@ import java.util.concurrent.atomic.AtomicReference;
 final class HeapStore implements StateStore {
     private static final FormatMarker FORMAT_MARKER =
             new FormatMarker(HeapStorage.NAME, StorageProvider.Part.STATE, 1);
-    private static final long SLACK_BYTES = 1 << 20;
+    private static final long DEFRAGMENT_MARGIN_BYTES = 1 << 20;
 
     private final StorageEnv env;
-    private final AutoCloseable lock;
-    private final IoThread thread;
+    private final AutoCloseable directoryLock;
+    private final IoThread ioThread;
     private final Journal journal;
     private final List<Op> unsyncedOps = new ArrayList<>();
     private final AtomicReference<SnapshotInstaller> installer = new AtomicReference<>();
@@ -51,8 +51,8 @@ final class HeapStore implements StateStore {
 
     HeapStore(StorageEnv env) {
         this.env = env;
-        this.lock = DirectoryLock.acquire(env);
-        this.thread = new IoThread(HeapStorage.NAME + "-io");
+        this.directoryLock = DirectoryLock.acquire(env);
+        this.ioThread = new IoThread(HeapStorage.NAME + "-io");
         this.journal = new Journal(env.io(), env.directory());
         try {
             runIo(() -> {
@@ -76,7 +76,7 @@ final class HeapStore implements StateStore {
      */
     private synchronized void runIo(IoAction action) {
         currentState();
-        thread.call(() -> {
+        ioThread.call(() -> {
             try {
                 action.run();
                 return null;
@@ -123,7 +123,7 @@ final class HeapStore implements StateStore {
         runIo(() -> journal.append(new ChangeSet(state.applied(), unsyncedOps)));
         markDurable();
         try {
-            if (journal.bytes() > 2 * state.bytes() + SLACK_BYTES) defragment();
+            if (journal.bytes() > 2 * state.bytes() + DEFRAGMENT_MARGIN_BYTES) defragment();
         } catch (StorageException.NoSpaceException e) {
             // The commit is durable, and the next sync retries the defragmentation.
         }
@@ -178,8 +178,8 @@ final class HeapStore implements StateStore {
     public synchronized void close() {
         if (closed) return;
         closed = true;
-        thread.shutdown();
-        DirectoryLock.release(lock);
+        ioThread.shutdown();
+        DirectoryLock.release(directoryLock);
     }
 
     /** Collects the records of a snapshot and then replaces the state with them. */

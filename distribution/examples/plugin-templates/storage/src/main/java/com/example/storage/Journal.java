@@ -48,19 +48,23 @@ final class Journal {
 
     /** Creates the marker of an empty journal, unless the directory already has journal files. */
     void create() throws IOException {
-        if (head().isPresent() || !files().isEmpty()) return;
+        if (lastCommittedNumber().isPresent() || !listJournalFiles().isEmpty()) return;
         io.open(directory.resolve(0 + HEAD), FileIo.Mode.CREATE_NEW).close();
         io.syncDirectory(directory);
     }
 
     /** Rebuilds the state from the files. */
     State replay() throws IOException {
-        long head = head().orElseThrow(() -> corrupt(directory + " has no " + HEAD + " file"));
-        List<Path> files = files().stream().filter(file -> number(file) <= head).toList();
+        long head =
+                lastCommittedNumber()
+                        .orElseThrow(
+                                () -> corruptionError(directory + " has no " + HEAD + " file"));
+        List<Path> files =
+                listJournalFiles().stream().filter(file -> fileNumber(file) <= head).toList();
         long firstNumber =
                 files.stream()
                         .filter(file -> file.toString().endsWith(BASE))
-                        .mapToLong(Journal::number)
+                        .mapToLong(Journal::fileNumber)
                         .max()
                         .orElse(1);
         State state = State.EMPTY;
@@ -68,18 +72,20 @@ final class Journal {
         long totalBytes = 0;
         for (Path file : files) {
             // A crash may have prevented the deletion of older files.
-            if (number(file) < firstNumber) continue;
-            if (number(file) != nextNumber++) {
-                throw corrupt("the file before " + file + " is missing");
+            if (fileNumber(file) < firstNumber) continue;
+            if (fileNumber(file) != nextNumber++) {
+                throw corruptionError("the file before " + file + " is missing");
             }
             ByteBuffer content = read(file);
             totalBytes += content.limit();
             state =
                     state.with(
                             ChangeSet.decode(content)
-                                    .orElseThrow(() -> corrupt(file + " is corrupt")));
+                                    .orElseThrow(() -> corruptionError(file + " is corrupt")));
         }
-        if (nextNumber <= head) throw corrupt("file " + head + " of " + directory + " is missing");
+        if (nextNumber <= head) {
+            throw corruptionError("file " + head + " of " + directory + " is missing");
+        }
         lastNumber = head;
         bytes = totalBytes;
         return state;
@@ -96,8 +102,8 @@ final class Journal {
     void replace(StagedFile base) throws IOException {
         publish(base, BASE);
         bytes = base.bytes();
-        for (Path file : files()) {
-            if (number(file) < lastNumber) io.delete(file);
+        for (Path file : listJournalFiles()) {
+            if (fileNumber(file) < lastNumber) io.delete(file);
         }
     }
 
@@ -123,8 +129,8 @@ final class Journal {
 
     private void publish(StagedFile stagedFile, String suffix) throws IOException {
         // A crash or a full disk may have left a file that was never committed.
-        for (Path file : files()) {
-            if (number(file) > lastNumber) io.delete(file);
+        for (Path file : listJournalFiles()) {
+            if (fileNumber(file) > lastNumber) io.delete(file);
         }
         io.rename(stagedFile.path(), directory.resolve((lastNumber + 1) + suffix));
         io.syncDirectory(directory);
@@ -133,10 +139,10 @@ final class Journal {
         io.syncDirectory(directory);
     }
 
-    private OptionalLong head() throws IOException {
+    private OptionalLong lastCommittedNumber() throws IOException {
         return io.list(directory).stream()
                 .filter(file -> file.toString().endsWith(HEAD))
-                .mapToLong(Journal::number)
+                .mapToLong(Journal::fileNumber)
                 .max();
     }
 
@@ -148,19 +154,19 @@ final class Journal {
         }
     }
 
-    private List<Path> files() throws IOException {
+    private List<Path> listJournalFiles() throws IOException {
         return io.list(directory).stream()
                 .filter(file -> file.toString().endsWith(BASE) || file.toString().endsWith(DELTA))
-                .sorted(Comparator.comparingLong(Journal::number))
+                .sorted(Comparator.comparingLong(Journal::fileNumber))
                 .toList();
     }
 
-    private static long number(Path file) {
+    private static long fileNumber(Path file) {
         String name = file.getFileName().toString();
         return Long.parseLong(name.substring(0, name.indexOf('.')));
     }
 
-    private static StorageException corrupt(String problem) {
+    private static StorageException corruptionError(String problem) {
         return new StorageException.CorruptionException(
                 problem + "; restore the member from its peers or from a backup", null);
     }

@@ -1,9 +1,9 @@
 package com.example.storage;
 
 import io.quorate.spi.storage.StorageProvider;
-import io.quorate.spi.storage.tck.InstallContract;
+import io.quorate.spi.storage.tck.SnapshotInstallContract;
 
-class InstallTest extends InstallContract {
+class InstallTest extends SnapshotInstallContract {
     @Override
     protected StorageProvider provider() {
         return new HeapStorage();

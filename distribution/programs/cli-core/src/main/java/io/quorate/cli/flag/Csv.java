@@ -24,8 +24,10 @@ final class Csv {
             } else {
                 int end = text.indexOf(',', index);
                 String field = text.substring(index, end < 0 ? text.length() : end);
-                int quote = field.indexOf('"');
-                if (quote >= 0) throw error(index + quote + 1, "bare \" in non-quoted-field");
+                int quoteIndex = field.indexOf('"');
+                if (quoteIndex >= 0) {
+                    throw parseError(index + quoteIndex + 1, "bare \" in non-quoted-field");
+                }
                 fields.add(field);
                 index = end < 0 ? text.length() : end;
             }
@@ -46,13 +48,13 @@ final class Csv {
                 field.append('"');
                 index++;
             } else {
-                throw error(index, "extraneous or missing \" in quoted-field");
+                throw parseError(index, "extraneous or missing \" in quoted-field");
             }
         }
-        throw error(text.length() + 1, "extraneous or missing \" in quoted-field");
+        throw parseError(text.length() + 1, "extraneous or missing \" in quoted-field");
     }
 
-    private static InvalidValueException error(int column, String reason) {
+    private static InvalidValueException parseError(int column, String reason) {
         return new InvalidValueException("parse error on line 1, column " + column + ": " + reason);
     }
 }

@@ -14,27 +14,27 @@ import java.util.Optional;
  * may be mixed, and {@code --} ends the flags.
  */
 public final class FlagSet {
-    private final Map<String, Flag> byName = new HashMap<>();
-    private final Map<String, Flag> byShorthand = new HashMap<>();
+    private final Map<String, Flag> flagsByName = new HashMap<>();
+    private final Map<String, Flag> flagsByShorthand = new HashMap<>();
 
     public FlagSet(List<Flag> flags) {
         for (Flag flag : flags) {
-            byName.putIfAbsent(flag.name(), flag);
-            if (!flag.shorthand().isEmpty()) byShorthand.putIfAbsent(flag.shorthand(), flag);
+            flagsByName.putIfAbsent(flag.name(), flag);
+            if (!flag.shorthand().isEmpty()) flagsByShorthand.putIfAbsent(flag.shorthand(), flag);
         }
     }
 
     public Optional<Flag> get(String name) {
-        return Optional.ofNullable(byName.get(name));
+        return Optional.ofNullable(flagsByName.get(name));
     }
 
     public Optional<Flag> getByShorthand(String shorthand) {
-        return Optional.ofNullable(byShorthand.get(shorthand));
+        return Optional.ofNullable(flagsByShorthand.get(shorthand));
     }
 
     /** Parses the arguments. Flags that are not set keep their defaults. */
     public FlagValues parse(List<String> args) throws UsageException {
-        FlagValues.Builder values = new FlagValues.Builder(byName.values());
+        FlagValues.Builder values = new FlagValues.Builder(flagsByName.values());
         int index = 0;
         while (index < args.size()) {
             String arg = args.get(index++);
@@ -60,7 +60,7 @@ public final class FlagSet {
         }
         int equalsIndex = body.indexOf('=');
         String name = equalsIndex < 0 ? body : body.substring(0, equalsIndex);
-        Flag flag = byName.get(name);
+        Flag flag = flagsByName.get(name);
         if (flag == null) throw new UsageException("unknown flag: --" + name);
         if (equalsIndex >= 0) {
             values.set(flag, body.substring(equalsIndex + 1));
@@ -80,7 +80,7 @@ public final class FlagSet {
             throws UsageException {
         for (int i = 0; i < shorthands.length(); i++) {
             String remaining = shorthands.substring(i);
-            Flag flag = byShorthand.get(remaining.substring(0, 1));
+            Flag flag = flagsByShorthand.get(remaining.substring(0, 1));
             if (flag == null) {
                 throw new UsageException(
                         "unknown shorthand flag: "
@@ -123,7 +123,7 @@ public final class FlagSet {
             String arg = args.get(index++);
             if (arg.equals("--")) break;
             if (consumesNextArg(arg)) {
-                // At most the flag's value remains.
+                // Stop if nothing but the flag's value remains.
                 if (args.size() - index <= 1) break;
                 index++;
             } else if (!arg.isEmpty() && !arg.startsWith("-")) {

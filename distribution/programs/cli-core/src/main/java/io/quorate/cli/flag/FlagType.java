@@ -41,7 +41,11 @@ public enum FlagType {
         };
     }
 
-    public boolean isZero(String defaultValue) {
+    /**
+     * Returns whether a default is Go's zero value for this type, in which case the help omits the
+     * default.
+     */
+    public boolean isZeroValue(String defaultValue) {
         return switch (this) {
             case STRING -> defaultValue.isEmpty();
             case BOOL -> defaultValue.equals("false");

@@ -91,14 +91,16 @@ public final class FlagValues {
         return new FlagValues(newValues, arguments);
     }
 
-    private static Value parseValue(Flag flag, String text, @Nullable Value previous)
+    private static Value parseValue(Flag flag, String text, @Nullable Value previousValue)
             throws UsageException {
         try {
             if (flag.type() != FlagType.STRINGS) {
                 return new Value(flag, flag.type().canonicalize(text), List.of(), true);
             }
             List<String> elements = new ArrayList<>();
-            if (previous != null && previous.explicit()) elements.addAll(previous.list());
+            if (previousValue != null && previousValue.explicit()) {
+                elements.addAll(previousValue.list());
+            }
             elements.addAll(flag.type().parseList(text));
             return new Value(flag, "[" + String.join(",", elements) + "]", elements, true);
         } catch (InvalidValueException e) {
@@ -122,10 +124,10 @@ public final class FlagValues {
         private final List<String> arguments = new ArrayList<>();
 
         Builder(Collection<Flag> flags) {
-            for (Flag flag : flags) values.put(flag.name(), defaultOf(flag));
+            for (Flag flag : flags) values.put(flag.name(), defaultValueOf(flag));
         }
 
-        private static Value defaultOf(Flag flag) {
+        private static Value defaultValueOf(Flag flag) {
             if (flag.type() != FlagType.STRINGS) {
                 return new Value(flag, flag.defaultValue(), List.of(), false);
             }

@@ -16,12 +16,15 @@ import java.util.function.Predicate;
  *
  * @param values unvalidated values for the flags that are not set on the command line, in flag
  *     order
- * @param unknown variables that have the program's prefix but match no flag, with their values
- * @param conflict the alphabetically first variable whose flag is also set on the command line;
- *     unknown variables that sort after it are omitted
+ * @param unknownVariables variables that have the program's prefix but match no flag, with their
+ *     values
+ * @param conflictingVariable the alphabetically first variable whose flag is also set on the
+ *     command line; unknown variables that sort after it are omitted
  */
 public record FlagVariables<F extends FlagSpec>(
-        Map<F, String> values, Map<String, String> unknown, Optional<String> conflict) {
+        Map<F, String> values,
+        Map<String, String> unknownVariables,
+        Optional<String> conflictingVariable) {
     /** The message that etcd and its tools log for a conflict. */
     public static final String CONFLICT_MESSAGE =
             "conflicting environment variable is shadowed by corresponding command-line flag"
@@ -49,16 +52,16 @@ public record FlagVariables<F extends FlagSpec>(
             if (isSetOnCommandLine.test(flag)) shadowedVariables.add(variable);
             else if (!value.isEmpty() && knownVariables.add(variable)) values.put(flag, value);
         }
-        Map<String, String> unknown = new TreeMap<>();
+        Map<String, String> unknownVariables = new TreeMap<>();
         for (Map.Entry<String, String> entry : new TreeMap<>(environment).entrySet()) {
             String variable = entry.getKey();
             if (knownVariables.contains(variable)) continue;
             if (shadowedVariables.contains(variable)) {
-                return new FlagVariables<>(values, unknown, Optional.of(variable));
+                return new FlagVariables<>(values, unknownVariables, Optional.of(variable));
             }
-            if (variable.startsWith(prefix + "_")) unknown.put(variable, entry.getValue());
+            if (variable.startsWith(prefix + "_")) unknownVariables.put(variable, entry.getValue());
         }
-        return new FlagVariables<>(values, unknown, Optional.empty());
+        return new FlagVariables<>(values, unknownVariables, Optional.empty());
     }
 
     /** Returns the name of a flag's environment variable. */

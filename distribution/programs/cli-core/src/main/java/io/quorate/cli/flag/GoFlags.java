@@ -33,11 +33,13 @@ public record GoFlags<F extends FlagSpec>(
      * Parses arguments up to the first one that is not a flag.
      *
      * @param lookup looks up a flag by name
-     * @param hint returns advice for the name of an unknown flag, or an empty string
+     * @param unknownFlagHint returns advice for the name of an unknown flag, or an empty string
      * @throws UsageException if a flag is unknown or its value is missing or invalid
      */
     public static <F extends FlagSpec> GoFlags<F> parse(
-            List<String> args, Function<String, Optional<F>> lookup, UnaryOperator<String> hint)
+            List<String> args,
+            Function<String, Optional<F>> lookup,
+            UnaryOperator<String> unknownFlagHint)
             throws UsageException {
         List<Assignment<F>> assignments = new ArrayList<>();
         int index = 0;
@@ -52,15 +54,15 @@ public record GoFlags<F extends FlagSpec>(
                 throw new UsageException(
                         "bad flag syntax: " + arg.replaceFirst("(?s)(?<=\\w=).+", Redaction.MASK));
             }
-            int equals = body.indexOf('=');
-            String name = equals < 0 ? body : body.substring(0, equals);
+            int equalsIndex = body.indexOf('=');
+            String name = equalsIndex < 0 ? body : body.substring(0, equalsIndex);
             Optional<F> flag = lookup.apply(name);
             if (flag.isEmpty() && HELP_NAMES.contains(name)) {
                 return new GoFlags<>(assignments, List.of(), true);
             }
-            if (flag.isEmpty()) throw unknownFlagError(name, hint.apply(name));
-            if (equals >= 0) {
-                assignments.add(validatedAssignment(flag.get(), body.substring(equals + 1)));
+            if (flag.isEmpty()) throw unknownFlagError(name, unknownFlagHint.apply(name));
+            if (equalsIndex >= 0) {
+                assignments.add(validatedAssignment(flag.get(), body.substring(equalsIndex + 1)));
             } else if (flag.get().isBoolean()) {
                 assignments.add(validatedAssignment(flag.get(), "true"));
             } else if (index < args.size()) {
@@ -72,9 +74,10 @@ public record GoFlags<F extends FlagSpec>(
         return new GoFlags<>(assignments, args.subList(index, args.size()), false);
     }
 
-    private static UsageException unknownFlagError(String name, String hint) {
+    private static UsageException unknownFlagError(String name, String unknownFlagHint) {
         String message = "flag provided but not defined: -" + name;
-        return new UsageException(hint.isEmpty() ? message : message + "\n" + hint);
+        return new UsageException(
+                unknownFlagHint.isEmpty() ? message : message + "\n" + unknownFlagHint);
     }
 
     private static <F extends FlagSpec> Assignment<F> validatedAssignment(F flag, String text)
@@ -83,15 +86,15 @@ public record GoFlags<F extends FlagSpec>(
             flag.validate(text);
             return new Assignment<>(flag, text);
         } catch (InvalidValueException e) {
-            String quoted =
+            String quotedValue =
                     ByteStrings.decodeUtf8(
                             GoFormat.quote(ByteStrings.encodeUtf8(flag.redact(text))));
             throw new UsageException(
                     flag.isBoolean()
                             ? "invalid boolean value %s for -%s: %s"
-                                    .formatted(quoted, flag.name(), e.getMessage())
+                                    .formatted(quotedValue, flag.name(), e.getMessage())
                             : "invalid value %s for flag -%s: %s"
-                                    .formatted(quoted, flag.name(), e.getMessage()));
+                                    .formatted(quotedValue, flag.name(), e.getMessage()));
         }
     }
 }

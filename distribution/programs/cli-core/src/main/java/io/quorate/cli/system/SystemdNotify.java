@@ -53,22 +53,22 @@ public final class SystemdNotify {
             MemorySegment address = arena.allocate(FAMILY_BYTES + MAX_PATH_BYTES, 2);
             address.set(ValueLayout.JAVA_SHORT, 0, (short) AF_UNIX);
             MemorySegment.copy(path, 0, address, ValueLayout.JAVA_BYTE, FAMILY_BYTES, path.length);
-            MemorySegment errno = arena.allocate(captureStateLayout);
+            MemorySegment callState = arena.allocate(captureStateLayout);
             MemorySegment payload = arena.allocateFrom(message);
-            int descriptor =
+            int socketFd =
                     (int)
-                            downcall(
+                            downcallHandle(
                                             "socket",
                                             ValueLayout.JAVA_INT,
                                             ValueLayout.JAVA_INT,
                                             ValueLayout.JAVA_INT,
                                             ValueLayout.JAVA_INT)
-                                    .invokeExact(errno, AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-            if (descriptor < 0) throw errnoException("socket", errno);
+                                    .invokeExact(callState, AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+            if (socketFd < 0) throw errnoException("socket", callState);
             try {
                 long bytesSent =
                         (long)
-                                downcall(
+                                downcallHandle(
                                                 "sendto",
                                                 ValueLayout.JAVA_LONG,
                                                 ValueLayout.JAVA_INT,
@@ -78,19 +78,21 @@ public final class SystemdNotify {
                                                 ValueLayout.ADDRESS,
                                                 ValueLayout.JAVA_INT)
                                         .invokeExact(
-                                                errno,
-                                                descriptor,
+                                                callState,
+                                                socketFd,
                                                 payload,
                                                 (long) message.length(),
                                                 MSG_NOSIGNAL,
                                                 address,
                                                 FAMILY_BYTES + path.length);
-                if (bytesSent != message.length()) throw errnoException("sendto " + socket, errno);
+                if (bytesSent != message.length()) {
+                    throw errnoException("sendto " + socket, callState);
+                }
             } finally {
                 int closeResult =
                         (int)
-                                downcall("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT)
-                                        .invokeExact(errno, descriptor);
+                                downcallHandle("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT)
+                                        .invokeExact(callState, socketFd);
                 assert closeResult == 0;
             }
         } catch (IOException | RuntimeException | Error e) {
@@ -101,16 +103,17 @@ public final class SystemdNotify {
     }
 
     @SuppressWarnings("restricted") // the start scripts pass this module to --enable-native-access
-    private MethodHandle downcall(String name, MemoryLayout result, MemoryLayout... arguments) {
+    private MethodHandle downcallHandle(
+            String functionName, MemoryLayout returnLayout, MemoryLayout... argumentLayouts) {
         return linker.downcallHandle(
-                libc.findOrThrow(name),
-                FunctionDescriptor.of(result, arguments),
+                libc.findOrThrow(functionName),
+                FunctionDescriptor.of(returnLayout, argumentLayouts),
                 Linker.Option.captureCallState("errno"));
     }
 
-    private IOException errnoException(String systemCall, MemorySegment errno) {
+    private IOException errnoException(String systemCall, MemorySegment callState) {
         long offset = captureStateLayout.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
         return new IOException(
-                systemCall + " failed with errno " + errno.get(ValueLayout.JAVA_INT, offset));
+                systemCall + " failed with errno " + callState.get(ValueLayout.JAVA_INT, offset));
     }
 }

@@ -9,14 +9,14 @@ import java.util.List;
 
 /** Builds one log line of a command-line tool in the JSON format of Go's zap logger. */
 public final class LogLine {
-    private static final DateTimeFormatter TIME =
+    private static final DateTimeFormatter TIMESTAMP_FORMAT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'").withZone(ZoneOffset.UTC);
 
     private final JsonWriter json = JsonWriter.plain().beginObject();
 
     /** Starts a line with a level ({@code info}, {@code warn} or {@code fatal}) and a message. */
     public LogLine(String level, Instant time, String logger, String caller, String message) {
-        with("level", level).with("ts", TIME.format(time));
+        with("level", level).with("ts", TIMESTAMP_FORMAT.format(time));
         if (!logger.isEmpty()) with("logger", logger);
         with("caller", caller).with("msg", message);
     }

@@ -63,15 +63,16 @@ public final class Table {
     }
 
     private static String centre(String text, int width) {
-        int left = (width - text.length()) / 2;
-        return " ".repeat(left) + text + " ".repeat(width - text.length() - left);
+        int leftPadding = (width - text.length()) / 2;
+        return " ".repeat(leftPadding) + text + " ".repeat(width - text.length() - leftPadding);
     }
 
     private static void appendBorder(
             StringBuilder out, int[] widths, String left, String middle, String right) {
-        List<String> lines = new ArrayList<>();
-        for (int width : widths) lines.add("─".repeat(width + 2));
-        out.append(ByteStrings.encodeUtf8(left + String.join(middle, lines) + right)).append('\n');
+        List<String> segments = new ArrayList<>();
+        for (int width : widths) segments.add("─".repeat(width + 2));
+        out.append(ByteStrings.encodeUtf8(left + String.join(middle, segments) + right))
+                .append('\n');
     }
 
     private static void appendRow(StringBuilder out, List<String> cells) {

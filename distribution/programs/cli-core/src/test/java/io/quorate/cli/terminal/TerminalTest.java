@@ -35,7 +35,7 @@ class TerminalTest {
     /** etcdctl 3.7.3 reads the same passwords from these inputs. */
     @ParameterizedTest
     @CsvSource({"'a b\n', a", "' a\n', a", "a, a", "'\n', ''", "'', ''", "'a\nb\n', a"})
-    void wordEndsAtSpaceOrEndOfInput(String input, String expected) throws IOException {
+    void readWordStopsAtWhitespaceOrEndOfInput(String input, String expected) throws IOException {
         byte[] bytes = input.replace("\\n", "\n").getBytes(StandardCharsets.US_ASCII);
         assertEquals(expected, terminalWithInput(new ByteArrayInputStream(bytes)).readWord());
     }

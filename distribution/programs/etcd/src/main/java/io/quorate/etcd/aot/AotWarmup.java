@@ -36,9 +36,12 @@ import java.util.stream.Stream;
  * leader and follower code.
  */
 public final class AotWarmup {
-    private static final int MEMBERS = 3;
+    private static final int MEMBER_COUNT = 3;
 
-    /** Generous, because the cache may be recorded on a heavily loaded build machine. */
+    /**
+     * The client timeout. It is long because the cache may be recorded on a heavily loaded build
+     * machine.
+     */
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private AotWarmup() {}
@@ -62,8 +65,8 @@ public final class AotWarmup {
             servers.forEach(server -> server.ready().join());
             runWorkload(members, certificateFiles);
         } catch (IOException | RuntimeException e) {
-            // Caused by an election or a timeout on a loaded machine. A partial run still yields a
-            // useful cache.
+            // An election or a timeout on a loaded machine can fail a request. A partial run still
+            // yields a useful cache.
             Log.process().warn("AOT training run ended early", "error", e);
         } finally {
             servers.forEach(EtcdServer::close);
@@ -100,16 +103,17 @@ public final class AotWarmup {
     private static void runWorkload(
             List<Member> members, SelfSignedCertificates.CertificateFiles certificateFiles)
             throws Exception {
-        List<CompletableFuture<Void>> clients = new ArrayList<>();
+        List<CompletableFuture<Void>> clientFutures = new ArrayList<>();
         ClientTlsConfig tls = ClientTlsConfig.trusting(certificateFiles.certificate());
         for (Member member : members) {
-            clients.add(startClient(ClientConfig.of(member.plainUrl), member.name + "/plain/"));
-            clients.add(
+            clientFutures.add(
+                    startClient(ClientConfig.of(member.plainUrl), member.name + "/plain/"));
+            clientFutures.add(
                     startClient(
                             ClientConfig.of(member.secureUrl).withTls(tls),
                             member.name + "/secure/"));
         }
-        clients.forEach(CompletableFuture::join);
+        clientFutures.forEach(CompletableFuture::join);
         WarmupWorkload.runHttp(members.getFirst().plainUrl);
         io.quorate.proxy.ProxyWarmup.run(members.getFirst().plainUrl);
     }
@@ -128,7 +132,7 @@ public final class AotWarmup {
         List<ServerSocket> sockets = new ArrayList<>();
         try {
             List<Member> members = new ArrayList<>();
-            for (int i = 0; i < MEMBERS; i++) {
+            for (int i = 0; i < MEMBER_COUNT; i++) {
                 members.add(
                         new Member(
                                 "m" + i,

@@ -22,10 +22,13 @@ import java.util.List;
 
 /** The requests that {@link AotWarmup} sends: the most common client operations. */
 final class WarmupWorkload {
-    /** Enough, across all clients, for the JVM to compile the request path. */
-    private static final int ROUNDS = 120;
+    /**
+     * Rounds per client. Summed over all clients, they are enough for the JIT to compile the
+     * request path.
+     */
+    private static final int GRPC_ROUNDS = 120;
 
-    private static final int KEYS = 20;
+    private static final int KEY_COUNT = 20;
     private static final int JSON_ROUNDS = 20;
     private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
 
@@ -41,8 +44,8 @@ final class WarmupWorkload {
         try (Client client = Client.connect(config);
                 Watch watch = client.watch(watchRequest)) {
             long leaseId = client.leases().grant(3600).getID();
-            for (int round = 0; round < ROUNDS; round++) {
-                String key = prefix + round % KEYS;
+            for (int round = 0; round < GRPC_ROUNDS; round++) {
+                String key = prefix + round % KEY_COUNT;
                 PutRequest put =
                         PutRequest.newBuilder().setKey(Keys.of(key)).setValue(VALUE).build();
                 long revision = client.kv().put(put).getHeader().getRevision();
@@ -78,20 +81,20 @@ final class WarmupWorkload {
 
     /** Queries the HTTP endpoints and the JSON gateway. */
     static void runHttp(String clientUrl) throws IOException {
-        for (String path : List.of("/version", "/health", "/metrics")) get(clientUrl + path);
+        for (String path : List.of("/version", "/health", "/metrics")) httpGet(clientUrl + path);
         for (int round = 0; round < JSON_ROUNDS; round++) {
-            post(clientUrl + "/v3/kv/put", "{\"key\":\"a2V5\",\"value\":\"dmFsdWU=\"}");
-            post(clientUrl + "/v3/kv/range", "{\"key\":\"a2V5\"}");
+            httpPost(clientUrl + "/v3/kv/put", "{\"key\":\"a2V5\",\"value\":\"dmFsdWU=\"}");
+            httpPost(clientUrl + "/v3/kv/range", "{\"key\":\"a2V5\"}");
         }
     }
 
-    private static void get(String url) throws IOException {
+    private static void httpGet(String url) throws IOException {
         try (var body = URI.create(url).toURL().openStream()) {
             body.readAllBytes();
         }
     }
 
-    private static void post(String url, String json) throws IOException {
+    private static void httpPost(String url, String json) throws IOException {
         URLConnection connection = URI.create(url).toURL().openConnection();
         connection.setDoOutput(true);
         connection.setRequestProperty("Content-Type", "application/json");

@@ -46,9 +46,9 @@ public final class ConfigFile {
      * Maps the dotted path of a nested key to its flag. These flags are not valid as top-level
      * keys.
      */
-    private static final Map<String, String> NESTED_KEYS = nestedKeys();
+    private static final Map<String, String> FLAG_BY_NESTED_KEY = buildFlagByNestedKey();
 
-    private static final Set<String> COMMAND_LINE_ONLY =
+    private static final Set<String> COMMAND_LINE_ONLY_FLAGS =
             Set.of(
                     "config-file",
                     "version",
@@ -75,12 +75,12 @@ public final class ConfigFile {
      *     the key
      */
     public static ParsedFlags read(Path path, Log log) {
-        ConfigFile file = new ConfigFile(path, log);
-        Optional<Node> root = file.parseYaml();
+        ConfigFile configFile = new ConfigFile(path, log);
+        Optional<Node> root = configFile.parseYaml();
         if (root.isPresent() && !isNull(root.get())) {
-            file.readBlock("", file.requireMapping(root.get()));
+            configFile.readBlock("", configFile.requireMapping(root.get()));
         }
-        return file.values;
+        return configFile.values;
     }
 
     private Optional<Node> parseYaml() {
@@ -122,9 +122,9 @@ public final class ConfigFile {
     }
 
     /** Limits the nesting depth, because the YAML composer is recursive and has no limit. */
-    private void checkDepth(ParserImpl events) {
-        for (int depth = 0; events.hasNext(); ) {
-            Event event = events.next();
+    private void checkDepth(ParserImpl parser) {
+        for (int depth = 0; parser.hasNext(); ) {
+            Event event = parser.next();
             if (event instanceof CollectionEndEvent) depth--;
             if (event instanceof CollectionStartEvent && ++depth > MAX_DEPTH) {
                 throw new ConfigException(
@@ -151,14 +151,14 @@ public final class ConfigFile {
             String lowerCaseKey = key.toLowerCase(Locale.ROOT);
             warnIfDuplicate(lowerCaseKey, entry.getKeyNode());
             Node value = entry.getValueNode();
-            if (isBlock(lowerCaseKey) && value instanceof MappingNode nestedBlock) {
+            if (isBlockKey(lowerCaseKey) && value instanceof MappingNode nestedBlock) {
                 readBlock(lowerCaseKey + ".", nestedBlock);
-            } else if (isBlock(lowerCaseKey)) {
+            } else if (isBlockKey(lowerCaseKey)) {
                 if (!isNull(value)) throw typeMismatch(key, value, "a block of keys");
             } else {
                 Optional<ServerFlag> flag = findFlag(lowerCaseKey);
                 if (flag.isEmpty()) warnUnknownKey(key, entry.getKeyNode());
-                if (flag.isPresent() && !isNull(value)) set(flag.get(), lowerCaseKey, value);
+                if (flag.isPresent() && !isNull(value)) setFlag(flag.get(), lowerCaseKey, value);
             }
         }
     }
@@ -167,31 +167,32 @@ public final class ConfigFile {
         return prefix + (node instanceof ScalarNode scalar ? scalar.getValue() : "?");
     }
 
-    private static boolean isBlock(String key) {
-        return NESTED_KEYS.keySet().stream().anyMatch(path -> path.startsWith(key + "."));
+    private static boolean isBlockKey(String key) {
+        return FLAG_BY_NESTED_KEY.keySet().stream().anyMatch(path -> path.startsWith(key + "."));
     }
 
     private static Optional<ServerFlag> findFlag(String key) {
-        String flagName = NESTED_KEYS.get(key);
+        String flagName = FLAG_BY_NESTED_KEY.get(key);
         if (flagName != null) return ServerFlags.find(flagName);
-        if (NESTED_KEYS.containsValue(key) || COMMAND_LINE_ONLY.contains(key)) {
+        if (FLAG_BY_NESTED_KEY.containsValue(key) || COMMAND_LINE_ONLY_FLAGS.contains(key)) {
             return Optional.empty();
         }
         return ServerFlags.find(key).filter(flag -> flag.type() != Type.IGNORED);
     }
 
-    private void set(ServerFlag flag, String key, Node value) {
+    private void setFlag(ServerFlag flag, String key, Node value) {
         switch (flag.type()) {
-            case BOOL -> set(flag, key, readBoolean(key, value));
-            case UNSIGNED, UNSIGNED_32, INTEGER -> set(flag, key, readInteger(flag, key, value));
-            case DURATION -> set(flag, key, readInteger(flag, key, value) + "ns");
-            case LIST -> set(flag, key, readList(key, value));
+            case BOOL -> setFlag(flag, key, readBoolean(key, value));
+            case UNSIGNED, UNSIGNED_32, INTEGER ->
+                    setFlag(flag, key, readInteger(flag, key, value));
+            case DURATION -> setFlag(flag, key, readInteger(flag, key, value) + "ns");
+            case LIST -> setFlag(flag, key, readList(key, value));
             case SETTINGS -> readSettings(flag, key, value);
             case COMMA_SEPARATED ->
-                    set(
+                    setFlag(
                             flag,
                             key,
-                            NESTED_KEYS.containsKey(key)
+                            FLAG_BY_NESTED_KEY.containsKey(key)
                                     ? readList(key, value)
                                     : readString(key, value));
             case STRING,
@@ -205,11 +206,11 @@ public final class ConfigFile {
                     LOG_LEVEL,
                     FEATURE_GATES,
                     IGNORED ->
-                    set(flag, key, readString(key, value));
+                    setFlag(flag, key, readString(key, value));
         }
     }
 
-    private void set(ServerFlag flag, String key, String text) {
+    private void setFlag(ServerFlag flag, String key, String text) {
         if (text.isEmpty() && flag.type() != Type.STRING) return;
         try {
             values.set(flag, text);
@@ -246,14 +247,14 @@ public final class ConfigFile {
     }
 
     private String readInteger(ServerFlag flag, String key, Node value) {
-        String expected =
+        String expectedType =
                 flag.type() == Type.DURATION ? "an integer number of nanoseconds" : "an integer";
         if (!(value instanceof ScalarNode scalar) || !YamlScalar.of(scalar).isInteger()) {
-            throw typeMismatch(key, value, expected);
+            throw typeMismatch(key, value, expectedType);
         }
         String text = YamlScalar.of(scalar).text();
         if (text.startsWith("-") && flag.type() != Type.INTEGER) {
-            throw typeMismatch(key, value, expected + " that is not negative");
+            throw typeMismatch(key, value, expectedType + " that is not negative");
         }
         return text;
     }
@@ -266,24 +267,24 @@ public final class ConfigFile {
     }
 
     private void readSettings(ServerFlag flag, String key, Node value) {
-        String expected = "a map from plugin name to a map of settings";
-        if (!(value instanceof MappingNode plugins)) throw typeMismatch(key, value, expected);
+        String expectedType = "a map from plugin name to a map of settings";
+        if (!(value instanceof MappingNode plugins)) throw typeMismatch(key, value, expectedType);
         for (NodeTuple plugin : plugins.getValue()) {
-            if (!(plugin.getValueNode() instanceof MappingNode pairs)) {
-                throw typeMismatch(key, plugin.getValueNode(), expected);
+            if (!(plugin.getValueNode() instanceof MappingNode settings)) {
+                throw typeMismatch(key, plugin.getValueNode(), expectedType);
             }
-            for (NodeTuple pair : pairs.getValue()) {
-                if (!(pair.getValueNode() instanceof ScalarNode scalar)) {
-                    throw typeMismatch(key, pair.getValueNode(), expected);
+            for (NodeTuple setting : settings.getValue()) {
+                if (!(setting.getValueNode() instanceof ScalarNode scalar)) {
+                    throw typeMismatch(key, setting.getValueNode(), expectedType);
                 }
                 String name =
-                        keyPath("", plugin.getKeyNode()) + "." + keyPath("", pair.getKeyNode());
-                set(flag, key, name + "=" + scalar.getValue());
+                        keyPath("", plugin.getKeyNode()) + "." + keyPath("", setting.getKeyNode());
+                setFlag(flag, key, name + "=" + scalar.getValue());
             }
         }
     }
 
-    private ConfigException typeMismatch(String key, Node value, String expected) {
+    private ConfigException typeMismatch(String key, Node value, String expectedType) {
         String displayedValue =
                 value instanceof ScalarNode scalar ? " " + redact(key, scalar.getValue()) : "";
         return new ConfigException(
@@ -297,7 +298,7 @@ public final class ConfigFile {
                         + " into "
                         + key
                         + ", which must be "
-                        + expected);
+                        + expectedType);
     }
 
     private static String redact(String key, String text) {
@@ -312,13 +313,13 @@ public final class ConfigFile {
     }
 
     private void warnUnknownKey(String key, Node node) {
-        List<String> knownKeys = new ArrayList<>(NESTED_KEYS.keySet());
+        List<String> knownKeys = new ArrayList<>(FLAG_BY_NESTED_KEY.keySet());
         for (ServerFlag flag : ServerFlags.ALL) {
             if (findFlag(flag.name()).isPresent()) knownKeys.add(flag.name());
         }
         String lowerCaseKey = key.toLowerCase(Locale.ROOT);
         Optional<String> nestedKey =
-                NESTED_KEYS.entrySet().stream()
+                FLAG_BY_NESTED_KEY.entrySet().stream()
                         .filter(entry -> entry.getValue().equals(lowerCaseKey))
                         .map(Map.Entry::getKey)
                         .findFirst();
@@ -367,7 +368,7 @@ public final class ConfigFile {
         return YamlScalar.of((ScalarNode) node).kind().name().toLowerCase(Locale.ROOT);
     }
 
-    private static Map<String, String> nestedKeys() {
+    private static Map<String, String> buildFlagByNestedKey() {
         Map<String, String> flagsByKey = new HashMap<>();
         for (String key :
                 List.of(

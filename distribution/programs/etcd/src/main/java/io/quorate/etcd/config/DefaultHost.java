@@ -15,10 +15,10 @@ final class DefaultHost {
     private DefaultHost() {}
 
     /**
-     * Returns the address, or empty without a default route. Connecting a UDP socket selects a
+     * Returns the address, or empty if there is no default route. Connecting a UDP socket selects a
      * route and a source address without sending a packet.
      */
-    static Optional<String> find() {
+    static Optional<String> detect() {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(new InetSocketAddress(InetAddress.getByAddress(REMOTE_ADDRESS), 9));
             InetAddress localAddress = socket.getLocalAddress();

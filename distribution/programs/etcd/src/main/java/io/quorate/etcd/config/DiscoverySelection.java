@@ -48,42 +48,42 @@ record DiscoverySelection(String plugin, Map<String, String> settings) {
                 "discovery-user",
                 "discovery-password");
 
-        private final String flag;
+        private final String selectingFlag;
         private final String plugin;
-        private final List<String> settings;
+        private final List<String> settingFlags;
 
-        DiscoveryMethod(String flag, String plugin, String... settings) {
-            this.flag = flag;
+        DiscoveryMethod(String selectingFlag, String plugin, String... settingFlags) {
+            this.selectingFlag = selectingFlag;
             this.plugin = plugin;
-            this.settings = List.of(settings);
+            this.settingFlags = List.of(settingFlags);
         }
 
-        private Map<String, String> settings(ParsedFlags values) {
+        private Map<String, String> collectSettings(ParsedFlags values) {
             Map<String, String> result = new HashMap<>();
-            for (String name : settings) {
+            for (String name : settingFlags) {
                 if (values.isSet(name)) result.put(settingName(name), settingValue(values, name));
             }
             return result;
         }
 
-        private static String settingName(String name) {
-            return name.equals("discovery") ? "url" : name.substring("discovery-".length());
+        private static String settingName(String flagName) {
+            return flagName.equals("discovery") ? "url" : flagName.substring("discovery-".length());
         }
 
         /**
          * Returns a flag value in normalized form, because plugins accept fewer spellings than Go
          * does.
          */
-        private static String settingValue(ParsedFlags values, String name) {
-            return switch (ServerFlags.get(name).type()) {
-                case BOOL -> String.valueOf(values.bool(name));
-                case DURATION -> values.duration(name).toNanos() + "ns";
-                default -> values.string(name);
+        private static String settingValue(ParsedFlags values, String flagName) {
+            return switch (ServerFlags.get(flagName).type()) {
+                case BOOL -> String.valueOf(values.bool(flagName));
+                case DURATION -> values.duration(flagName).toNanos() + "ns";
+                default -> values.string(flagName);
             };
         }
 
         private boolean isRequested(ParsedFlags values) {
-            return values.isSet(flag) && !values.string(flag).isEmpty();
+            return values.isSet(selectingFlag) && !values.string(selectingFlag).isEmpty();
         }
     }
 
@@ -93,7 +93,7 @@ record DiscoverySelection(String plugin, Map<String, String> settings) {
      * @throws ConfigException if several methods are selected, or if the flags of one are
      *     incomplete
      */
-    static void check(ParsedFlags values) {
+    static void validateFlags(ParsedFlags values) {
         List<DiscoveryMethod> methods = requestedMethods(values);
         if (methods.size() > 1) {
             throw new ConfigException(
@@ -118,8 +118,8 @@ record DiscoverySelection(String plugin, Map<String, String> settings) {
         List<String> flags = new ArrayList<>(List.of(PLUGIN_FLAG));
         for (DiscoveryMethod method : DiscoveryMethod.values()) {
             if (method.isRequested(values) || method.plugin.equals(plugin)) continue;
-            flags.add(method.flag);
-            flags.addAll(method.settings);
+            flags.add(method.selectingFlag);
+            flags.addAll(method.settingFlags);
         }
         return flags;
     }
@@ -145,13 +145,13 @@ record DiscoverySelection(String plugin, Map<String, String> settings) {
             if (!plugin.equals(method.plugin)) {
                 throw new ConfigException(
                         "--%s and --%s=%s select different discovery methods; choose one"
-                                .formatted(method.flag, PLUGIN_FLAG, plugin));
+                                .formatted(method.selectingFlag, PLUGIN_FLAG, plugin));
             }
-            settings.putAll(method.settings(values));
+            settings.putAll(method.collectSettings(values));
         }
         if (plugin.isEmpty()) plugin = Bootstrap.STATIC;
         if (plugin.equals(Bootstrap.STATIC)) {
-            settings.put(DiscoveryMethod.STATIC_LIST.flag, initialCluster);
+            settings.put(DiscoveryMethod.STATIC_LIST.selectingFlag, initialCluster);
         }
         settings.putAll(values.pluginSettings(plugin, SETTING_FLAG, "discovery", PLUGIN_FLAG));
         return new DiscoverySelection(plugin, settings);

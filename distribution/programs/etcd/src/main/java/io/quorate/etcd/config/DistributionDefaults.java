@@ -26,12 +26,13 @@ import java.util.Set;
  * other than the one that the setting belongs to, or another discovery method.
  */
 public final class DistributionDefaults {
-    private static final Set<String> FLAGS_WITHOUT_DEFAULT = Set.of("config-file", "version");
+    private static final Set<String> FLAGS_THAT_CANNOT_HAVE_DEFAULT =
+            Set.of("config-file", "version");
 
     private DistributionDefaults() {}
 
     /**
-     * Reads and validates the distribution descriptor of an installation directory.
+     * Reads and validates the distribution configuration of an installation directory.
      *
      * @throws ConfigException if a default would be rejected on the command line
      */
@@ -42,7 +43,7 @@ public final class DistributionDefaults {
                 boolean helpRequested =
                         CommandLine.parse(List.of("--" + entry.flag() + "=" + entry.value()))
                                 .helpRequested();
-                if (helpRequested || FLAGS_WITHOUT_DEFAULT.contains(entry.flag())) {
+                if (helpRequested || FLAGS_THAT_CANNOT_HAVE_DEFAULT.contains(entry.flag())) {
                     throw new ConfigException(
                             "--" + entry.flag() + " cannot have a default; remove it");
                 }
@@ -62,21 +63,23 @@ public final class DistributionDefaults {
      */
     public static void apply(DistributionConfig distribution, ParsedFlags values, Log log) {
         if (distribution.defaults().isEmpty()) return;
-        Set<String> overriddenFlags = new HashSet<>(values.names());
+        Set<String> overriddenFlags = new HashSet<>(values.explicitFlagNames());
         overriddenFlags.addAll(values.defaultOverrides().keySet());
         overriddenFlags.addAll(DiscoverySelection.conflictingFlags(values));
         for (Default entry : distribution.defaults()) {
-            if (!isSetting(entry) && !overriddenFlags.contains(entry.flag())) {
-                set(entry, values, log);
+            if (!isPluginSetting(entry) && !overriddenFlags.contains(entry.flag())) {
+                applyDefault(entry, values, log);
             }
         }
         // Plugin settings come last, once it is known which plugins are in use.
         for (Default entry : distribution.defaults()) {
-            if (isSetting(entry) && isApplicable(entry, values)) set(entry, values, log);
+            if (isPluginSetting(entry) && isApplicable(entry, values)) {
+                applyDefault(entry, values, log);
+            }
         }
     }
 
-    private static boolean isSetting(Default entry) {
+    private static boolean isPluginSetting(Default entry) {
         return ServerFlags.get(entry.flag()).type() == ServerFlag.Type.SETTINGS
                 && !entry.value().isEmpty();
     }
@@ -87,10 +90,11 @@ public final class DistributionDefaults {
         String key = text.substring(plugin.length() + 1, text.indexOf('='));
         Map<String, String> explicitSettings =
                 values.settings(setting.flag()).getOrDefault(plugin, Map.of());
-        return isUsed(plugin, setting.flag(), values) && !explicitSettings.containsKey(key);
+        return isPluginSelected(plugin, setting.flag(), values)
+                && !explicitSettings.containsKey(key);
     }
 
-    private static boolean isUsed(String plugin, String flag, ParsedFlags values) {
+    private static boolean isPluginSelected(String plugin, String flag, ParsedFlags values) {
         return switch (flag) {
             case "storage-setting" ->
                     plugin.equals(values.string("storage-log"))
@@ -102,7 +106,7 @@ public final class DistributionDefaults {
         };
     }
 
-    private static void set(Default entry, ParsedFlags values, Log log) {
+    private static void applyDefault(Default entry, ParsedFlags values, Log log) {
         ServerFlag flag = ServerFlags.get(entry.flag());
         values.set(flag, entry.value());
         log.info(

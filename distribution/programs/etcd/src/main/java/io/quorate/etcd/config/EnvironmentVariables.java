@@ -17,7 +17,7 @@ import java.util.Set;
 
 /** Sets flags from {@code ETCD_*} environment variables. */
 public final class EnvironmentVariables {
-    private static final String VERSION = "ETCD_VERSION";
+    private static final String VERSION_VARIABLE = "ETCD_VERSION";
 
     private EnvironmentVariables() {}
 
@@ -28,23 +28,29 @@ public final class EnvironmentVariables {
      * @throws ShadowedVariableException if both a variable and its flag are set
      */
     public static void apply(Map<String, String> environment, ParsedFlags values, Log log) {
-        String version = environment.getOrDefault(VERSION, "");
+        String version = environment.getOrDefault(VERSION_VARIABLE, "");
         if (!version.isEmpty()) {
-            log.warn("cannot set special environment variable", "key", VERSION, "value", version);
+            log.warn(
+                    "cannot set special environment variable",
+                    "key",
+                    VERSION_VARIABLE,
+                    "value",
+                    version);
         }
         FlagVariables<ServerFlag> variables =
                 FlagVariables.of(
                         environment,
                         "ETCD",
-                        ServerFlags.known(),
+                        ServerFlags.allIncludingIgnored(),
                         flag -> values.isSet(flag.name()),
-                        Set.of(VERSION));
+                        Set.of(VERSION_VARIABLE));
         List<String> errors = new ArrayList<>();
         variables
                 .values()
-                .forEach((flag, text) -> set(flag, text, values, log).ifPresent(errors::add));
+                .forEach(
+                        (flag, text) -> trySetFlag(flag, text, values, log).ifPresent(errors::add));
         variables
-                .unknown()
+                .unknownVariables()
                 // The value may be a password under a misspelled name.
                 .forEach((name, value) ->
                         log.warn(
@@ -52,7 +58,7 @@ public final class EnvironmentVariables {
                                 "environment-variable",
                                 name + "=" + Redaction.MASK));
         variables
-                .conflict()
+                .conflictingVariable()
                 .ifPresent(name -> {
                     throw new ShadowedVariableException(name);
                 });
@@ -60,7 +66,8 @@ public final class EnvironmentVariables {
     }
 
     /** Sets a flag. Returns an error message if the value is invalid, otherwise empty. */
-    private static Optional<String> set(ServerFlag flag, String text, ParsedFlags values, Log log) {
+    private static Optional<String> trySetFlag(
+            ServerFlag flag, String text, ParsedFlags values, Log log) {
         try {
             values.set(flag, text);
         } catch (InvalidValueException e) {
@@ -85,11 +92,11 @@ public final class EnvironmentVariables {
     public static final class ShadowedVariableException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        public final String variable;
+        public final String variableName;
 
-        ShadowedVariableException(String variable) {
+        ShadowedVariableException(String variableName) {
             super(FlagVariables.CONFLICT_MESSAGE);
-            this.variable = variable;
+            this.variableName = variableName;
         }
     }
 }

@@ -52,7 +52,7 @@ import java.util.Set;
  */
 public final class ServerConfigFactory {
     private static final String DEFAULT_NAME = "default";
-    private static final String DEFAULT_CLUSTER = "default=http://localhost:2380";
+    private static final String DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
 
     private final ParsedFlags values;
     private final boolean fromFile;
@@ -100,9 +100,9 @@ public final class ServerConfigFactory {
                             + " \"proxy\"");
         }
         configureLogging();
-        Addresses addresses = addresses();
-        DiscoverySelection.check(values);
-        Raft raft = raft();
+        Addresses addresses = buildAddresses();
+        DiscoverySelection.validateFlags(values);
+        Raft raft = buildRaftConfig();
         if (isAdvertiseClientUrlMissing()) {
             throw new ConfigException(
                     "--advertise-client-urls is required when --listen-client-urls is set"
@@ -119,14 +119,14 @@ public final class ServerConfigFactory {
         return new ServerConfig(
                 name,
                 dataDir(name),
-                path("wal-dir"),
+                pathValue("wal-dir"),
                 effectiveAddresses,
-                bootstrap(name, effectiveAddresses),
+                buildBootstrapConfig(name, effectiveAddresses),
                 raft,
-                limits(),
-                maintenance(),
-                storage(home),
-                cluster(),
+                buildLimits(),
+                buildMaintenanceConfig(),
+                buildStorageConfig(home),
+                buildClusterConfig(),
                 new Http(
                         corsOrigins(),
                         new HashSet<>(values.list("host-whitelist")),
@@ -134,13 +134,13 @@ public final class ServerConfigFactory {
                         ExtensionFlags.of(values),
                         discoveryRegistry(),
                         commandLine),
-                security(tlsPolicy),
-                auth(),
+                buildSecurityConfig(tlsPolicy),
+                buildAuthConfig(),
                 new HostOptions(
                         values.bool("socket-reuse-port"),
                         values.bool("memory-mlock"),
                         values.integer("bootstrap-defrag-threshold-megabytes")),
-                new Policies(audit(), requestLimits()),
+                new Policies(buildAuditConfig(), requestLimits()),
                 FeatureGates.list(featureGates()));
     }
 
@@ -187,23 +187,26 @@ public final class ServerConfigFactory {
      * streams and no file.
      */
     private static void checkRotationOutputs(List<String> outputs) {
-        Set<String> streams = Set.of("default", "stderr", "stdout");
-        long fileCount = outputs.stream().filter(output -> !streams.contains(output)).count();
+        Set<String> standardStreams = Set.of("default", "stderr", "stdout");
+        long fileCount =
+                outputs.stream().filter(output -> !standardStreams.contains(output)).count();
         if (fileCount == 1 || fileCount == 0 && outputs.size() > 1) return;
         throw new ConfigException(
                 "--log-outputs requires a single file path when --log-rotate-config-json is"
                         + " defined");
     }
 
-    private Addresses addresses() {
+    private Addresses buildAddresses() {
         Addresses addresses =
                 new Addresses(
-                        urls("listen-peer-urls"),
-                        urls("listen-client-urls"),
-                        urls("listen-client-http-urls"),
-                        urls("listen-metrics-urls"),
-                        urls("initial-advertise-peer-urls"),
-                        isAdvertiseClientUrlMissing() ? List.of() : urls("advertise-client-urls"));
+                        urlsValue("listen-peer-urls"),
+                        urlsValue("listen-client-urls"),
+                        urlsValue("listen-client-http-urls"),
+                        urlsValue("listen-metrics-urls"),
+                        urlsValue("initial-advertise-peer-urls"),
+                        isAdvertiseClientUrlMissing()
+                                ? List.of()
+                                : urlsValue("advertise-client-urls"));
         if (addresses.listenClientHttp().isEmpty()) {
             log.warn(
                     "Running http and grpc server on single port. This is not recommended for"
@@ -213,7 +216,7 @@ public final class ServerConfigFactory {
     }
 
     /** Returns the URLs of a flag, or its default if the value is empty. */
-    private List<MemberUrl> urls(String flag) {
+    private List<MemberUrl> urlsValue(String flag) {
         String text = values.string(flag);
         try {
             return MemberUrl.parseList(
@@ -224,8 +227,8 @@ public final class ServerConfigFactory {
     }
 
     /**
-     * Returns whether {@code --listen-client-urls} is set without {@code --advertise-client-urls},
-     * which only a configuration file may do.
+     * Returns whether {@code --listen-client-urls} is set without {@code --advertise-client-urls}.
+     * Always false for a configuration file, where that combination is allowed.
      */
     private boolean isAdvertiseClientUrlMissing() {
         return !fromFile
@@ -233,7 +236,7 @@ public final class ServerConfigFactory {
                 && !values.isSet("advertise-client-urls");
     }
 
-    private Raft raft() {
+    private Raft buildRaftConfig() {
         return new Raft(
                 values.integer("snapshot-count"),
                 values.integer("snapshot-catchup-entries"),
@@ -263,8 +266,8 @@ public final class ServerConfigFactory {
 
     /** Rejects non-default values for etcd flags that this release does not implement. */
     private void rejectUnsupportedFlags() {
-        FeatureGates.check(featureGates());
-        for (String name : values.names()) {
+        FeatureGates.validate(featureGates());
+        for (String name : values.explicitFlagNames()) {
             ServerFlag flag = ServerFlags.get(name);
             if (flag.support() != Support.DEFAULT_ONLY || flag.isDefault(values.string(name))) {
                 continue;
@@ -310,7 +313,7 @@ public final class ServerConfigFactory {
                     "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default"
                             + " value is enforced, ignoring user input.");
         }
-        for (String name : values.names()) {
+        for (String name : values.explicitFlagNames()) {
             ServerFlag flag = ServerFlags.get(name);
             if (flag.type() == ServerFlag.Type.IGNORED) {
                 log.warn("flag is no longer supported - ignoring", "flag-name", name);
@@ -347,7 +350,7 @@ public final class ServerConfigFactory {
         }
     }
 
-    private Security security(TlsPolicy tlsPolicy) {
+    private Security buildSecurityConfig(TlsPolicy tlsPolicy) {
         long validityYears = values.integer("self-signed-cert-validity");
         return new Security(
                 tlsConfig("", "client-crl-file", List.of(), "client-cert-allowed-hostname", false),
@@ -380,13 +383,13 @@ public final class ServerConfigFactory {
             String allowedHostsFlag,
             boolean skipClientSan) {
         return new TlsConfig(
-                path(prefix + "cert-file"),
-                path(prefix + "key-file"),
-                path(prefix + "client-cert-file"),
-                path(prefix + "client-key-file"),
-                path(prefix + "trusted-ca-file"),
+                pathValue(prefix + "cert-file"),
+                pathValue(prefix + "key-file"),
+                pathValue(prefix + "client-cert-file"),
+                pathValue(prefix + "client-key-file"),
+                pathValue(prefix + "trusted-ca-file"),
                 values.bool(prefix + "client-cert-auth"),
-                path(crlFlag),
+                pathValue(crlFlag),
                 allowedCommonNames,
                 values.list(allowedHostsFlag),
                 skipClientSan,
@@ -399,13 +402,13 @@ public final class ServerConfigFactory {
      */
     private Addresses advertiseDefaultHost(Addresses addresses) {
         boolean replacePeerUrls =
-                isDefault(addresses.advertisePeer(), "initial-advertise-peer-urls")
+                isDefaultUrlList(addresses.advertisePeer(), "initial-advertise-peer-urls")
                         && listensOnAllInterfaces(addresses.listenPeer());
         boolean replaceClientUrls =
-                isDefault(addresses.advertiseClient(), "advertise-client-urls")
+                isDefaultUrlList(addresses.advertiseClient(), "advertise-client-urls")
                         && listensOnAllInterfaces(addresses.listenClient());
         if (!replacePeerUrls && !replaceClientUrls) return addresses;
-        Optional<String> host = DefaultHost.find();
+        Optional<String> host = DefaultHost.detect();
         if (host.isEmpty()) {
             log.info("failed to detect default host");
             return addresses;
@@ -424,7 +427,7 @@ public final class ServerConfigFactory {
                         : addresses.advertiseClient());
     }
 
-    private static boolean isDefault(List<MemberUrl> urls, String flag) {
+    private static boolean isDefaultUrlList(List<MemberUrl> urls, String flag) {
         return MemberUrl.toStrings(urls).equals(List.of(ServerFlags.get(flag).defaultValue()));
     }
 
@@ -440,9 +443,9 @@ public final class ServerConfigFactory {
      * Returns the bootstrap settings. A member with a name but no {@code --initial-cluster} forms a
      * single-member cluster.
      */
-    private Bootstrap bootstrap(String name, Addresses addresses) {
+    private Bootstrap buildBootstrapConfig(String name, Addresses addresses) {
         String initialCluster = values.string("initial-cluster");
-        if (!name.equals(DEFAULT_NAME) && initialCluster.equals(DEFAULT_CLUSTER)) {
+        if (!name.equals(DEFAULT_NAME) && initialCluster.equals(DEFAULT_INITIAL_CLUSTER)) {
             String memberName = name.isEmpty() ? DEFAULT_NAME : name;
             StringBuilder pairs = new StringBuilder();
             for (MemberUrl url : addresses.advertisePeer()) {
@@ -476,7 +479,7 @@ public final class ServerConfigFactory {
         }
     }
 
-    private Cluster cluster() {
+    private Cluster buildClusterConfig() {
         String transport = values.string("transport");
         return new Cluster(
                 transport,
@@ -487,7 +490,7 @@ public final class ServerConfigFactory {
                 values.bool("initial-election-tick-advance"));
     }
 
-    private Audit audit() {
+    private Audit buildAuditConfig() {
         String mode = values.string("audit-log-calls");
         if (!mode.equals("writes") && !mode.equals("all")) {
             throw new ConfigException(
@@ -496,7 +499,7 @@ public final class ServerConfigFactory {
         String plugin = values.string("audit-plugin");
         return new Audit(
                 mode.equals("all"),
-                path("audit-log"),
+                pathValue("audit-log"),
                 rotationConfig("audit-log-rotation-config-json"),
                 plugin.isEmpty() ? Optional.empty() : Optional.of(plugin),
                 values.pluginSettings(plugin, "audit-setting", "audit plugin", "audit-plugin"));
@@ -510,7 +513,7 @@ public final class ServerConfigFactory {
         }
     }
 
-    private Auth auth() {
+    private Auth buildAuthConfig() {
         try {
             return new Auth(
                     TokenConfig.parse(
@@ -531,7 +534,7 @@ public final class ServerConfigFactory {
         }
     }
 
-    private Limits limits() {
+    private Limits buildLimits() {
         return new Limits(
                 intValue("max-request-bytes"),
                 intValue("max-txn-ops"),
@@ -544,14 +547,14 @@ public final class ServerConfigFactory {
                 values.string("metrics").equals("extensive"));
     }
 
-    private MaintenanceConfig maintenance() {
+    private MaintenanceConfig buildMaintenanceConfig() {
         boolean compactHashCheck = FeatureGates.isEnabled("CompactHashCheck", featureGates());
         return new MaintenanceConfig(
                 values.integer("quota-backend-bytes"),
                 autoCompaction(),
                 new CorruptCheck(
                         FeatureGates.isEnabled("InitialCorruptCheck", featureGates()),
-                        clampToZero(values.duration("corrupt-check-time")),
+                        zeroIfNegative(values.duration("corrupt-check-time")),
                         compactHashCheck
                                 ? values.duration("compact-hash-check-time")
                                 : Duration.ZERO),
@@ -568,10 +571,10 @@ public final class ServerConfigFactory {
         Duration pause = values.duration("compaction-sleep-interval");
         return new CompactionThrottle(
                 batchLimit <= 0 ? CompactionThrottle.DEFAULT.batchLimit() : batchLimit,
-                pause.isZero() ? CompactionThrottle.DEFAULT.pause() : clampToZero(pause));
+                pause.isZero() ? CompactionThrottle.DEFAULT.pause() : zeroIfNegative(pause));
     }
 
-    private static Duration clampToZero(Duration duration) {
+    private static Duration zeroIfNegative(Duration duration) {
         return duration.isNegative() ? Duration.ZERO : duration;
     }
 
@@ -613,7 +616,7 @@ public final class ServerConfigFactory {
         throw new ConfigException("--" + flag + " must be at most " + Integer.MAX_VALUE);
     }
 
-    private Storage storage(Optional<Path> home) {
+    private Storage buildStorageConfig(Optional<Path> home) {
         Map<String, Map<String, String>> settings = values.settings("storage-setting");
         return new Storage(
                 values.string("storage-log"),
@@ -628,7 +631,7 @@ public final class ServerConfigFactory {
      * exist.
      */
     static Optional<Path> pluginsDirectory(ParsedFlags values, Optional<Path> home) {
-        Optional<Path> explicitPath = path(values, "plugins-dir");
+        Optional<Path> explicitPath = pathValue(values, "plugins-dir");
         if (explicitPath.isPresent() && !Files.isDirectory(explicitPath.get())) {
             throw new ConfigException(
                     "--plugins-dir=" + explicitPath.get() + " is not a directory");
@@ -637,18 +640,18 @@ public final class ServerConfigFactory {
     }
 
     private Path dataDir(String name) {
-        Optional<Path> explicitPath = path("data-dir");
+        Optional<Path> explicitPath = pathValue("data-dir");
         if (explicitPath.isPresent()) return explicitPath.get();
         String defaultDirectory = name + ".etcd";
         log.warn("'data-dir' was empty; using default", "data-dir", defaultDirectory);
         return Path.of(defaultDirectory);
     }
 
-    private Optional<Path> path(String flag) {
-        return path(values, flag);
+    private Optional<Path> pathValue(String flag) {
+        return pathValue(values, flag);
     }
 
-    private static Optional<Path> path(ParsedFlags values, String flag) {
+    private static Optional<Path> pathValue(ParsedFlags values, String flag) {
         String text = values.string(flag);
         if (text.indexOf('\0') >= 0) {
             throw new ConfigException("--" + flag + " contains a NUL character");

@@ -36,11 +36,11 @@ record YamlScalar(Kind kind, String text) {
     private static final Set<String> TRUE_WORDS = Set.of("y", "yes", "true", "on");
     private static final Set<String> FALSE_WORDS = Set.of("n", "no", "false", "off");
 
-    private static final Pattern INTEGER =
+    private static final Pattern INTEGER_PATTERN =
             Pattern.compile(
                     "([+-]?)(?:0x(?<hex>[0-9a-fA-F]+)|0b(?<binary>[01]+)|0o?(?<octal>[0-7]+)"
                             + "|(?<decimal>0|[1-9][0-9]*))");
-    private static final Pattern FLOAT =
+    private static final Pattern FLOAT_PATTERN =
             Pattern.compile("[+-]?(\\.[0-9]+|[0-9]+(\\.[0-9]*)?)([eE][+-]?[0-9]+)?");
 
     private static final ScalarResolver PLAIN_RESOLVER =
@@ -59,12 +59,16 @@ record YamlScalar(Kind kind, String text) {
 
     private static YamlScalar resolvePlain(String text) {
         if (NULL_WORDS.contains(text)) return new YamlScalar(Kind.NULL, text);
-        Optional<Boolean> bool = parseBoolean(text);
-        if (bool.isPresent()) return new YamlScalar(Kind.BOOL, bool.get().toString());
+        Optional<Boolean> booleanValue = parseBoolean(text);
+        if (booleanValue.isPresent()) {
+            return new YamlScalar(Kind.BOOL, booleanValue.get().toString());
+        }
         String digits = text.replace("_", "");
-        Matcher integer = INTEGER.matcher(digits);
-        if (integer.matches()) return new YamlScalar(Kind.NUMBER, parseInteger(integer).toString());
-        if (FLOAT.matcher(digits).matches()) {
+        Matcher integerMatcher = INTEGER_PATTERN.matcher(digits);
+        if (integerMatcher.matches()) {
+            return new YamlScalar(Kind.NUMBER, parseInteger(integerMatcher).toString());
+        }
+        if (FLOAT_PATTERN.matcher(digits).matches()) {
             return new YamlScalar(Kind.NUMBER, normalizeFloat(digits));
         }
         return new YamlScalar(Kind.STRING, text);
@@ -83,16 +87,16 @@ record YamlScalar(Kind kind, String text) {
                 : Optional.empty();
     }
 
-    private static BigInteger parseInteger(Matcher integer) {
+    private static BigInteger parseInteger(Matcher integerMatcher) {
         BigInteger magnitude =
-                integer.group("hex") != null
-                        ? new BigInteger(integer.group("hex"), 16)
-                        : integer.group("binary") != null
-                                ? new BigInteger(integer.group("binary"), 2)
-                                : integer.group("octal") != null
-                                        ? new BigInteger(integer.group("octal"), 8)
-                                        : new BigInteger(integer.group("decimal"));
-        return integer.group(1).equals("-") ? magnitude.negate() : magnitude;
+                integerMatcher.group("hex") != null
+                        ? new BigInteger(integerMatcher.group("hex"), 16)
+                        : integerMatcher.group("binary") != null
+                                ? new BigInteger(integerMatcher.group("binary"), 2)
+                                : integerMatcher.group("octal") != null
+                                        ? new BigInteger(integerMatcher.group("octal"), 8)
+                                        : new BigInteger(integerMatcher.group("decimal"));
+        return integerMatcher.group(1).equals("-") ? magnitude.negate() : magnitude;
     }
 
     /**

@@ -20,12 +20,13 @@ public final class CommandLine {
      *     message and the usage, and exits with status 2
      */
     public static Arguments parse(List<String> arguments) throws UsageException {
-        GoFlags<ServerFlag> parsed = GoFlags.parse(arguments, ServerFlags::find, ServerFlags::hint);
+        GoFlags<ServerFlag> goFlags =
+                GoFlags.parse(arguments, ServerFlags::find, ServerFlags::hintForUnknownFlag);
         ParsedFlags values = new ParsedFlags();
-        parsed.assignments()
+        goFlags.assignments()
                 .forEach(assignment -> values.set(assignment.flag(), assignment.text()));
         return new Arguments(
-                values, parsed.remainingArgs().stream().findFirst(), parsed.helpRequested());
+                values, goFlags.remainingArgs().stream().findFirst(), goFlags.helpRequested());
     }
 
     /**
@@ -36,22 +37,23 @@ public final class CommandLine {
     public static List<String> redact(
             List<String> arguments, BiFunction<ServerFlag, String, String> redactor) {
         List<String> result = new ArrayList<>(List.of("etcd"));
-        Optional<ServerFlag> pendingFlag = Optional.empty();
+        Optional<ServerFlag> flagAwaitingValue = Optional.empty();
         for (String argument : arguments) {
-            int equals = argument.indexOf('=');
-            if (pendingFlag.isPresent()) {
-                result.add(redactor.apply(pendingFlag.get(), argument));
-                pendingFlag = Optional.empty();
+            int equalsIndex = argument.indexOf('=');
+            if (flagAwaitingValue.isPresent()) {
+                result.add(redactor.apply(flagAwaitingValue.get(), argument));
+                flagAwaitingValue = Optional.empty();
             } else if (!argument.startsWith("-")) {
                 result.add(argument);
-            } else if (equals < 0) {
+            } else if (equalsIndex < 0) {
                 result.add(argument);
-                pendingFlag = findByArgument(argument).filter(flag -> !flag.type().isBooleanFlag());
+                flagAwaitingValue =
+                        findByArgument(argument).filter(flag -> !flag.type().isBooleanFlag());
             } else {
-                String value = argument.substring(equals + 1);
-                Optional<ServerFlag> flag = findByArgument(argument.substring(0, equals));
+                String value = argument.substring(equalsIndex + 1);
+                Optional<ServerFlag> flag = findByArgument(argument.substring(0, equalsIndex));
                 result.add(
-                        argument.substring(0, equals + 1)
+                        argument.substring(0, equalsIndex + 1)
                                 + flag.map(knownFlag -> redactor.apply(knownFlag, value))
                                         .orElse(Redaction.MASK));
             }

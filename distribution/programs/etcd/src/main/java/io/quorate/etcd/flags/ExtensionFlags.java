@@ -11,7 +11,7 @@ import java.util.Map;
  * display.
  */
 public final class ExtensionFlags {
-    static final ServerFlag CONSOLE =
+    static final ServerFlag ENABLE_CONSOLE =
             ServerFlag.of(
                     "enable-console",
                     ServerFlag.Section.CONSOLE,
@@ -30,14 +30,14 @@ public final class ExtensionFlags {
         Map<String, Boolean> enabledByName = new HashMap<>();
         for (String name : EXTENSION_NAMES) {
             String flag = "enable-" + name;
-            // Only an explicit flag makes an extension required, because a custom build may omit
-            // one that is enabled by default.
+            // An extension is required only if its flag is set explicitly, because a custom build
+            // may omit an extension that is enabled by default.
             if (values.isSet(flag) || !values.bool(flag)) {
                 enabledByName.put(name, values.bool(flag));
             }
         }
         Map<String, String> nonDefaultFlags = new HashMap<>();
-        for (String name : values.names()) {
+        for (String name : values.explicitFlagNames()) {
             ServerFlag flag = ServerFlags.get(name);
             if (!flag.isDefault(values.string(name))) {
                 nonDefaultFlags.put(name, redactedValue(flag, values));

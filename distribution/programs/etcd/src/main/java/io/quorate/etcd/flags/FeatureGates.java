@@ -28,11 +28,11 @@ public final class FeatureGates {
                     Map.entry("StopGRPCServiceOnDefrag", false),
                     Map.entry("TxnModeWriteWithSharedBuffer", true));
 
-    private static final Set<String> BETA =
+    private static final Set<String> BETA_GATES =
             Set.of("AllBeta", "FastLeaseKeepAlive", "TxnModeWriteWithSharedBuffer");
 
     /** Gates that this release implements. The others are accepted only at their default. */
-    private static final Set<String> SUPPORTED =
+    private static final Set<String> SUPPORTED_GATES =
             Set.of(
                     "CompactHashCheck",
                     "InitialCorruptCheck",
@@ -44,11 +44,11 @@ public final class FeatureGates {
     /**
      * Rejects unsupported gates and invalid combinations.
      *
-     * @param text a syntactically valid flag value
+     * @param flagValue a syntactically valid flag value
      */
-    public static void check(String text) {
-        for (String gate : nonDefaultGates(text).keySet()) {
-            if (!SUPPORTED.contains(gate)) {
+    public static void validate(String flagValue) {
+        for (String gate : nonDefaultGates(flagValue).keySet()) {
+            if (!SUPPORTED_GATES.contains(gate)) {
                 throw new ConfigException(
                         "feature gate "
                                 + gate
@@ -58,7 +58,8 @@ public final class FeatureGates {
                                 + ")");
             }
         }
-        if (isEnabled("LeaseCheckpointPersist", text) && !isEnabled("LeaseCheckpoint", text)) {
+        if (isEnabled("LeaseCheckpointPersist", flagValue)
+                && !isEnabled("LeaseCheckpoint", flagValue)) {
             throw new ConfigException(
                     "enabling feature gate LeaseCheckpointPersist requires enabling feature gate"
                             + " LeaseCheckpoint");
@@ -68,26 +69,26 @@ public final class FeatureGates {
     /**
      * Returns all gates with their stage and value, sorted by name.
      *
-     * @param text a syntactically valid flag value
+     * @param flagValue a syntactically valid flag value
      */
-    public static List<Feature> list(String text) {
+    public static List<Feature> list(String flagValue) {
         return DEFAULTS.keySet().stream()
                 .sorted()
-                .map(gate -> new Feature(gate, stage(gate), isEnabled(gate, text)))
+                .map(gate -> new Feature(gate, stage(gate), isEnabled(gate, flagValue)))
                 .toList();
     }
 
     private static String stage(String gate) {
-        return BETA.contains(gate) ? "BETA" : "ALPHA";
+        return BETA_GATES.contains(gate) ? "BETA" : "ALPHA";
     }
 
     /**
      * Returns the gates that differ from their default as sorted, comma-separated pairs; empty if
      * there are none.
      */
-    public static String normalize(String text) {
+    public static String normalize(String flagValue) {
         StringBuilder result = new StringBuilder();
-        nonDefaultGates(text)
+        nonDefaultGates(flagValue)
                 .forEach((gate, enabled) ->
                         result.append(result.isEmpty() ? "" : ",")
                                 .append(gate)
@@ -96,17 +97,19 @@ public final class FeatureGates {
         return result.toString();
     }
 
-    private static TreeMap<String, Boolean> nonDefaultGates(String text) {
+    private static TreeMap<String, Boolean> nonDefaultGates(String flagValue) {
         TreeMap<String, Boolean> gates = new TreeMap<>();
-        for (String part : text.split(",")) {
+        for (String part : flagValue.split(",")) {
             if (part.isBlank()) continue;
-            int equals = part.indexOf('=');
-            String gate = (equals < 0 ? part : part.substring(0, equals)).strip();
-            if (equals < 0) throw new InvalidValueException("missing bool value for " + gate);
-            boolean enabled = parseEnabled(gate, part.substring(equals + 1).strip());
+            int equalsIndex = part.indexOf('=');
+            String gate = (equalsIndex < 0 ? part : part.substring(0, equalsIndex)).strip();
+            if (equalsIndex < 0) throw new InvalidValueException("missing bool value for " + gate);
+            boolean enabled = parseEnabled(gate, part.substring(equalsIndex + 1).strip());
             if (!DEFAULTS.containsKey(gate)) {
                 throw new InvalidValueException("unrecognized feature gate: " + gate);
             }
+            // The last value of a repeated gate wins, as in etcd.
+            gates.remove(gate);
             if (enabled != DEFAULTS.get(gate)) gates.put(gate, enabled);
         }
         return gates;
@@ -115,10 +118,10 @@ public final class FeatureGates {
     /**
      * Returns whether a gate is enabled.
      *
-     * @param text a syntactically valid flag value
+     * @param flagValue a syntactically valid flag value
      */
-    public static boolean isEnabled(String gate, String text) {
-        return nonDefaultGates(text)
+    public static boolean isEnabled(String gate, String flagValue) {
+        return nonDefaultGates(flagValue)
                 .getOrDefault(gate, Objects.requireNonNull(DEFAULTS.get(gate), gate));
     }
 

@@ -31,24 +31,25 @@ Usage:
     private HelpText() {}
 
     /** Returns all flags by section, each with its default, description and support status. */
-    public static String flags(DistributionConfig distribution) {
+    public static String formatFlags(DistributionConfig distribution) {
         StringBuilder text = new StringBuilder();
         for (Section section : Section.values()) {
             text.append('\n').append(section.title).append(":\n");
             for (ServerFlag flag : ServerFlags.ALL) {
                 if (flag.section() == section) {
-                    appendFlag(text, flag, distribution.values(flag.name()));
+                    appendFlag(text, flag, distribution.defaultValues(flag.name()));
                 }
             }
         }
         return text.append('\n').toString();
     }
 
-    private static void appendFlag(StringBuilder text, ServerFlag flag, List<String> defaults) {
+    private static void appendFlag(
+            StringBuilder text, ServerFlag flag, List<String> distributionDefaults) {
         String displayedDefault =
-                defaults.isEmpty()
+                distributionDefaults.isEmpty()
                         ? flag.displayedDefault()
-                        : flag.redact(String.join(" ", defaults));
+                        : flag.redact(String.join(" ", distributionDefaults));
         text.append("  --").append(flag.name()).append(" '").append(displayedDefault).append("'\n");
         text.append("    ").append(flag.help());
         if (!flag.note().isEmpty()) text.append(' ').append(flag.note());

@@ -11,7 +11,7 @@ import java.util.Set;
 /** Flags of earlier etcd releases. */
 final class LegacyFlags {
     /** Flags of etcd 0.x and 2.0 that etcd still accepts and ignores. */
-    static final Set<String> IGNORED =
+    static final Set<String> IGNORED_NAMES =
             Set.of(
                     "cluster-active-size",
                     "cluster-remove-delay",
@@ -53,7 +53,7 @@ final class LegacyFlags {
                             ""));
 
     /** Hints for flags that etcd 3.7 has removed, by flag name. */
-    static final Map<String, String> REMOVED =
+    static final Map<String, String> REMOVED_FLAG_HINTS =
             Map.ofEntries(
                     Map.entry("proxy", "the v2 proxy was removed after etcd 3.5"),
                     Map.entry("proxy-failure-wait", "the v2 proxy was removed after etcd 3.5"),

@@ -21,21 +21,21 @@ import java.util.TreeMap;
  */
 public final class ParsedFlags {
     private final Map<String, String> explicitValues = new LinkedHashMap<>();
-    private final Map<String, Map<String, Map<String, String>>> settings = new TreeMap<>();
+    private final Map<String, Map<String, Map<String, String>>> settingsByFlag = new TreeMap<>();
 
     /**
      * Overrides of the defaults in {@link ServerFlags}, for subcommands that run a specialized
      * member.
      */
-    private Map<String, String> defaults = Map.of();
+    private Map<String, String> defaultOverrides = Map.of();
 
     /** Overrides the defaults of flags, by name. */
     public void overrideDefaults(Map<String, String> overrides) {
-        defaults = overrides;
+        defaultOverrides = overrides;
     }
 
     public Map<String, String> defaultOverrides() {
-        return defaults;
+        return defaultOverrides;
     }
 
     /**
@@ -48,16 +48,19 @@ public final class ParsedFlags {
         flag.type().canonicalize(text);
         explicitValues.put(flag.name(), text);
         if (flag.type() == Type.SETTINGS && !text.isEmpty()) {
-            int dot = text.indexOf('.');
-            int equals = text.indexOf('=');
-            settings.computeIfAbsent(flag.name(), name -> new TreeMap<>())
-                    .computeIfAbsent(text.substring(0, dot), plugin -> new TreeMap<>())
-                    .put(text.substring(dot + 1, equals), text.substring(equals + 1));
+            int dotIndex = text.indexOf('.');
+            int equalsIndex = text.indexOf('=');
+            settingsByFlag
+                    .computeIfAbsent(flag.name(), name -> new TreeMap<>())
+                    .computeIfAbsent(text.substring(0, dotIndex), plugin -> new TreeMap<>())
+                    .put(
+                            text.substring(dotIndex + 1, equalsIndex),
+                            text.substring(equalsIndex + 1));
         }
     }
 
     /** Returns the names of the flags that were set, in the order in which they were set. */
-    public Set<String> names() {
+    public Set<String> explicitFlagNames() {
         return explicitValues.keySet();
     }
 
@@ -66,7 +69,7 @@ public final class ParsedFlags {
     }
 
     public String string(String name) {
-        String text = explicitValues.getOrDefault(name, defaults.get(name));
+        String text = explicitValues.getOrDefault(name, defaultOverrides.get(name));
         return text == null ? ServerFlags.get(name).defaultValue() : text;
     }
 
@@ -99,19 +102,20 @@ public final class ParsedFlags {
      * @throws ConfigException if there are settings for another plugin
      */
     public Map<String, String> pluginSettings(
-            String plugin, String name, String kind, String selectingFlag) {
-        Map<String, Map<String, String>> byPlugin = settings(name);
+            String plugin, String settingsFlag, String kind, String selectingFlag) {
+        Map<String, Map<String, String>> byPlugin = settings(settingsFlag);
         for (String configuredPlugin : byPlugin.keySet()) {
             if (configuredPlugin.equals(plugin)) continue;
             throw new ConfigException(
                     "--%s refers to the %s \"%s\", but --%s is \"%s\""
-                            .formatted(name, kind, configuredPlugin, selectingFlag, plugin));
+                            .formatted(
+                                    settingsFlag, kind, configuredPlugin, selectingFlag, plugin));
         }
         return byPlugin.getOrDefault(plugin, Map.of());
     }
 
     /** Returns the values of a settings flag, by plugin name. */
     public Map<String, Map<String, String>> settings(String name) {
-        return settings.getOrDefault(name, Map.of());
+        return settingsByFlag.getOrDefault(name, Map.of());
     }
 }

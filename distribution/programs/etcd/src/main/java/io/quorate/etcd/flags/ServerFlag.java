@@ -42,15 +42,15 @@ public record ServerFlag(
     private static final String MASK = Redaction.MASK;
 
     /**
-     * Flags whose value lets its holder join a new cluster. They are logged, as in etcd, but never
-     * exposed over HTTP.
+     * Flags whose value is enough to join a cluster that is bootstrapping. The values are logged,
+     * as in etcd, but never exposed over HTTP.
      */
     private static final Set<String> BOOTSTRAP_TOKEN_FLAGS =
             Set.of("discovery", "discovery-token", "initial-cluster-token");
 
     /**
-     * Flags that accept addresses without a scheme, so that no delimiter precedes embedded
-     * credentials.
+     * Flags that accept addresses without a scheme. URL redaction would miss credentials in such
+     * addresses, so everything before the last {@code @} is masked.
      */
     private static final Set<String> SCHEMELESS_ADDRESS_FLAGS =
             Set.of("discovery-proxy", "discovery-endpoints");
@@ -174,13 +174,13 @@ public record ServerFlag(
         BOOL("true or false") {
             @Override
             String canonicalize(String text) {
-                return withShortError(() -> GoFormat.parseBool(text));
+                return parseWithShortError(() -> GoFormat.parseBool(text));
             }
         },
         UNSIGNED("non-negative integer") {
             @Override
             String canonicalize(String text) {
-                return withShortError(() -> GoFormat.parseUint(text, 0, 63));
+                return parseWithShortError(() -> GoFormat.parseUint(text, 0, 63));
             }
         },
         UNSIGNED_32("integer from 0 to 4294967295") {
@@ -192,7 +192,7 @@ public record ServerFlag(
         INTEGER("integer") {
             @Override
             String canonicalize(String text) {
-                return withShortError(() -> GoFormat.parseInt(text, 0));
+                return parseWithShortError(() -> GoFormat.parseInt(text, 0));
             }
         },
         DURATION("duration such as 100ms, 5s, 1h") {
@@ -200,7 +200,7 @@ public record ServerFlag(
             String canonicalize(String text) {
                 return text.isEmpty()
                         ? "0s"
-                        : withShortError(() -> GoDurations.format(GoDurations.parse(text)));
+                        : parseWithShortError(() -> GoDurations.format(GoDurations.parse(text)));
             }
         },
         URLS("URLs, comma-separated") {
@@ -265,9 +265,9 @@ public record ServerFlag(
         SETTINGS("plugin.key=value, repeatable") {
             @Override
             String canonicalize(String text) {
-                int dot = text.indexOf('.');
-                int equals = text.indexOf('=');
-                if (!text.isEmpty() && (dot < 1 || equals < dot + 2)) {
+                int dotIndex = text.indexOf('.');
+                int equalsIndex = text.indexOf('=');
+                if (!text.isEmpty() && (dotIndex < 1 || equalsIndex < dotIndex + 2)) {
                     throw new InvalidValueException("must be plugin.key=value");
                 }
                 return text;
@@ -300,7 +300,7 @@ public record ServerFlag(
         }
 
         /** Runs a parser and shortens its error message, as Go's {@code flag} package does. */
-        private static String withShortError(Supplier<Object> parser) {
+        private static String parseWithShortError(Supplier<Object> parser) {
             try {
                 return parser.get().toString();
             } catch (InvalidValueException e) {

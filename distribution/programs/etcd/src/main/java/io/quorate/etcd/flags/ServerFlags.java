@@ -25,11 +25,11 @@ public final class ServerFlags {
                             LegacyFlags.SUPPORTED,
                             PluginFlags.ALL,
                             PolicyFlags.ALL,
-                            List.of(ExtensionFlags.CONSOLE))
+                            List.of(ExtensionFlags.ENABLE_CONSOLE))
                     .flatMap(List::stream)
                     .toList();
 
-    private static final Map<String, ServerFlag> BY_NAME = byName();
+    private static final Map<String, ServerFlag> BY_NAME = indexByName();
 
     private ServerFlags() {}
 
@@ -47,10 +47,10 @@ public final class ServerFlags {
         return find(name).orElseThrow(() -> new IllegalArgumentException("unknown flag " + name));
     }
 
-    private static Map<String, ServerFlag> byName() {
+    private static Map<String, ServerFlag> indexByName() {
         Map<String, ServerFlag> flags = new LinkedHashMap<>();
         for (ServerFlag flag : ALL) flags.put(flag.name(), flag);
-        for (String name : LegacyFlags.IGNORED) {
+        for (String name : LegacyFlags.IGNORED_NAMES) {
             flags.put(
                     name,
                     ServerFlag.of(
@@ -60,13 +60,13 @@ public final class ServerFlags {
     }
 
     /** Returns every accepted flag, including ignored legacy flags. */
-    public static Collection<ServerFlag> known() {
+    public static Collection<ServerFlag> allIncludingIgnored() {
         return BY_NAME.values();
     }
 
     /** Returns a suggestion for an unknown flag, or an empty string if there is none. */
-    static String hint(String name) {
-        String removalHint = LegacyFlags.REMOVED.get(name);
+    static String hintForUnknownFlag(String name) {
+        String removalHint = LegacyFlags.REMOVED_FLAG_HINTS.get(name);
         if (removalHint != null) return removalHint;
         if (name.startsWith("experimental-") && BY_NAME.containsKey(name.substring(13))) {
             return "use --" + name.substring(13);

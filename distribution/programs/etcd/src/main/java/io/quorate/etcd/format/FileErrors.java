@@ -20,9 +20,11 @@ public final class FileErrors {
         if (failure instanceof AccessDeniedException) return "permission denied";
         String message = String.valueOf(failure.getMessage());
         if (java.nio.file.Files.isDirectory(path)) return "is a directory";
-        int parenthesis = message.lastIndexOf('(');
-        if (failure instanceof FileNotFoundException && parenthesis > 0 && message.endsWith(")")) {
-            String reason = message.substring(parenthesis + 1, message.length() - 1);
+        int parenthesisIndex = message.lastIndexOf('(');
+        if (failure instanceof FileNotFoundException
+                && parenthesisIndex > 0
+                && message.endsWith(")")) {
+            String reason = message.substring(parenthesisIndex + 1, message.length() - 1);
             return reason.substring(0, 1).toLowerCase(java.util.Locale.ROOT) + reason.substring(1);
         }
         return message;

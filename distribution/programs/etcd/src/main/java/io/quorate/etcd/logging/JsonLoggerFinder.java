@@ -1,9 +1,9 @@
 package io.quorate.etcd.logging;
 
 /**
- * Routes every {@link System.Logger} of the process to {@link Log}. Because the JDK loads this as a
- * service, our own logging does not start {@code java.util.logging}, whose shutdown hook could drop
- * the last messages.
+ * Routes every {@link System.Logger} of the process to {@link Log}. Because the JDK loads this
+ * class as a service, Quorate's own logging does not start {@code java.util.logging}, whose
+ * shutdown hook could drop the last messages.
  *
  * <p>The command-line tools share the server's module path and therefore load this service too.
  * They print their own output, so they show only warnings and errors from loggers.

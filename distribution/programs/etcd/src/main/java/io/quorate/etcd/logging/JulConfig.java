@@ -12,7 +12,7 @@ import java.util.logging.LogManager;
  * Routes {@code java.util.logging}, which some libraries use, to {@link SLF4JBridgeHandler}.
  *
  * <p>The log manager instantiates this class, named in a system property, when it initializes. A
- * process in which no library logs therefore avoids the cost of initializing it.
+ * process in which no library logs therefore avoids the cost of initializing the log manager.
  */
 public final class JulConfig {
     /** Called by the log manager in place of reading its configuration file. */

@@ -46,7 +46,10 @@ public final class Log {
      */
     static final String SERVER_LOGGER = "io.quorate";
 
-    /** Logback has no level above error, so fatal events have a logger that is never disabled. */
+    /**
+     * The logger for fatal events. Logback has no level above error, so they use a separate logger
+     * that is never disabled.
+     */
     static final String FATAL_LOGGER = SERVER_LOGGER + ".fatal";
 
     private final LoggerContext context;
@@ -62,7 +65,7 @@ public final class Log {
     Log(LoggerContext context, OutputStream standardError) {
         this.context = context;
         this.standardError = standardError;
-        apply(new Settings(Level.INFO, Format.JSON), List.of(standardError));
+        configureLogback(new Settings(Level.INFO, Format.JSON), List.of(standardError));
     }
 
     /** Creates a Logback context that is independent of SLF4J's global one. */
@@ -74,7 +77,7 @@ public final class Log {
 
     /** Returns the process-wide log, which also backs {@link System.Logger}. */
     public static Log process() {
-        return Global.LOG;
+        return GlobalLogHolder.LOG;
     }
 
     /**
@@ -89,10 +92,11 @@ public final class Log {
             Settings settings,
             List<String> outputNames,
             Optional<RotatingFile.RotationConfig> rotation) {
-        apply(settings, open(outputNames.isEmpty() ? List.of("default") : outputNames, rotation));
+        configureLogback(
+                settings, open(outputNames.isEmpty() ? List.of("default") : outputNames, rotation));
     }
 
-    private void apply(Settings settings, List<OutputStream> outputs) {
+    private void configureLogback(Settings settings, List<OutputStream> outputs) {
         threshold = settings.level;
         var level = ch.qos.logback.classic.Level.toLevel(threshold.name(), OFF);
         Logger root = logger(Logger.ROOT_LOGGER_NAME);
@@ -105,7 +109,7 @@ public final class Log {
             appender.setContext(context);
             appender.addFilter(new LogSampler());
             appender.setEncoder(new ZapEncoder(settings.format));
-            appender.setOutputStream(new BestEffortOutput(output));
+            appender.setOutputStream(new BestEffortOutputStream(output));
             appender.start();
             root.addAppender(appender);
         }
@@ -198,7 +202,7 @@ public final class Log {
         PANIC,
         FATAL;
 
-        String text() {
+        String lowerCaseName() {
             return name().toLowerCase(Locale.ROOT);
         }
 
@@ -210,7 +214,7 @@ public final class Log {
         public static Level parse(String text) {
             if (text.isEmpty()) return INFO;
             for (Level level : values()) {
-                if (text.equals(level.text()) || text.equals(level.name())) return level;
+                if (text.equals(level.lowerCaseName()) || text.equals(level.name())) return level;
             }
             throw new ConfigException("unrecognized level: \"" + text + "\"");
         }
@@ -233,13 +237,13 @@ public final class Log {
     }
 
     /** Holds the log of SLF4J's global context, which is initialized on first use. */
-    private static final class Global {
+    private static final class GlobalLogHolder {
         // If another SLF4J provider is on the module path, it receives only the events that are
         // logged directly through SLF4J.
         static final Log LOG =
                 new Log(
-                        LoggerFactory.getILoggerFactory() instanceof LoggerContext global
-                                ? global
+                        LoggerFactory.getILoggerFactory() instanceof LoggerContext globalContext
+                                ? globalContext
                                 : newContext(),
                         new FileOutputStream(FileDescriptor.err));
     }
@@ -248,10 +252,10 @@ public final class Log {
      * Drops lines that cannot be written, because a Logback appender stops permanently after an I/O
      * error such as a full disk. Never closes the target, which may be standard error.
      */
-    private static final class BestEffortOutput extends OutputStream {
+    private static final class BestEffortOutputStream extends OutputStream {
         private final OutputStream target;
 
-        BestEffortOutput(OutputStream target) {
+        BestEffortOutputStream(OutputStream target) {
             this.target = target;
         }
 

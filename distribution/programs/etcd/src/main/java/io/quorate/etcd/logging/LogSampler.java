@@ -11,25 +11,28 @@ import java.util.Objects;
  * level and message pass, and then every 100th. Thread-safe.
  */
 final class LogSampler extends Filter<ILoggingEvent> {
-    private static final int SLOTS = 4096;
-    private static final int INITIAL = 100;
-    private static final int THEREAFTER = 100;
+    private static final int SLOT_COUNT = 4096;
+    private static final int INITIAL_EVENTS_PER_SECOND = 100;
+    private static final int SAMPLING_INTERVAL = 100;
 
-    private final long[] seconds = new long[SLOTS];
-    private final int[] counts = new int[SLOTS];
+    private final long[] epochSecondBySlot = new long[SLOT_COUNT];
+    private final int[] countBySlot = new int[SLOT_COUNT];
 
     @Override
     public synchronized FilterReply decide(ILoggingEvent event) {
         int slot =
                 Math.floorMod(
-                        Objects.hash(event.getFormattedMessage(), event.getLevel().toInt()), SLOTS);
+                        Objects.hash(event.getFormattedMessage(), event.getLevel().toInt()),
+                        SLOT_COUNT);
         long second = event.getInstant().getEpochSecond();
-        if (seconds[slot] != second) {
-            seconds[slot] = second;
-            counts[slot] = 0;
+        if (epochSecondBySlot[slot] != second) {
+            epochSecondBySlot[slot] = second;
+            countBySlot[slot] = 0;
         }
-        int count = ++counts[slot];
-        boolean passes = count <= INITIAL || (count - INITIAL) % THEREAFTER == 0;
+        int count = ++countBySlot[slot];
+        boolean passes =
+                count <= INITIAL_EVENTS_PER_SECOND
+                        || (count - INITIAL_EVENTS_PER_SECOND) % SAMPLING_INTERVAL == 0;
         return passes ? FilterReply.NEUTRAL : FilterReply.DENY;
     }
 }

@@ -34,9 +34,9 @@ import java.util.StringJoiner;
  * <p>Thread-safe. It must run on the thread that logs, because it finds the caller on the stack.
  */
 final class ZapEncoder extends EncoderBase<ILoggingEvent> {
-    private static final DateTimeFormatter TIME =
+    private static final DateTimeFormatter TIMESTAMP_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSXX", Locale.ROOT);
-    private static final StackWalker STACK = StackWalker.getInstance();
+    private static final StackWalker STACK_WALKER = StackWalker.getInstance();
     private static final String RAFT_LOGGER = "io.quorate.engine.raft";
 
     /** Stack frames of these classes and packages are not reported as the caller. */
@@ -80,8 +80,8 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
 
     private static String jsonLine(ILoggingEvent event) {
         Map<String, Object> line = new LinkedHashMap<>();
-        line.put("level", level(event));
-        line.put("ts", time(event));
+        line.put("level", levelName(event));
+        line.put("ts", formatTimestamp(event));
         loggerName(event).ifPresent(name -> line.put("logger", name));
         line.put("caller", caller());
         line.put("msg", String.valueOf(event.getFormattedMessage()));
@@ -90,7 +90,8 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
     }
 
     private static String consoleLine(ILoggingEvent event) {
-        StringJoiner line = new StringJoiner("\t").add(time(event)).add(level(event));
+        StringJoiner line =
+                new StringJoiner("\t").add(formatTimestamp(event)).add(levelName(event));
         loggerName(event).ifPresent(line::add);
         line.add(caller())
                 .add(Redaction.maskUrlCredentials(String.valueOf(event.getFormattedMessage())));
@@ -100,11 +101,11 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
         return line + (trace == null ? "" : "\n" + Redaction.maskUrlCredentials(trace.toString()));
     }
 
-    private static String time(ILoggingEvent event) {
-        return TIME.format(event.getInstant().atZone(ZoneId.systemDefault()));
+    private static String formatTimestamp(ILoggingEvent event) {
+        return TIMESTAMP_FORMAT.format(event.getInstant().atZone(ZoneId.systemDefault()));
     }
 
-    private static String level(ILoggingEvent event) {
+    private static String levelName(ILoggingEvent event) {
         if (event.getLoggerName().equals(Log.FATAL_LOGGER)) return "fatal";
         return event.getLevel().toString().toLowerCase(Locale.ROOT);
     }
@@ -148,7 +149,7 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
             case Float number -> json.value(number);
             case Number number -> json.value(number.longValue());
             case Duration duration -> json.value(GoDurations.format(duration));
-            case Throwable failure -> writeJson(json, message(failure));
+            case Throwable failure -> writeJson(json, errorMessage(failure));
             case Optional<?> optional -> writeJson(json, optional.orElse(null));
             case Map<?, ?> map -> {
                 json.beginObject();
@@ -164,16 +165,17 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
         };
     }
 
-    private static String message(Throwable failure) {
+    private static String errorMessage(Throwable failure) {
         String message = failure.getMessage();
         return message == null || message.isEmpty() ? failure.getClass().getName() : message;
     }
 
     /** Returns the location of the logging statement as {@code package/File.java:line}. */
     private static String caller() {
-        return STACK.walk(frames ->
+        return STACK_WALKER
+                .walk(frames ->
                         frames.filter(frame -> !isLoggingClass(frame.getClassName())).findFirst())
-                .map(ZapEncoder::location)
+                .map(ZapEncoder::formatLocation)
                 .orElse("");
     }
 
@@ -182,7 +184,7 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
                 || LOGGING_PREFIXES.stream().anyMatch(className::startsWith);
     }
 
-    private static String location(StackWalker.StackFrame frame) {
+    private static String formatLocation(StackWalker.StackFrame frame) {
         String[] parts = frame.getClassName().split("\\.");
         String directory = parts.length > 1 ? parts[parts.length - 2] + "/" : "";
         return directory + frame.getFileName() + ":" + frame.getLineNumber();

@@ -113,11 +113,11 @@ class ConfigFileTest {
     @Test
     @Tag("FL-07")
     void electionTickAdvanceIsEnabledByDefault() throws IOException {
-        assertTrue(electionTickAdvance("name: a"));
-        assertFalse(electionTickAdvance("initial-election-tick-advance: false"));
+        assertTrue(isElectionTickAdvanceEnabled("name: a"));
+        assertFalse(isElectionTickAdvanceEnabled("initial-election-tick-advance: false"));
     }
 
-    private boolean electionTickAdvance(String yaml) throws IOException {
+    private boolean isElectionTickAdvanceEnabled(String yaml) throws IOException {
         return ServerConfigFactory.build(read(yaml), true, Optional.empty(), log.log())
                 .cluster()
                 .electionTickAdvance();
@@ -182,7 +182,7 @@ class ConfigFileTest {
     @Tag("CF-06")
     void unknownKeyIsIgnoredAndLoggedWithSuggestion() throws IOException {
         ParsedFlags values = read("nmae: a\ncert-file: x\nvendor-extension: 1\n");
-        assertTrue(values.names().isEmpty());
+        assertTrue(values.explicitFlagNames().isEmpty());
         assertTrue(
                 log.containsLine(
                         "\"key\":\"nmae\"", "\"nearest-known-key\":\"name\"", "\"line\":1"));
@@ -216,7 +216,7 @@ class ConfigFileTest {
             })
     void typeErrorNamesKeyLineAndExpectedType(
             String yaml, String foundType, String key, String expected) {
-        String message = readError(yaml.replace("'", ""));
+        String message = readExpectingError(yaml.replace("'", ""));
         assertTrue(
                 message.contains("line 1: cannot unmarshal " + foundType + " into " + key + ","),
                 message);
@@ -232,20 +232,22 @@ class ConfigFileTest {
                 "initial-cluster-state: zzz | unexpected clusterState \"zzz\"",
             })
     void invalidValueIsRejectedWithEtcdMessage(String yaml, String message) {
-        assertEquals(message, readError(yaml));
+        assertEquals(message, readExpectingError(yaml));
     }
 
     @Test
     @Tag("CF-07")
     void environmentFileIsRejectedWithHint() {
-        String message = readError("ETCD_NAME=\"x\"\nETCD_DATA_DIR=\"y\"\n");
+        String message = readExpectingError("ETCD_NAME=\"x\"\nETCD_DATA_DIR=\"y\"\n");
         assertTrue(message.contains("unmarshal"), message);
         assertTrue(message.contains("EnvironmentFile"), message);
     }
 
     @Test
     void rejectsMalformedYamlAndMissingFile() {
-        assertTrue(readError("\tname: x").startsWith("error converting YAML to JSON: yaml: "));
+        assertTrue(
+                readExpectingError("\tname: x")
+                        .startsWith("error converting YAML to JSON: yaml: "));
         Path missingFile = directory.resolve("missing");
         assertEquals(
                 "open " + missingFile + ": no such file or directory",
@@ -255,8 +257,8 @@ class ConfigFileTest {
 
     @Test
     void emptyFileSetsNothing() throws IOException {
-        assertTrue(read("").names().isEmpty());
-        assertTrue(read("# nothing\n").names().isEmpty());
+        assertTrue(read("").explicitFlagNames().isEmpty());
+        assertTrue(read("# nothing\n").explicitFlagNames().isEmpty());
     }
 
     private ParsedFlags read(String yaml) throws IOException {
@@ -265,7 +267,7 @@ class ConfigFileTest {
         return ConfigFile.read(file, log.log());
     }
 
-    private String readError(String yaml) {
+    private String readExpectingError(String yaml) {
         return assertThrows(ConfigException.class, () -> read(yaml)).getMessage();
     }
 }

@@ -28,7 +28,8 @@ class EnvironmentVariablesTest {
         assertEquals(
                 "ETCD_INITIAL_CLUSTER_STATE",
                 ServerFlags.get("initial-cluster-state").environmentVariable());
-        ParsedFlags values = apply(Map.of("ETCD_NAME", "a", "ETCD_HEARTBEAT_INTERVAL", "50"));
+        ParsedFlags values =
+                parseWithEnvironment(Map.of("ETCD_NAME", "a", "ETCD_HEARTBEAT_INTERVAL", "50"));
         assertEquals("a", values.string("name"));
         assertEquals(50, values.integer("heartbeat-interval"));
         assertTrue(
@@ -44,8 +45,8 @@ class EnvironmentVariablesTest {
         ShadowedVariableException exception =
                 assertThrows(
                         ShadowedVariableException.class,
-                        () -> apply(Map.of("ETCD_NAME", "a"), "--name", "a"));
-        assertEquals("ETCD_NAME", exception.variable);
+                        () -> parseWithEnvironment(Map.of("ETCD_NAME", "a"), "--name", "a"));
+        assertEquals("ETCD_NAME", exception.variableName);
         assertTrue(
                 exception
                         .getMessage()
@@ -58,7 +59,7 @@ class EnvironmentVariablesTest {
     @Test
     @Tag("EN-03")
     void unknownVariableLogsWarning() throws UsageException {
-        apply(Map.of("ETCD_FOO", "1", "OTHER", "2"));
+        parseWithEnvironment(Map.of("ETCD_FOO", "1", "OTHER", "2"));
         assertTrue(
                 log.containsLine(
                         "\"level\":\"warn\"",
@@ -70,7 +71,7 @@ class EnvironmentVariablesTest {
     @Test
     @Tag("EN-04")
     void etcdVersionVariableDoesNotSetVersionFlag() throws UsageException {
-        ParsedFlags values = apply(Map.of("ETCD_VERSION", "3.7.1"));
+        ParsedFlags values = parseWithEnvironment(Map.of("ETCD_VERSION", "3.7.1"));
         assertFalse(values.isSet("version"));
         assertTrue(log.containsLine("cannot set special environment variable", "ETCD_VERSION"));
         assertFalse(log.containsLine("unrecognized"));
@@ -78,18 +79,20 @@ class EnvironmentVariablesTest {
 
     @Test
     void emptyVariableIsIgnored() throws UsageException {
-        assertFalse(apply(Map.of("ETCD_NAME", "")).isSet("name"));
+        assertFalse(parseWithEnvironment(Map.of("ETCD_NAME", "")).isSet("name"));
     }
 
     @Test
     void invalidValueErrorNamesVariable() {
         ConfigException exception =
-                assertThrows(ConfigException.class, () -> apply(Map.of("ETCD_PRE_VOTE", "maybe")));
+                assertThrows(
+                        ConfigException.class,
+                        () -> parseWithEnvironment(Map.of("ETCD_PRE_VOTE", "maybe")));
         assertEquals(
                 "invalid value \"maybe\" for ETCD_PRE_VOTE: parse error", exception.getMessage());
     }
 
-    private ParsedFlags apply(Map<String, String> environment, String... arguments)
+    private ParsedFlags parseWithEnvironment(Map<String, String> environment, String... arguments)
             throws UsageException {
         ParsedFlags values = CommandLine.parse(List.of(arguments)).values();
         EnvironmentVariables.apply(environment, values, log.log());

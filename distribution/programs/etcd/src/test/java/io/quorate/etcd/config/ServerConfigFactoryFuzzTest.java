@@ -24,9 +24,9 @@ import java.util.TreeMap;
 
 /** Fuzz targets for the configuration file and the command line. */
 class ServerConfigFactoryFuzzTest {
-    private final Path file = FuzzInputs.scratchDirectory().resolve("etcd.yaml");
+    private final Path file = FuzzInputs.createScratchDirectory().resolve("etcd.yaml");
 
-    @FuzzTarget(rejects = ConfigException.class, maxLength = 1024, allocationMiB = 64)
+    @FuzzTarget(allowedExceptions = ConfigException.class, maxLength = 1024, allocationMiB = 64)
     void yaml(byte[] input) throws IOException {
         ConfigFile.read(java.nio.file.Files.write(file, input), new CapturedLog().log());
     }
@@ -57,7 +57,7 @@ class ServerConfigFactoryFuzzTest {
     }
 
     /** Treats each input line as one argument. */
-    @FuzzTarget(rejects = UsageException.class, maxLength = 512)
+    @FuzzTarget(allowedExceptions = UsageException.class, maxLength = 512)
     void flags(byte[] input) throws UsageException {
         List<String> arguments = List.of(new String(input, UTF_8).split("\n"));
         CommandLine.redact(arguments, ServerFlag::redact);

@@ -22,8 +22,8 @@ class CommandLineTest {
     @ParameterizedTest
     @Tag("FX-05")
     @ValueSource(strings = {"--name=a", "-name=a", "--name a", "-name a"})
-    void acceptsOneOrTwoDashesAndEqualsOrSpace(String line) throws UsageException {
-        assertEquals("a", parse(line).values().string("name"));
+    void acceptsOneOrTwoDashesAndEqualsOrSpace(String commandLine) throws UsageException {
+        assertEquals("a", parse(commandLine).values().string("name"));
     }
 
     @ParameterizedTest
@@ -77,8 +77,8 @@ class CommandLineTest {
                 "--log-level zzz | invalid value \"zzz\" for flag -log-level: unrecognized level:"
                         + " \"zzz\"",
             })
-    void invalidFlagIsRejectedWithGoMessage(String line, String message) {
-        String firstLine = parseError(line).lines().findFirst().orElseThrow();
+    void invalidFlagIsRejectedWithGoMessage(String commandLine, String message) {
+        String firstLine = parseExpectingError(commandLine).lines().findFirst().orElseThrow();
         assertEquals(message, firstLine);
     }
 
@@ -97,8 +97,8 @@ class CommandLineTest {
                 "--ca-file=x | use --trusted-ca-file and --client-cert-auth",
             })
     @Tag("SD-66")
-    void removedOrMisspelledFlagGetsHint(String line, String hint) {
-        List<String> lines = parseError(line).lines().toList();
+    void removedOrMisspelledFlagGetsHint(String commandLine, String hint) {
+        List<String> lines = parseExpectingError(commandLine).lines().toList();
         assertTrue(lines.getFirst().startsWith("flag provided but not defined: -"));
         assertEquals(hint, lines.getLast());
     }
@@ -146,11 +146,11 @@ class CommandLineTest {
         assertTrue(values.isSet("vv") && values.isSet("snapshot"));
     }
 
-    private static Arguments parse(String line) throws UsageException {
-        return CommandLine.parse(Arrays.asList(line.split(" ")));
+    private static Arguments parse(String commandLine) throws UsageException {
+        return CommandLine.parse(Arrays.asList(commandLine.split(" ")));
     }
 
-    private static String parseError(String line) {
-        return assertThrows(UsageException.class, () -> parse(line)).getMessage();
+    private static String parseExpectingError(String commandLine) {
+        return assertThrows(UsageException.class, () -> parse(commandLine)).getMessage();
     }
 }

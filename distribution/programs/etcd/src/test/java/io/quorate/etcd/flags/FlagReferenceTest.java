@@ -19,7 +19,7 @@ class FlagReferenceTest {
 
     @Test
     void referencePageMatchesFlagTable() throws IOException {
-        Path referencePage = referencePage();
+        Path referencePage = findReferencePage();
         String text = java.nio.file.Files.readString(referencePage);
         int begin = text.indexOf(BEGIN_MARKER) + BEGIN_MARKER.length();
         int end = text.indexOf(END_MARKER);
@@ -57,7 +57,7 @@ class FlagReferenceTest {
         text.append(" |\n");
     }
 
-    private static Path referencePage() {
+    private static Path findReferencePage() {
         Path directory = Path.of("").toAbsolutePath();
         while (!java.nio.file.Files.exists(directory.resolve("docs/reference/flags.md"))) {
             directory = directory.getParent();

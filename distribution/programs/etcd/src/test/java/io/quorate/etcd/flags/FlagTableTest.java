@@ -36,11 +36,11 @@ import java.util.stream.Stream;
 class FlagTableTest {
     private final CapturedLog log = new CapturedLog();
 
-    private record FlagSpec(
+    private record ExpectedFlag(
             String flag, String type, String defaultValue, String support, String sampleValue) {
-        static FlagSpec of(String line) {
+        static ExpectedFlag of(String line) {
             String[] cells = line.split("\t", -1);
-            return new FlagSpec(cells[1], cells[2], cells[3], cells[4], cells[5]);
+            return new ExpectedFlag(cells[1], cells[2], cells[3], cells[4], cells[5]);
         }
 
         /** Returns a valid value that differs from the default. */
@@ -89,7 +89,7 @@ class FlagTableTest {
             return table
                     .lines()
                     .filter(line -> !line.startsWith("#"))
-                    .map(FlagSpec::of)
+                    .map(ExpectedFlag::of)
                     .map(spec -> Arguments.of(spec.flag, spec))
                     .toList()
                     .stream();
@@ -98,7 +98,7 @@ class FlagTableTest {
 
     @ParameterizedTest(name = "--{0}")
     @MethodSource("specs")
-    void flagHasEtcdTypeAndDefault(String name, FlagSpec spec) {
+    void flagHasEtcdTypeAndDefault(String name, ExpectedFlag spec) {
         ServerFlag flag = ServerFlags.get(name);
         assertTrue(flag.isDefault(spec.defaultValue), name + " is " + flag.defaultValue());
         assertEquals("ETCD_" + name.toUpperCase().replace('-', '_'), flag.environmentVariable());
@@ -126,7 +126,8 @@ class FlagTableTest {
 
     @ParameterizedTest(name = "--{0}")
     @MethodSource("specs")
-    void nonDefaultValueIsHandledPerSupportLevel(String name, FlagSpec spec) throws UsageException {
+    void nonDefaultValueIsHandledPerSupportLevel(String name, ExpectedFlag spec)
+            throws UsageException {
         ServerFlag.Support support =
                 switch (spec.support) {
                     case "works" -> ServerFlag.Support.SUPPORTED;

@@ -28,8 +28,11 @@ class SecretRedactionTest {
 
     @TempDir Path directory;
 
-    /** Returns the log, standard error and the exposed configuration for a command line. */
-    private static String output(Map<String, String> environment, String... arguments) {
+    /**
+     * Processes a command line and returns the log, standard error and the configuration exposed
+     * over HTTP.
+     */
+    private static String captureOutput(Map<String, String> environment, String... arguments) {
         var log = new CapturedLog();
         var bytes = new ByteArrayOutputStream();
         var err = new PrintStream(bytes, true);
@@ -48,9 +51,9 @@ class SecretRedactionTest {
         return bytes + log.text();
     }
 
-    private String outputOfFile(String yaml) throws IOException {
+    private String captureOutputForConfigFile(String yaml) throws IOException {
         Path file = java.nio.file.Files.writeString(directory.resolve("etcd.yml"), yaml);
-        return output(Map.of(), "--config-file=" + file);
+        return captureOutput(Map.of(), "--config-file=" + file);
     }
 
     private static void assertRedacted(String output) {
@@ -78,11 +81,11 @@ class SecretRedactionTest {
         for (ServerFlag flag : ServerFlags.ALL) {
             for (String value : secretValues(flag)) {
                 coveredFlags.add(flag.name());
-                assertRedacted(output(Map.of(), "--" + flag.name(), value));
-                assertRedacted(output(Map.of(), "-" + flag.name() + "=" + value));
-                assertRedacted(output(Map.of(), "---" + flag.name() + "=" + value));
-                assertRedacted(output(Map.of(flag.environmentVariable(), value)));
-                assertRedacted(outputOfFile(flag.name() + ": '" + value + "'\n"));
+                assertRedacted(captureOutput(Map.of(), "--" + flag.name(), value));
+                assertRedacted(captureOutput(Map.of(), "-" + flag.name() + "=" + value));
+                assertRedacted(captureOutput(Map.of(), "---" + flag.name() + "=" + value));
+                assertRedacted(captureOutput(Map.of(flag.environmentVariable(), value)));
+                assertRedacted(captureOutputForConfigFile(flag.name() + ": '" + value + "'\n"));
             }
             if (flag.name().matches(".*(password|passphrase|secret).*")) {
                 assertTrue(
@@ -90,25 +93,28 @@ class SecretRedactionTest {
                         flag.name() + " must be of type PASSWORD");
             }
         }
-        assertRedacted(output(Map.of(), "--discovery-proxy=u:" + SECRET + "@proxy:3128"));
-        assertRedacted(output(Map.of(), "--initial-cluster=a=http://u:" + SECRET + "@a:1"));
+        assertRedacted(captureOutput(Map.of(), "--discovery-proxy=u:" + SECRET + "@proxy:3128"));
+        assertRedacted(captureOutput(Map.of(), "--initial-cluster=a=http://u:" + SECRET + "@a:1"));
     }
 
     @Test
     void misspelledNamesDoNotRevealTheirValues() {
-        assertRedacted(output(Map.of("ETCD_DISCOVERY_PASWORD", SECRET)));
-        assertRedacted(output(Map.of(), "--discovery-pasword=" + SECRET));
-        assertRedacted(output(Map.of(), "stray", "--discovery-pasword=" + SECRET));
+        assertRedacted(captureOutput(Map.of("ETCD_DISCOVERY_PASWORD", SECRET)));
+        assertRedacted(captureOutput(Map.of(), "--discovery-pasword=" + SECRET));
+        assertRedacted(captureOutput(Map.of(), "stray", "--discovery-pasword=" + SECRET));
     }
 
     @Test
     void errorsInTheConfigurationFileDoNotQuoteSecrets() throws IOException {
-        String auth = "discovery-config:\n  client:\n    auth:";
+        String authBlock = "discovery-config:\n  client:\n    auth:";
         for (String value : List.of("%s", "\"%s", "%s: x", "*%s", "@%s", "[%s]")) {
-            assertRedacted(outputOfFile(auth + "\n      password: " + value.formatted(SECRET)));
+            assertRedacted(
+                    captureOutputForConfigFile(
+                            authBlock + "\n      password: " + value.formatted(SECRET)));
         }
-        assertRedacted(outputOfFile(auth + " root:" + SECRET));
-        assertRedacted(outputOfFile("storage-setting:\n  password: " + SECRET));
-        assertRedacted(outputOfFile("storage-setting:\n  file:\n    password: " + SECRET));
+        assertRedacted(captureOutputForConfigFile(authBlock + " root:" + SECRET));
+        assertRedacted(captureOutputForConfigFile("storage-setting:\n  password: " + SECRET));
+        assertRedacted(
+                captureOutputForConfigFile("storage-setting:\n  file:\n    password: " + SECRET));
     }
 }

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 
 class LogTest {
-    private static final Log.Settings CONSOLE =
+    private static final Log.Settings CONSOLE_SETTINGS =
             new Log.Settings(Log.Level.INFO, Log.Format.CONSOLE);
 
     private final CapturedLog capturedLog = new CapturedLog();
@@ -86,9 +86,9 @@ class LogTest {
     @Tag("PK-16")
     void repeatedMessagesAreSampled() {
         for (int i = 0; i < 1000; i++) capturedLog.log().info("again");
-        long lines = capturedLog.text().lines().count();
+        long lineCount = capturedLog.text().lines().count();
         // The first 100 plus 9 samples; the count restarts whenever the clock enters a new second.
-        assertTrue(lines >= 109 && lines < 1000, "lines " + lines);
+        assertTrue(lineCount >= 109 && lineCount < 1000, "lines " + lineCount);
     }
 
     @Test
@@ -97,7 +97,7 @@ class LogTest {
     void writesConsoleFormatToFile() throws IOException {
         Path file = directory.resolve("log");
         Log log = capturedLog.log();
-        log.configure(CONSOLE, List.of(file.toString()), Optional.empty());
+        log.configure(CONSOLE_SETTINGS, List.of(file.toString()), Optional.empty());
         log.info("started", "args", List.of("a", "b"), "n", 1);
         String line = java.nio.file.Files.readString(file);
         String[] parts = line.strip().split("\t");
@@ -108,7 +108,7 @@ class LogTest {
 
     @Test
     @Tag("FL-84")
-    void messagesBelowLevelAreDropped() {
+    void parsesLevelNamesAndDisablesDebugByDefault() {
         assertEquals(Log.Level.WARN, Log.Level.parse("warn"));
         assertEquals(Log.Level.INFO, Log.Level.parse(""));
         Log log = capturedLog.log();
@@ -120,7 +120,7 @@ class LogTest {
     }
 
     @Test
-    void onlyFatalEventsAreLoggedAboveLevelError() {
+    void panicLevelLogsOnlyFatalEvents() {
         Log log = capturedLog.log();
         log.configure(
                 new Log.Settings(Log.Level.PANIC, Log.Format.JSON), List.of(), Optional.empty());
@@ -181,7 +181,7 @@ class LogTest {
                                 ConfigException.class,
                                 () ->
                                         log.configure(
-                                                CONSOLE,
+                                                CONSOLE_SETTINGS,
                                                 List.of(missingFile.toString()),
                                                 Optional.empty()))
                         .getMessage());
@@ -191,7 +191,7 @@ class LogTest {
                                 ConfigException.class,
                                 () ->
                                         log.configure(
-                                                CONSOLE,
+                                                CONSOLE_SETTINGS,
                                                 List.of("default", "stderr"),
                                                 Optional.empty()))
                         .getMessage());

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
  * Creates and tracks the client's threads so that the process can exit quickly.
  *
  * <p>On exit, the JVM waits about 300 ms for threads in native code, three times as long as a
- * typical command. The clients therefore use platform threads, which end when the client is closed,
- * rather than virtual threads, whose I/O poller threads never end.
+ * typical command takes. The clients therefore use platform threads, which end when the client is
+ * closed, rather than virtual threads, whose I/O poller threads never end.
  */
 public final class ClientThreads {
     /** Bounds the wait for a client that is closing its connection to an unresponsive server. */

@@ -25,8 +25,8 @@ import java.util.Set;
  * and the printer.
  */
 public final class CommandContext {
-    public static final String LOGGER = "etcd-client";
-    private static final String HEALTH_LOGGER = "client";
+    public static final String CLIENT_LOGGER_NAME = "etcd-client";
+    private static final String HEALTH_LOGGER_NAME = "client";
 
     private static final int DEFAULT_MAX_SEND_BYTES = 2 << 20;
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(50);
@@ -60,7 +60,7 @@ public final class CommandContext {
                         invocation,
                         GlobalFlags.VARIABLE_PREFIX,
                         isWatchCommand ? WATCH_VARIABLES : Set.of());
-        if (flags.getBoolean("debug")) printVariables(invocation, flags);
+        if (flags.getBoolean("debug")) printFlagsAsVariables(invocation, flags);
         ClientConfig config = config(flags, invocation.terminal());
         Printer printer =
                 Printer.of(
@@ -70,7 +70,7 @@ public final class CommandContext {
         return new CommandContext(invocation, flags, config, printer);
     }
 
-    private static void printVariables(Invocation invocation, FlagValues flags) {
+    private static void printFlagsAsVariables(Invocation invocation, FlagValues flags) {
         invocation.inheritedFlags().stream()
                 .map(Flag::name)
                 .sorted(Comparator.naturalOrder())
@@ -145,18 +145,18 @@ public final class CommandContext {
      * Like {@link #connectToMember}, but with the logger name that etcdctl uses for health checks.
      */
     public EtcdctlClient connectForHealthCheck(String endpoint) {
-        return connect(config.withEndpoints(List.of(endpoint)), timeout(), HEALTH_LOGGER);
+        return connect(config.withEndpoints(List.of(endpoint)), timeout(), HEALTH_LOGGER_NAME);
     }
 
     private EtcdctlClient connect(ClientConfig clientConfig, Duration timeout) {
-        return connect(clientConfig, timeout, LOGGER);
+        return connect(clientConfig, timeout, CLIENT_LOGGER_NAME);
     }
 
-    private EtcdctlClient connect(ClientConfig clientConfig, Duration timeout, String logger) {
+    private EtcdctlClient connect(ClientConfig clientConfig, Duration timeout, String loggerName) {
         return new EtcdctlClient(
                 clientConfig.withTimeouts(clientConfig.connectTimeout(), timeout),
                 invocation.terminal(),
-                logger);
+                loggerName);
     }
 
     // ---- client configuration
@@ -231,7 +231,7 @@ public final class CommandContext {
         String domain = flags.getString("discovery-srv");
         if (!domain.isEmpty()) {
             List<String> discoveredEndpoints =
-                    SrvDiscovery.endpoints(
+                    SrvDiscovery.discoverEndpoints(
                             domain,
                             flags.getString("discovery-srv-name"),
                             flags.getBoolean("insecure-discovery"),
@@ -289,14 +289,14 @@ public final class CommandContext {
             }
             return Optional.of(
                     new ClientTlsConfig(
-                            readableFile(cacert),
-                            readableFile(cert),
-                            readableFile(key),
+                            requireReadableFile(cacert),
+                            requireReadableFile(cert),
+                            requireReadableFile(key),
                             skipVerify,
                             serverName.isEmpty() ? Optional.empty() : Optional.of(serverName)));
         }
 
-        private static Optional<Path> readableFile(String name) {
+        private static Optional<Path> requireReadableFile(String name) {
             if (name.isEmpty()) return Optional.empty();
             Path path = Path.of(ByteStrings.decodeUtf8(name));
             if (!Files.exists(path)) {

@@ -40,7 +40,10 @@ final class ConnectionHints {
         closed = true;
     }
 
-    /** Describes the connection failure among the causes of an exception, as a byte string. */
+    /**
+     * Returns a description of the first {@link ConnectionException} in the cause chain as a byte
+     * string, or empty if there is none.
+     */
     static Optional<String> describeCause(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectionException failure) return Optional.of(describe(failure));

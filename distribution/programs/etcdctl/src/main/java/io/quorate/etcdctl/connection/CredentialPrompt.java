@@ -24,9 +24,10 @@ public final class CredentialPrompt {
             String user, String password, String prompt, Terminal terminal) {
         if (user.isEmpty()) return Optional.empty();
         if (!password.isEmpty()) return Optional.of(credentials(user, password));
-        int colon = user.indexOf(':');
-        if (colon >= 0) {
-            return Optional.of(credentials(user.substring(0, colon), user.substring(colon + 1)));
+        int colonIndex = user.indexOf(':');
+        if (colonIndex >= 0) {
+            return Optional.of(
+                    credentials(user.substring(0, colonIndex), user.substring(colonIndex + 1)));
         }
         try {
             return Optional.of(credentials(user, readPassword(prompt, terminal)));

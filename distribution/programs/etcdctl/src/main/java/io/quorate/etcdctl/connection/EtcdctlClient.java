@@ -20,23 +20,23 @@ import java.util.Optional;
 
 /** Wraps the client library with etcdctl's error handling and log lines. */
 public final class EtcdctlClient implements AutoCloseable {
-    private static final String RETRY_CALLER = "client/EtcdctlClient.java";
+    private static final String LOG_CALLER = "client/EtcdctlClient.java";
 
     private final Client delegate;
     private final Terminal terminal;
-    private final String logger;
+    private final String loggerName;
     private final ConnectionHints hints;
 
     /**
      * Creates a client that connects on its first request.
      *
-     * @param logger the logger name in log lines. With the default name, an authentication failure
-     *     exits the tool; with any other, it is an ordinary RPC failure.
+     * @param loggerName the logger name in log lines. With the default name, an authentication
+     *     failure exits the tool; with any other, it is an ordinary RPC failure.
      */
-    public EtcdctlClient(ClientConfig config, Terminal terminal, String logger) {
+    public EtcdctlClient(ClientConfig config, Terminal terminal, String loggerName) {
         this.delegate = Client.connect(config);
         this.terminal = terminal;
-        this.logger = logger;
+        this.loggerName = loggerName;
         this.hints = new ConnectionHints(terminal);
         delegate.onConnectionFailure(hints::report);
     }
@@ -57,11 +57,11 @@ public final class EtcdctlClient implements AutoCloseable {
     }
 
     private <ReqT, RespT> RespT call(
-            MethodDescriptor<ReqT, RespT> method, ReqT request, RetryPolicy retry) {
+            MethodDescriptor<ReqT, RespT> method, ReqT request, RetryPolicy retryPolicy) {
         try {
-            return delegate.call(method, request, retry);
+            return delegate.call(method, request, retryPolicy);
         } catch (StatusRuntimeException e) {
-            if (isAuthenticationFailure(e)) throw authenticationFailure(e);
+            if (isAuthenticationFailure(e)) throw logAndConvertAuthFailure(e);
             logFailure(method, e);
             throw new RpcException(e.getStatus());
         }
@@ -71,11 +71,14 @@ public final class EtcdctlClient implements AutoCloseable {
         return e.getStatus().getCause() instanceof LoginException;
     }
 
-    /** Like etcd's tool, treats an authentication failure as a connection failure. */
-    private RuntimeException authenticationFailure(StatusRuntimeException e) {
+    /**
+     * Logs an authentication failure and returns the exception to throw. With the default logger
+     * name, the command exits as for a connection failure, like etcd's etcdctl.
+     */
+    private RuntimeException logAndConvertAuthFailure(StatusRuntimeException e) {
         logFailure(AuthGrpc.getAuthenticateMethod(), e);
         RpcException failure = new RpcException(e.getStatus());
-        return logger.equals(CommandContext.LOGGER)
+        return loggerName.equals(CommandContext.CLIENT_LOGGER_NAME)
                 ? new ExitException(ExitException.BAD_CONNECTION, failure.getMessage())
                 : failure;
     }
@@ -85,8 +88,8 @@ public final class EtcdctlClient implements AutoCloseable {
                 new LogLine(
                                 "warn",
                                 Instant.now(),
-                                logger,
-                                RETRY_CALLER,
+                                loggerName,
+                                LOG_CALLER,
                                 "retrying of unary invoker failed")
                         .with("target", target())
                         .with("method", "/" + method.getFullMethodName())
@@ -119,7 +122,7 @@ public final class EtcdctlClient implements AutoCloseable {
         try {
             return delegate.stream(method, request, timeout);
         } catch (StatusRuntimeException e) {
-            if (isAuthenticationFailure(e)) throw authenticationFailure(e);
+            if (isAuthenticationFailure(e)) throw logAndConvertAuthFailure(e);
             throw new RpcException(e.getStatus());
         }
     }
@@ -138,7 +141,7 @@ public final class EtcdctlClient implements AutoCloseable {
         try {
             return delegate.open(method, Duration.ZERO);
         } catch (StatusRuntimeException e) {
-            if (isAuthenticationFailure(e)) throw authenticationFailure(e);
+            if (isAuthenticationFailure(e)) throw logAndConvertAuthFailure(e);
             throw new RpcException(e.getStatus());
         }
     }

@@ -8,7 +8,7 @@ public final class GlobalFlags {
     static final String VARIABLE_PREFIX = "ETCDCTL";
 
     public static final Flag[] ALL =
-            hidden(
+            markHidden(
                     Flag.of("endpoints", FlagType.STRINGS, "127.0.0.1:2379", "gRPC endpoints"),
                     Flag.bool("debug", "enable client-side debug logging"),
                     Flag.of(
@@ -19,13 +19,14 @@ public final class GlobalFlags {
                             .withShorthand("w")
                             .withChoices("fields", "json", "protobuf", "simple", "table"),
                     Flag.bool("hex", "print byte strings as hex encoded strings"),
-                    duration("dial-timeout", "2s", "dial timeout for client connections"),
-                    duration(
+                    durationFlag("dial-timeout", "2s", "dial timeout for client connections"),
+                    durationFlag(
                             "command-timeout",
                             "5s",
                             "timeout for short running command (excluding dial timeout)"),
-                    duration("keepalive-time", "2s", "keepalive time for client connections"),
-                    duration("keepalive-timeout", "6s", "keepalive timeout for client connections"),
+                    durationFlag("keepalive-time", "2s", "keepalive time for client connections"),
+                    durationFlag(
+                            "keepalive-timeout", "6s", "keepalive timeout for client connections"),
                     Flag.integer(
                             "max-request-bytes",
                             "client-side request send limit in bytes (if 0, it defaults to 2.0 MiB"
@@ -34,10 +35,10 @@ public final class GlobalFlags {
                             "max-recv-bytes",
                             "client-side response receive limit in bytes (if 0, it defaults to"
                                     + " \"math.MaxInt32\")"),
-                    enabledByDefault(
+                    enabledByDefaultFlag(
                             "insecure-transport",
                             "disable transport security for client connections"),
-                    enabledByDefault(
+                    enabledByDefaultFlag(
                             "insecure-discovery",
                             "accept insecure SRV records describing cluster endpoints"),
                     Flag.bool(
@@ -73,16 +74,16 @@ public final class GlobalFlags {
 
     private GlobalFlags() {}
 
-    private static Flag duration(String name, String defaultValue, String usage) {
+    private static Flag durationFlag(String name, String defaultValue, String usage) {
         return Flag.of(name, FlagType.DURATION, defaultValue, usage);
     }
 
-    private static Flag enabledByDefault(String name, String usage) {
+    private static Flag enabledByDefaultFlag(String name, String usage) {
         return Flag.of(name, FlagType.BOOL, "true", usage);
     }
 
     /** Hides the flags from each command's help; {@code etcdctl options} lists them. */
-    private static Flag[] hidden(Flag... flags) {
+    private static Flag[] markHidden(Flag... flags) {
         for (int i = 0; i < flags.length; i++) flags[i] = flags[i].withHidden(true);
         return flags;
     }

@@ -11,7 +11,7 @@ public final class RpcException extends RuntimeException {
     private final transient Status status;
 
     public RpcException(Status status) {
-        super(message(status), null, false, false);
+        super(formatMessage(status), null, false, false);
         this.status = status;
     }
 
@@ -20,15 +20,15 @@ public final class RpcException extends RuntimeException {
     }
 
     /** Returns whether the status has exactly this description. */
-    public boolean hasDescription(String reason) {
-        return reason.equals(status.getDescription());
+    public boolean hasDescription(String description) {
+        return description.equals(status.getDescription());
     }
 
     /**
      * Returns only the description for errors that the Go client recognizes, and the full status
      * otherwise.
      */
-    private static String message(Status status) {
+    private static String formatMessage(Status status) {
         String description = description(status);
         if (KnownErrors.contains(description)) return description;
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) return "context deadline exceeded";

@@ -17,16 +17,16 @@ public final class SrvDiscovery {
     /**
      * Looks up the endpoints of a domain. Host names keep their trailing dot.
      *
-     * @param name selects one of several clusters in the domain; may be empty
+     * @param serviceName selects one of several clusters in the domain; may be empty
      * @param allowInsecure whether to accept endpoints without TLS; otherwise they are reported and
      *     skipped
      * @return the endpoints; empty if all were skipped
      * @throws ExitException with code 1 if the domain has no matching records
      */
-    public static List<String> endpoints(
-            String domain, String name, boolean allowInsecure, Terminal terminal) {
+    public static List<String> discoverEndpoints(
+            String domain, String serviceName, boolean allowInsecure, Terminal terminal) {
         List<String> endpoints = new ArrayList<>();
-        for (String endpoint : lookUp(domain, name)) {
+        for (String endpoint : lookUpEndpoints(domain, serviceName)) {
             if (allowInsecure || !endpoint.startsWith("http://")) {
                 endpoints.add(endpoint);
             } else {
@@ -37,9 +37,9 @@ public final class SrvDiscovery {
         return endpoints;
     }
 
-    private static List<String> lookUp(String domain, String name) {
+    private static List<String> lookUpEndpoints(String domain, String serviceName) {
         try {
-            return DnsResolver.SYSTEM.lookupServices("etcd-client", name, domain).stream()
+            return DnsResolver.SYSTEM.lookupServices("etcd-client", serviceName, domain).stream()
                     .map(service ->
                             service.scheme() + "://" + service.host() + ":" + service.port())
                     .toList();

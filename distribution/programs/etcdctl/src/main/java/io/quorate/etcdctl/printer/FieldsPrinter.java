@@ -35,7 +35,7 @@ import java.util.List;
 
 /** Implements {@code -w fields}: one {@code "Name" : value} line per field. */
 final class FieldsPrinter extends Printer {
-    private static final String HEADER_FIELD = "header";
+    private static final String HEADER_FIELD_NAME = "header";
 
     private final boolean hex;
 
@@ -268,7 +268,7 @@ final class FieldsPrinter extends Printer {
     /** Prints only the response header. */
     @Override
     public void authChange(String message, Message response) {
-        var field = response.getDescriptorForType().findFieldByName(HEADER_FIELD);
+        var field = response.getDescriptorForType().findFieldByName(HEADER_FIELD_NAME);
         printHeader((ResponseHeader) response.getField(field));
     }
 

@@ -42,8 +42,8 @@ import java.util.List;
 
 /** Implements {@code -w simple}, the default human-readable format. */
 final class SimplePrinter extends Printer {
-    private static final String ROOT = "root";
-    private static final String ALL_KEYS = "\t[, <open ended>";
+    private static final String ROOT_ROLE = "root";
+    private static final String ALL_KEYS_LINE = "\t[, <open ended>";
 
     private final boolean hex;
 
@@ -204,15 +204,15 @@ final class SimplePrinter extends Printer {
     }
 
     private static String memberLabel(long id) {
-        return "Member " + padId(id);
+        return "Member " + formatPaddedId(id);
     }
 
     private static String clusterLabel(ResponseHeader header) {
-        return " cluster " + padId(header.getClusterId());
+        return " cluster " + formatPaddedId(header.getClusterId());
     }
 
     /** Formats an ID in hexadecimal, left-padded with spaces to 16 characters. */
-    private static String padId(long id) {
+    private static String formatPaddedId(long id) {
         String digits = Long.toHexString(id);
         return " ".repeat(16 - digits.length()) + digits;
     }
@@ -304,12 +304,12 @@ final class SimplePrinter extends Printer {
     @Override
     public void roleGet(String role, AuthRoleGetResponse response) {
         println("Role " + role);
-        boolean isRootRole = role.equals(ROOT) && response.getPermCount() == 0;
+        boolean isRootRole = role.equals(ROOT_ROLE) && response.getPermCount() == 0;
         println("KV Read:");
-        if (isRootRole) println(ALL_KEYS);
+        if (isRootRole) println(ALL_KEYS_LINE);
         printPermissions(response, Permission.Type.READ);
         println("KV Write:");
-        if (isRootRole) println(ALL_KEYS);
+        if (isRootRole) println(ALL_KEYS_LINE);
         printPermissions(response, Permission.Type.WRITE);
     }
 

@@ -55,7 +55,7 @@ public final class ChildProcess {
         try {
             return builder.start().waitFor();
         } catch (IOException e) {
-            throw new ExecException("fork/exec " + program + ": " + reason(e));
+            throw new ExecException("fork/exec " + program + ": " + extractSystemError(e));
         } catch (InterruptedException e) {
             throw new ExecException("interrupted");
         }
@@ -76,14 +76,15 @@ public final class ChildProcess {
      * Extracts the system error from the JDK's message, which ends with {@code error: 2 (No such
      * file or directory)} or has the error after its last comma.
      */
-    private static String reason(IOException failure) {
+    private static String extractSystemError(IOException failure) {
         String message = String.valueOf(failure.getMessage()).strip();
-        int parenthesis = message.lastIndexOf('(');
-        if (parenthesis >= 0 && message.endsWith(")")) {
-            return message.substring(parenthesis + 1, message.length() - 1)
+        int parenthesisIndex = message.lastIndexOf('(');
+        if (parenthesisIndex >= 0 && message.endsWith(")")) {
+            return message.substring(parenthesisIndex + 1, message.length() - 1)
                     .toLowerCase(Locale.ROOT);
         }
-        int comma = message.lastIndexOf(", ");
-        return (comma < 0 ? message : message.substring(comma + 2)).toLowerCase(Locale.ROOT);
+        int commaIndex = message.lastIndexOf(", ");
+        return (commaIndex < 0 ? message : message.substring(commaIndex + 2))
+                .toLowerCase(Locale.ROOT);
     }
 }

@@ -29,10 +29,10 @@ public final class KeyRanges {
     /** Returns the first key after all keys with this prefix, or {@link #ZERO} if there is none. */
     public static ByteString prefixEnd(ByteString prefix) {
         for (int i = prefix.size() - 1; i >= 0; i--) {
-            int last = prefix.byteAt(i) & 0xff;
-            if (last < 0xff) {
+            int lastByte = prefix.byteAt(i) & 0xff;
+            if (lastByte < 0xff) {
                 byte[] end = prefix.substring(0, i + 1).toByteArray();
-                end[i] = (byte) (last + 1);
+                end[i] = (byte) (lastByte + 1);
                 return ByteString.copyFrom(end);
             }
         }

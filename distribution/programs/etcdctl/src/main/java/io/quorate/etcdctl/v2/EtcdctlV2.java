@@ -25,12 +25,12 @@ public final class EtcdctlV2 {
      * @return the exit code
      */
     public static int run(Terminal terminal, Map<String, String> environment, List<String> args) {
-        return new V2Program(root(), EtcdRelease.VERSION, terminal, environment).run(args);
+        return new V2Program(rootCommand(), EtcdRelease.VERSION, terminal, environment).run(args);
     }
 
-    private static Command root() {
+    private static Command rootCommand() {
         List<Command> commands = new ArrayList<>();
-        commands.add(backup());
+        commands.add(backupCommand());
         commands.add(V2HealthCommand.command());
         commands.addAll(V2KeyCommands.commands());
         commands.addAll(V2WatchCommands.commands());
@@ -45,12 +45,12 @@ public final class EtcdctlV2 {
     }
 
     /** Returns the only v2 command that works on a data directory rather than a cluster. */
-    private static Command backup() {
+    private static Command backupCommand() {
         return Command.leaf(
                 "backup",
                 "backup an etcd directory",
                 invocation ->
-                        DataDirCommand.delegate(
+                        DataDirCommand.delegateToEtcdutl(
                                 invocation,
                                 List.of("data-dir", "backup-dir"),
                                 "backup",

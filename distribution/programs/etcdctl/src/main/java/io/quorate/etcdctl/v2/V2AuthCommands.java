@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 
 /** The v2 {@code auth}, {@code user} and {@code role} commands. */
 final class V2AuthCommands {
-    private static final String PATH = "/v2/auth/";
+    private static final String AUTH_PATH = "/v2/auth/";
     private static final int OK = 200;
     private static final int CREATED = 201;
 
@@ -44,7 +44,7 @@ final class V2AuthCommands {
 
     private static void setEnabled(Invocation invocation, String method, String successMessage) {
         requireNoArguments(invocation);
-        send(new V2Context(invocation), V2Request.withoutBody(method, PATH + "enable"));
+        send(new V2Context(invocation), V2Request.withoutBody(method, AUTH_PATH + "enable"));
         invocation.terminal().println(successMessage);
     }
 
@@ -62,11 +62,13 @@ final class V2AuthCommands {
                         V2AuthCommands::addUser),
                 Command.leaf("get <user>", "get details for a user", V2AuthCommands::getUser),
                 Command.leaf(
-                        "list", "list all current users", invocation -> list(invocation, "user")),
+                        "list",
+                        "list all current users",
+                        invocation -> listEntities(invocation, "user")),
                 Command.leaf(
                         "remove <user>",
                         "remove a user for the etcd cluster",
-                        invocation -> remove(invocation, "user")),
+                        invocation -> removeEntity(invocation, "user")),
                 Command.leaf(
                         "grant <user>",
                         "grant roles to an etcd user",
@@ -87,13 +89,13 @@ final class V2AuthCommands {
         String userAndPassword = nameArgument(invocation, "user");
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
-        int colon = userAndPassword.indexOf(':');
-        String user = colon < 0 ? userAndPassword : userAndPassword.substring(0, colon);
+        int colonIndex = userAndPassword.indexOf(':');
+        String user = colonIndex < 0 ? userAndPassword : userAndPassword.substring(0, colonIndex);
         String password =
-                colon < 0
+                colonIndex < 0
                         ? context.readPassword("New password: ")
-                        : userAndPassword.substring(colon + 1);
-        put(
+                        : userAndPassword.substring(colonIndex + 1);
+        putEntity(
                 context,
                 client,
                 "user",
@@ -107,7 +109,7 @@ final class V2AuthCommands {
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
         String password = context.readPassword("New password: ");
-        put(
+        putEntity(
                 context,
                 client,
                 "user",
@@ -118,8 +120,8 @@ final class V2AuthCommands {
 
     private static void getUser(Invocation invocation) {
         String name = nameArgument(invocation, "user");
-        V2Response response = get(new V2Context(invocation), "user", name);
-        List<String> roles = read(response, json -> readNames(json, "roles", "role"));
+        V2Response response = getEntity(new V2Context(invocation), "user", name);
+        List<String> roles = parseResponse(response, json -> readNames(json, "roles", "role"));
         invocation.terminal().println("User: " + name);
         invocation.terminal().println("Roles: " + ByteStrings.encodeUtf8(String.join(" ", roles)));
     }
@@ -129,7 +131,7 @@ final class V2AuthCommands {
         if (roles.isEmpty()) throw error("No roles specified; please use `--roles`");
         String user = nameArgument(invocation, "user");
         V2Context context = new V2Context(invocation);
-        put(
+        putEntity(
                 context,
                 context.connect(),
                 "user",
@@ -150,11 +152,12 @@ final class V2AuthCommands {
                         "add a new role for the etcd cluster",
                         V2AuthCommands::addRole),
                 Command.leaf("get <role>", "get details for a role", V2AuthCommands::getRole),
-                Command.leaf("list", "list all roles", invocation -> list(invocation, "role")),
+                Command.leaf(
+                        "list", "list all roles", invocation -> listEntities(invocation, "role")),
                 Command.leaf(
                         "remove <role>",
                         "remove a role from the etcd cluster",
-                        invocation -> remove(invocation, "role")),
+                        invocation -> removeEntity(invocation, "role")),
                 Command.leaf(
                         "grant <role>",
                         "grant path matches to an etcd role",
@@ -178,22 +181,22 @@ final class V2AuthCommands {
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
         V2Response existingRoleResponse =
-                sendUnchecked(context, client, V2Request.get(path("role", role)));
+                sendWithoutStatusCheck(context, client, V2Request.get(entityPath("role", role)));
         // Check first, because the server treats a PUT to an existing role as an update.
         if (existingRoleResponse.status() == OK) throw error("Role " + role + " already exists");
-        put(context, client, "role", role, json -> {});
+        putEntity(context, client, "role", role, json -> {});
         invocation.terminal().println("Role " + role + " created");
     }
 
     private static void getRole(Invocation invocation) {
         String name = nameArgument(invocation, "role");
-        V2Response response = get(new V2Context(invocation), "role", name);
+        V2Response response = getEntity(new V2Context(invocation), "role", name);
         invocation.terminal().println("Role: " + name);
         invocation.terminal().println("KV Read:");
-        read(response, json -> readPaths(json, "read"))
+        parseResponse(response, json -> readPaths(json, "read"))
                 .forEach(path -> invocation.terminal().println(path));
         invocation.terminal().println("KV Write:");
-        read(response, json -> readPaths(json, "write"))
+        parseResponse(response, json -> readPaths(json, "write"))
                 .forEach(path -> invocation.terminal().println(path));
     }
 
@@ -240,7 +243,7 @@ final class V2AuthCommands {
         String role = nameArgument(invocation, "role");
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
-        put(
+        putEntity(
                 context,
                 client,
                 "role",
@@ -256,58 +259,65 @@ final class V2AuthCommands {
 
     // ---- shared by users and roles
 
-    private static String nameArgument(Invocation invocation, String kind) {
+    private static String nameArgument(Invocation invocation, String entityType) {
         if (invocation.arguments().size() == 1) return invocation.arguments().getFirst();
-        throw error("Please provide a " + (kind.equals("user") ? "username" : "role name"));
+        throw error("Please provide a " + (entityType.equals("user") ? "username" : "role name"));
     }
 
     private static void requireNoArguments(Invocation invocation) {
         if (!invocation.arguments().isEmpty()) throw error("No arguments accepted");
     }
 
-    private static void list(Invocation invocation, String kind) {
+    private static void listEntities(Invocation invocation, String entityType) {
         requireNoArguments(invocation);
         V2Context context = new V2Context(invocation);
-        V2Response response = send(context, V2Request.get(PATH + kind + "s"));
-        for (String name : read(response, json -> readNames(json, kind + "s", kind))) {
+        V2Response response = send(context, V2Request.get(AUTH_PATH + entityType + "s"));
+        for (String name :
+                parseResponse(response, json -> readNames(json, entityType + "s", entityType))) {
             invocation.terminal().println(ByteStrings.encodeUtf8(name));
         }
     }
 
-    private static void remove(Invocation invocation, String kind) {
-        String name = nameArgument(invocation, kind);
-        send(new V2Context(invocation), V2Request.withoutBody("DELETE", path(kind, name)));
-        String label = kind.equals("user") ? "User " : "Role ";
+    private static void removeEntity(Invocation invocation, String entityType) {
+        String name = nameArgument(invocation, entityType);
+        send(
+                new V2Context(invocation),
+                V2Request.withoutBody("DELETE", entityPath(entityType, name)));
+        String label = entityType.equals("user") ? "User " : "Role ";
         invocation.terminal().println(label + name + " removed");
     }
 
-    private static String path(String kind, String name) {
-        return V2Request.escapePath(PATH + kind + "s/" + name);
+    private static String entityPath(String entityType, String name) {
+        return V2Request.escapePath(AUTH_PATH + entityType + "s/" + name);
     }
 
-    private static V2Response get(V2Context context, String kind, String name) {
-        return send(context, V2Request.get(path(kind, name)));
+    private static V2Response getEntity(V2Context context, String entityType, String name) {
+        return send(context, V2Request.get(entityPath(entityType, name)));
     }
 
-    private static void put(
+    private static void putEntity(
             V2Context context,
             V2Client client,
-            String kind,
+            String entityType,
             String name,
             Consumer<JsonWriter> extraFields) {
         JsonWriter json =
-                JsonWriter.goCompatible().beginObject().name(kind).value(decodeUtf8(name));
+                JsonWriter.goCompatible().beginObject().name(entityType).value(decodeUtf8(name));
         extraFields.accept(json);
         String body = json.endObject().toString();
         requireSuccess(
-                sendUnchecked(context, client, V2Request.json("PUT", path(kind, name), body)));
+                sendWithoutStatusCheck(
+                        context,
+                        client,
+                        V2Request.json("PUT", entityPath(entityType, name), body)));
     }
 
     private static V2Response send(V2Context context, V2Request request) {
-        return requireSuccess(sendUnchecked(context, context.connect(), request));
+        return requireSuccess(sendWithoutStatusCheck(context, context.connect(), request));
     }
 
-    private static V2Response sendUnchecked(V2Context context, V2Client client, V2Request request) {
+    private static V2Response sendWithoutStatusCheck(
+            V2Context context, V2Client client, V2Request request) {
         try {
             return client.send(request, context.timeout());
         } catch (V2Exception e) {
@@ -323,7 +333,7 @@ final class V2AuthCommands {
     /** Converts an error response to an exception with the server's message. */
     static V2Exception parseError(V2Response response) {
         try {
-            return V2Client.read(
+            return V2Client.parseBody(
                     response,
                     json -> {
                         List<String> message = new ArrayList<>();
@@ -336,9 +346,9 @@ final class V2AuthCommands {
         }
     }
 
-    private static <T> T read(V2Response response, V2Client.BodyParser<T> parser) {
+    private static <T> T parseResponse(V2Response response, V2Client.BodyParser<T> parser) {
         try {
-            return V2Client.read(response, parser);
+            return V2Client.parseBody(response, parser);
         } catch (V2Exception e) {
             throw V2Context.toExitException(e);
         }

@@ -70,7 +70,7 @@ final class V2Client {
      *
      * @return false if they advertise none
      */
-    boolean sync(Duration timeout) throws V2Exception {
+    boolean syncEndpoints(Duration timeout) throws V2Exception {
         List<String> advertisedUrls = new ArrayList<>();
         for (V2Member member : V2Member.list(this, timeout)) {
             advertisedUrls.addAll(member.clientUrls());
@@ -115,7 +115,7 @@ final class V2Client {
     }
 
     /** Returns one member's {@code /health} response, whatever its status code. */
-    V2Response health(String clientUrl) throws V2Exception {
+    V2Response getHealth(String clientUrl) throws V2Exception {
         Duration headerTimeout =
                 options.headerTimeout().isZero() ? NO_TIMEOUT : options.headerTimeout();
         return exchange(
@@ -128,7 +128,7 @@ final class V2Client {
             throws V2Exception {
         V2Response response = exchange(endpoint, request, deadline);
         if (response.status() < SERVER_ERROR) return response;
-        throw new V2Exception(Stage.RECEIVED, serverError(endpoint, response.status()));
+        throw new V2Exception(Stage.RECEIVED, serverErrorMessage(endpoint, response.status()));
     }
 
     private V2Response exchange(String endpoint, V2Request request, Deadline deadline)
@@ -158,7 +158,7 @@ final class V2Client {
         }
     }
 
-    private static String serverError(String endpoint, int status) {
+    private static String serverErrorMessage(String endpoint, int status) {
         String messagePrefix = "client: etcd member " + endpoint;
         return status == SERVER_ERROR || status == UNAVAILABLE
                 ? messagePrefix + " has no leader"
@@ -167,7 +167,7 @@ final class V2Client {
 
     /** Parses a JSON response body. */
     interface BodyParser<T> {
-        T read(JsonReader json);
+        T parseBody(JsonReader json);
     }
 
     /** Reads an array of strings. Any other value yields an empty list. */
@@ -187,10 +187,10 @@ final class V2Client {
      * Parses a response body, and fails with the Go client's message if it is not the expected
      * JSON.
      */
-    static <T> T read(V2Response response, BodyParser<T> parser) throws V2Exception {
+    static <T> T parseBody(V2Response response, BodyParser<T> parser) throws V2Exception {
         try {
             JsonReader json = new JsonReader(ByteStrings.decodeUtf8(response.body()));
-            T value = parser.read(json);
+            T value = parser.parseBody(json);
             json.end();
             return value;
         } catch (IllegalArgumentException e) {

@@ -73,15 +73,15 @@ final class V2Context {
      */
     V2Client connect() {
         V2Client client = connectWithoutSync();
-        if (!flags.getBoolean("no-sync")) sync(client);
+        if (!flags.getBoolean("no-sync")) syncEndpoints(client);
         logDebug("Cluster-Endpoints: " + client.joinEndpoints(", "));
         return client;
     }
 
-    private void sync(V2Client client) {
+    private void syncEndpoints(V2Client client) {
         logDebug("start to sync cluster using endpoints(" + client.joinEndpoints(",") + ")");
         try {
-            if (!client.sync(timeout())) {
+            if (!client.syncEndpoints(timeout())) {
                 terminal().printlnErr("etcd cluster has no published client endpoints.");
                 terminal()
                         .printlnErr(
@@ -133,8 +133,8 @@ final class V2Context {
     private static String toUrl(String text) {
         String url = text.contains("://") ? text : "http://" + text;
         try {
-            GoUrl parsed = GoUrl.parse(url);
-            if (!parsed.host().isEmpty() || parsed.scheme().startsWith("unix")) return url;
+            GoUrl parsedUrl = GoUrl.parse(url);
+            if (!parsedUrl.host().isEmpty() || parsedUrl.scheme().startsWith("unix")) return url;
         } catch (InvalidValueException e) {
             // Reported below.
         }
@@ -146,7 +146,7 @@ final class V2Context {
     private List<String> discoverEndpoints() {
         String domain = discoveryDomain();
         if (domain.isEmpty()) return List.of();
-        return SrvDiscovery.endpoints(
+        return SrvDiscovery.discoverEndpoints(
                 domain,
                 environmentVariable("ETCDCTL_DISCOVERY_SRV_NAME"),
                 insecureDiscovery(),
@@ -193,7 +193,7 @@ final class V2Context {
     }
 
     private ClientTlsConfig tlsConfig() {
-        String ca =
+        String caFile =
                 firstNonEmpty(flags.getString("ca-file"), environmentVariable("ETCDCTL_CA_FILE"));
         String certificate =
                 firstNonEmpty(
@@ -211,14 +211,14 @@ final class V2Context {
         }
         String domain = insecureDiscovery() ? "" : discoveryDomain();
         return new ClientTlsConfig(
-                readableFile(ca),
-                readableFile(certificate),
-                readableFile(key),
+                requireReadableFile(caFile),
+                requireReadableFile(certificate),
+                requireReadableFile(key),
                 false,
                 domain.isEmpty() ? Optional.empty() : Optional.of(domain));
     }
 
-    private static Optional<Path> readableFile(String name) {
+    private static Optional<Path> requireReadableFile(String name) {
         if (name.isEmpty()) return Optional.empty();
         Path path = Path.of(ByteStrings.decodeUtf8(name));
         if (Files.isReadable(path)) return Optional.of(path);
@@ -235,7 +235,7 @@ final class V2Context {
     }
 
     /** Returns the error for a missing argument. */
-    static ExitException missingArgument(String name) {
+    static ExitException missingArgumentError(String name) {
         return new ExitException(ERROR, "Error:  " + name + " required");
     }
 

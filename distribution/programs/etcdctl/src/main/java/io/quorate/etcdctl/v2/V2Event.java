@@ -36,14 +36,18 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
             String expiration,
             long ttl) {}
 
-    /** Parses a response. An error response is thrown as an exception. */
-    static V2Event of(V2Response response) throws V2Exception {
+    /**
+     * Parses a response.
+     *
+     * @throws V2Exception if the server returned an error or the body is not the expected JSON
+     */
+    static V2Event fromResponse(V2Response response) throws V2Exception {
         if (response.status() != OK && response.status() != CREATED) {
-            String error = V2Client.read(response, V2Event::readError);
+            String error = V2Client.parseBody(response, V2Event::readError);
             throw new V2Exception(Stage.RECEIVED, ByteStrings.encodeUtf8(error));
         }
         String index = response.headers().getOrDefault("x-etcd-index", "0");
-        return V2Client.read(response, json -> read(json, index));
+        return V2Client.parseBody(response, json -> readEvent(json, index));
     }
 
     private static String readError(JsonReader json) {
@@ -63,7 +67,7 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
         return code + ": " + message + " (" + cause + ") [" + index + "]";
     }
 
-    private static V2Event read(JsonReader json, String index) {
+    private static V2Event readEvent(JsonReader json, String index) {
         String action = "";
         Optional<Node> node = Optional.empty();
         Optional<Node> previousNode = Optional.empty();
@@ -120,13 +124,14 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
     /** Returns the event as etcd's tool prints it: the same field order, without child nodes. */
     String toJson() {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("action").value(action);
-        write(json.name("node"), node);
+        writeNode(json.name("node"), node);
         json.name("prevNode");
-        previousNode.ifPresentOrElse(previousState -> write(json, previousState), json::nullValue);
+        previousNode.ifPresentOrElse(
+                previousState -> writeNode(json, previousState), json::nullValue);
         return ByteStrings.encodeUtf8(json.endObject().toString());
     }
 
-    private static void write(JsonWriter json, Node node) {
+    private static void writeNode(JsonWriter json, Node node) {
         json.beginObject().name("key").value(ByteStrings.decodeUtf8(node.key()));
         if (node.directory()) json.name("dir").value(true);
         json.name("value").value(ByteStrings.decodeUtf8(node.value())).name("nodes").nullValue();

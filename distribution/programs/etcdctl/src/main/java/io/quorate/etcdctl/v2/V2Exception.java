@@ -14,7 +14,7 @@ final class V2Exception extends Exception {
         NOT_SENT,
         /** The connection broke or the deadline expired. */
         INTERRUPTED,
-        /** A member received the request and may have applied it. */
+        /** A member may have received and applied the request. */
         RECEIVED
     }
 

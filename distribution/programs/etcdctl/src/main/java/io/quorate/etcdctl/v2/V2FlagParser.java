@@ -48,16 +48,16 @@ record V2FlagParser(List<Flag> flags) {
 
     /** Parses flags up to the first positional argument. */
     Result parse(List<String> args) throws UsageException {
-        GoFlags<NamedFlag> parsed = GoFlags.parse(args, this::find, unknown -> "");
+        GoFlags<NamedFlag> parsedFlags = GoFlags.parse(args, this::findFlag, unknown -> "");
         return new Result(
-                parsed.assignments().stream()
+                parsedFlags.assignments().stream()
                         .map(assignment ->
                                 "--" + assignment.flag().flag().name() + "=" + assignment.text())
                         .toList(),
-                parsed.remainingArgs());
+                parsedFlags.remainingArgs());
     }
 
-    private Optional<NamedFlag> find(String name) {
+    private Optional<NamedFlag> findFlag(String name) {
         return flags.stream()
                 .filter(flag -> flag.name().equals(name) || flag.shorthand().equals(name))
                 .map(flag -> new NamedFlag(flag, name))
@@ -76,13 +76,13 @@ record V2FlagParser(List<Flag> flags) {
         boolean valueMayFollow = false;
         for (int i = 0; i < args.size(); i++) {
             String arg = args.get(i);
-            boolean flag = isFlag(arg);
-            if (!flag && !valueMayFollow && arg.equals("--")) {
+            boolean isKnownFlag = isFlag(arg);
+            if (!isKnownFlag && !valueMayFollow && arg.equals("--")) {
                 remainingArgs.addAll(args.subList(i, args.size()));
                 break;
             }
-            (flag || valueMayFollow ? reorderedArgs : remainingArgs).add(arg);
-            valueMayFollow = flag && !arg.contains("=");
+            (isKnownFlag || valueMayFollow ? reorderedArgs : remainingArgs).add(arg);
+            valueMayFollow = isKnownFlag && !arg.contains("=");
         }
         reorderedArgs.addAll(remainingArgs);
         return reorderedArgs;
@@ -91,7 +91,7 @@ record V2FlagParser(List<Flag> flags) {
     private boolean isFlag(String arg) {
         if (!arg.startsWith("-")) return false;
         String text = arg.substring(arg.startsWith("--") ? 2 : 1);
-        int equals = text.indexOf('=');
-        return find(equals < 0 ? text : text.substring(0, equals)).isPresent();
+        int equalsIndex = text.indexOf('=');
+        return findFlag(equalsIndex < 0 ? text : text.substring(0, equalsIndex)).isPresent();
     }
 }

@@ -38,20 +38,20 @@ final class V2HealthCommand {
         V2HealthCommand command = new V2HealthCommand(new V2Context(invocation));
         List<V2Member> members = command.listMembers();
         if (!forever) {
-            if (command.check(members)) return;
+            if (command.checkCluster(members)) return;
             throw ExitException.silently(V2Context.UNHEALTHY);
         }
         try (var _ = new ExitOnSignal(invocation.terminal())) {
             while (true) {
-                command.check(members);
+                command.checkCluster(members);
                 invocation.terminal().println("\nnext check after 10 second...\n");
                 invocation.terminal().flush();
-                pause();
+                sleepUntilNextCheck();
             }
         }
     }
 
-    private static void pause() {
+    private static void sleepUntilNextCheck() {
         try {
             Thread.sleep(CHECK_INTERVAL);
         } catch (InterruptedException e) {
@@ -72,7 +72,7 @@ final class V2HealthCommand {
      * Prints the health of each member and of the cluster, and returns whether all members are
      * healthy.
      */
-    private boolean check(List<V2Member> members) {
+    private boolean checkCluster(List<V2Member> members) {
         long healthyCount = members.stream().filter(this::checkMember).count();
         boolean allHealthy = healthyCount == members.size();
         terminal.println(
@@ -91,7 +91,8 @@ final class V2HealthCommand {
         }
         for (String url : member.clientUrls()) {
             try {
-                boolean healthy = V2Client.read(client.health(url), V2HealthCommand::parseHealth);
+                boolean healthy =
+                        V2Client.parseBody(client.getHealth(url), V2HealthCommand::parseHealth);
                 terminal.println(
                         healthy
                                 ? label + " is healthy: got healthy result from " + url

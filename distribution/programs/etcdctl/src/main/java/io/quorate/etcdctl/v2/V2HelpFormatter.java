@@ -16,7 +16,7 @@ import java.util.List;
 record V2HelpFormatter(Command root, String version) {
 
     /** A command or flag and its description. */
-    private record Row(String name, String text) {}
+    private record HelpEntry(String name, String text) {}
 
     /** Returns the help of the root command. */
     String rootHelp(List<Flag> flags) {
@@ -27,13 +27,13 @@ record V2HelpFormatter(Command root, String version) {
                 "USAGE",
                 root.name() + " [global options] command [command options] [arguments...]");
         appendSection(out, "VERSION", version);
-        List<Row> commands = new ArrayList<>(commandRows(root));
-        commands.add(new Row("help, h", "Shows a list of commands or help for one command"));
+        List<HelpEntry> commands = new ArrayList<>(commandEntries(root));
+        commands.add(new HelpEntry("help, h", "Shows a list of commands or help for one command"));
         appendSection(out, "COMMANDS", formatColumns(commands));
         appendSection(
                 out,
                 "GLOBAL OPTIONS",
-                formatColumns(flags.stream().map(V2HelpFormatter::flagRow).toList()));
+                formatColumns(flags.stream().map(V2HelpFormatter::flagEntry).toList()));
         return out.toString();
     }
 
@@ -56,12 +56,13 @@ record V2HelpFormatter(Command root, String version) {
         if (!command.description().isEmpty()) {
             appendSection(out, "DESCRIPTION", command.description());
         }
-        if (hasSubcommands) appendSection(out, "COMMANDS", formatColumns(commandRows(command)));
+        if (hasSubcommands) appendSection(out, "COMMANDS", formatColumns(commandEntries(command)));
         if (!command.flags().isEmpty()) {
             appendSection(
                     out,
                     "OPTIONS",
-                    formatColumns(command.flags().stream().map(V2HelpFormatter::flagRow).toList()));
+                    formatColumns(
+                            command.flags().stream().map(V2HelpFormatter::flagEntry).toList()));
         }
         return out.toString();
     }
@@ -72,17 +73,17 @@ record V2HelpFormatter(Command root, String version) {
         text.lines().forEach(line -> out.append(line.isEmpty() ? "" : "   " + line).append('\n'));
     }
 
-    private static List<Row> commandRows(Command parent) {
+    private static List<HelpEntry> commandEntries(Command parent) {
         return parent.children().stream()
-                .map(command -> new Row(command.name(), command.summary()))
+                .map(command -> new HelpEntry(command.name(), command.summary()))
                 .toList();
     }
 
-    private static Row flagRow(Flag flag) {
+    private static HelpEntry flagEntry(Flag flag) {
         String value = flag.type() == FlagType.BOOL ? "" : " value";
         String name = withDashes(flag.name()) + value;
         if (!flag.shorthand().isEmpty()) name += ", " + withDashes(flag.shorthand()) + value;
-        return new Row(name, flag.usage() + defaultSuffix(flag));
+        return new HelpEntry(name, flag.usage() + defaultSuffix(flag));
     }
 
     private static String withDashes(String name) {
@@ -100,13 +101,13 @@ record V2HelpFormatter(Command root, String version) {
         };
     }
 
-    private static String formatColumns(List<Row> rows) {
-        int width = rows.stream().mapToInt(row -> row.name().length()).max().orElse(0) + 2;
+    private static String formatColumns(List<HelpEntry> entries) {
+        int width = entries.stream().mapToInt(entry -> entry.name().length()).max().orElse(0) + 2;
         StringBuilder out = new StringBuilder();
-        for (Row row : rows) {
-            out.append(row.name())
-                    .append(" ".repeat(width - row.name().length()))
-                    .append(row.text())
+        for (HelpEntry entry : entries) {
+            out.append(entry.name())
+                    .append(" ".repeat(width - entry.name().length()))
+                    .append(entry.text())
                     .append('\n');
         }
         return out.toString();

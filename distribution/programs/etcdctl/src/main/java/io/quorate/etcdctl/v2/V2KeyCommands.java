@@ -14,7 +14,7 @@ import java.util.List;
 
 /** The v2 commands for keys and directories. */
 final class V2KeyCommands {
-    private static final String PATH = "/v2/keys";
+    private static final String KEYS_PATH = "/v2/keys";
     private static final Flag TTL = Flag.integer("ttl", "key time-to-live in seconds");
     private static final Flag SORT = Flag.bool("sort", "returns result in sorted order");
     private static final Flag QUORUM =
@@ -130,7 +130,7 @@ final class V2KeyCommands {
         }
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
-        String path = path(keyArgument(context));
+        String path = keyUrlPath(keyArgument(context));
         Parameters form = ttlForm(context).with("value", valueArgument(context));
         print(context, execute(context, client, V2Request.form("POST", path, form, true)));
     }
@@ -138,20 +138,26 @@ final class V2KeyCommands {
     private static void put(Invocation invocation, PrevExist prevExist, Parameters query) {
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
-        String path = path(keyArgument(context));
+        String path = keyUrlPath(keyArgument(context));
         Parameters form = ttlForm(context).with("value", valueArgument(context));
         boolean atMostOnce = prevExist == PrevExist.NO || !query.toString().isEmpty();
-        String target = addPrevExist(prevExist, query).appendTo(path);
-        print(context, execute(context, client, V2Request.form("PUT", target, form, atMostOnce)));
+        String pathWithQuery = addPrevExist(prevExist, query).appendTo(path);
+        print(
+                context,
+                execute(context, client, V2Request.form("PUT", pathWithQuery, form, atMostOnce)));
     }
 
     private static void putDirectory(Invocation invocation, PrevExist prevExist) {
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
-        String path = path(keyArgument(context));
-        String target = addPrevExist(prevExist, new Parameters().with("dir", true)).appendTo(path);
+        String path = keyUrlPath(keyArgument(context));
+        String pathWithQuery =
+                addPrevExist(prevExist, new Parameters().with("dir", true)).appendTo(path);
         boolean atMostOnce = prevExist == PrevExist.NO;
-        execute(context, client, V2Request.form("PUT", target, ttlForm(context), atMostOnce));
+        execute(
+                context,
+                client,
+                V2Request.form("PUT", pathWithQuery, ttlForm(context), atMostOnce));
     }
 
     private static Parameters addPrevExist(PrevExist prevExist, Parameters query) {
@@ -183,8 +189,8 @@ final class V2KeyCommands {
     private static void remove(Invocation invocation, Parameters query) {
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
-        String target = query.appendTo(path(keyArgument(context)));
-        V2Event event = execute(context, client, V2Request.withoutBody("DELETE", target));
+        String pathWithQuery = query.appendTo(keyUrlPath(keyArgument(context)));
+        V2Event event = execute(context, client, V2Request.withoutBody("DELETE", pathWithQuery));
         if (!event.node().directory()) print(context, event);
     }
 
@@ -192,7 +198,7 @@ final class V2KeyCommands {
 
     private static void get(Invocation invocation) {
         V2Context context = new V2Context(invocation);
-        V2Event event = read(context, context.connect(), keyArgument(context), false);
+        V2Event event = readKey(context, context.connect(), keyArgument(context), false);
         if (event.node().directory()) {
             throw new ExitException(V2Context.ERROR, event.node().key() + ": is a directory");
         }
@@ -204,34 +210,35 @@ final class V2KeyCommands {
         V2Client client = context.connect();
         String key = invocation.arguments().isEmpty() ? "/" : invocation.arguments().getFirst();
         V2Event.Node root =
-                read(context, client, key, invocation.flags().getBoolean("recursive")).node();
+                readKey(context, client, key, invocation.flags().getBoolean("recursive")).node();
         if (!root.directory()) invocation.terminal().println(root.key());
         for (V2Event.Node node : root.nodes()) {
             print(node, invocation.flags().getBoolean("p"), invocation.terminal());
         }
     }
 
-    private static V2Event read(V2Context context, V2Client client, String key, boolean recursive) {
+    private static V2Event readKey(
+            V2Context context, V2Client client, String key, boolean recursive) {
         Parameters query =
                 new Parameters()
                         .with("recursive", recursive)
                         .with("sorted", context.flags().getBoolean("sort"))
                         .with("quorum", context.flags().getBoolean("quorum"));
-        return execute(context, client, V2Request.get(query.appendTo(path(key))));
+        return execute(context, client, V2Request.get(query.appendTo(keyUrlPath(key))));
     }
 
     // ---- helpers
 
     private static V2Event execute(V2Context context, V2Client client, V2Request request) {
         try {
-            return V2Event.of(client.send(request, context.timeout()));
+            return V2Event.fromResponse(client.send(request, context.timeout()));
         } catch (V2Exception e) {
             throw V2Context.toExitException(V2Context.SERVER_ERROR, e);
         }
     }
 
     private static String keyArgument(V2Context context) {
-        if (context.arguments().isEmpty()) throw V2Context.missingArgument("key");
+        if (context.arguments().isEmpty()) throw V2Context.missingArgumentError("key");
         return context.arguments().getFirst();
     }
 
@@ -243,14 +250,14 @@ final class V2KeyCommands {
         } catch (IOException e) {
             // Treated as a missing value.
         }
-        throw V2Context.missingArgument("value");
+        throw V2Context.missingArgumentError("value");
     }
 
     /**
      * Returns the URL path of a key in canonical form, because the server redirects any other form.
      */
-    static String path(String key) {
-        return V2Request.escapePath(PATH + canonicalize(key));
+    static String keyUrlPath(String key) {
+        return V2Request.escapePath(KEYS_PATH + canonicalize(key));
     }
 
     /**

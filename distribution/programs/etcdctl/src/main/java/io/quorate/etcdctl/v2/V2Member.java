@@ -16,19 +16,20 @@ import java.util.List;
  * @param name empty if the member has not started yet
  */
 record V2Member(String id, String name, List<String> peerUrls, List<String> clientUrls) {
-    static final String PATH = "/v2/members";
+    static final String MEMBERS_PATH = "/v2/members";
     private static final int OK = 200;
 
     /** Lists all members. */
-    static List<V2Member> list(V2Client cluster, Duration timeout) throws V2Exception {
-        V2Response response = requireOk(cluster.send(V2Request.get(PATH), timeout));
-        return V2Client.read(response, V2Member::readAll);
+    static List<V2Member> list(V2Client client, Duration timeout) throws V2Exception {
+        V2Response response = requireOk(client.send(V2Request.get(MEMBERS_PATH), timeout));
+        return V2Client.parseBody(response, V2Member::readMembers);
     }
 
     /** Returns the current leader. */
-    static V2Member leader(V2Client cluster, Duration timeout) throws V2Exception {
-        V2Response response = requireOk(cluster.send(V2Request.get(PATH + "/leader"), timeout));
-        return V2Client.read(response, V2Member::read);
+    static V2Member getLeader(V2Client client, Duration timeout) throws V2Exception {
+        V2Response response =
+                requireOk(client.send(V2Request.get(MEMBERS_PATH + "/leader"), timeout));
+        return V2Client.parseBody(response, V2Member::read);
     }
 
     private static V2Response requireOk(V2Response response) throws V2Exception {
@@ -36,7 +37,7 @@ record V2Member(String id, String name, List<String> peerUrls, List<String> clie
         throw new V2Exception(Stage.RECEIVED, "unexpected status code " + response.status());
     }
 
-    private static List<V2Member> readAll(JsonReader json) {
+    private static List<V2Member> readMembers(JsonReader json) {
         List<V2Member> members = new ArrayList<>();
         for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
             if (!json.name().equals("members")) {

@@ -51,16 +51,16 @@ final class V2MemberCommands {
         List<V2Member> members = listMembers(context, client, "");
         String leaderId;
         try {
-            leaderId = V2Member.leader(client, context.timeout()).id();
+            leaderId = V2Member.getLeader(client, context.timeout()).id();
         } catch (V2Exception e) {
             throw error("Failed to get leader:  " + e.getMessage());
         }
         for (V2Member member : members) {
-            invocation.terminal().println(format(member, member.id().equals(leaderId)));
+            invocation.terminal().println(formatMember(member, member.id().equals(leaderId)));
         }
     }
 
-    private static String format(V2Member member, boolean isLeader) {
+    private static String formatMember(V2Member member, boolean isLeader) {
         String peerUrls = "peerURLs=" + String.join(",", member.peerUrls());
         if (member.name().isEmpty()) return member.id() + "[unstarted]: " + peerUrls;
         return "%s: name=%s %s clientURLs=%s isLeader=%s"
@@ -94,14 +94,14 @@ final class V2MemberCommands {
                         client,
                         V2Request.json(
                                 "POST",
-                                V2Member.PATH,
+                                V2Member.MEMBERS_PATH,
                                 peerUrlsJson(List.of(invocation.arguments().get(1)))),
                         CREATED,
                         CONFLICT);
         String id;
         try {
             if (response.status() == CONFLICT) throw V2AuthCommands.parseError(response);
-            id = V2Client.read(response, V2Member::read).id();
+            id = V2Client.parseBody(response, V2Member::read).id();
         } catch (V2Exception e) {
             throw V2Context.toExitException(e);
         }
@@ -153,7 +153,8 @@ final class V2MemberCommands {
         send(
                 context,
                 client,
-                V2Request.withoutBody("DELETE", V2Request.escapePath(V2Member.PATH + "/" + id)),
+                V2Request.withoutBody(
+                        "DELETE", V2Request.escapePath(V2Member.MEMBERS_PATH + "/" + id)),
                 NO_CONTENT,
                 GONE);
         invocation.terminal().println("Removed member " + id + " from cluster");
@@ -169,7 +170,7 @@ final class V2MemberCommands {
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
         List<String> urls = List.of(invocation.arguments().get(1).split(",", -1));
-        String path = V2Request.escapePath(V2Member.PATH + "/" + id);
+        String path = V2Request.escapePath(V2Member.MEMBERS_PATH + "/" + id);
         V2Response response =
                 send(
                         context,

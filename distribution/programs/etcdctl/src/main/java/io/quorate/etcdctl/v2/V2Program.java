@@ -18,7 +18,7 @@ import java.util.Optional;
  * parsing, error messages and help layout differ.
  */
 final class V2Program {
-    private static final int NO_SUCH_COMMAND = 3;
+    private static final int EXIT_NO_SUCH_COMMAND = 3;
     private static final Flag HELP = Flag.bool("help", "show help").withShorthand("h");
     private static final Flag VERSION =
             Flag.bool("version", "print the version").withShorthand("v");
@@ -50,15 +50,15 @@ final class V2Program {
      * @return the exit code
      */
     int run(List<String> args) {
-        int code;
+        int exitCode;
         try {
-            code = dispatch(args);
+            exitCode = dispatch(args);
         } catch (ExitException exit) {
-            code = exit.code();
+            exitCode = exit.code();
             if (!exit.getMessage().isEmpty()) terminal.printlnErr(exit.getMessage());
         }
         terminal.flush();
-        return code;
+        return exitCode;
     }
 
     private int dispatch(List<String> args) {
@@ -66,7 +66,7 @@ final class V2Program {
         try {
             globalFlags = globalFlagParser().parse(args);
         } catch (UsageException e) {
-            return usageError(
+            return reportUsageError(
                     "Incorrect Usage. ", e, helpFormatter.rootHelp(globalFlagParser().flags()));
         }
         if (globalFlags.flags().contains("--version=true")) {
@@ -130,43 +130,44 @@ final class V2Program {
                         .filter(command -> command.name().equals(name))
                         .findFirst();
         return child.orElseThrow(
-                () -> new ExitException(NO_SUCH_COMMAND, "No help topic for '" + name + "'"));
+                () -> new ExitException(EXIT_NO_SUCH_COMMAND, "No help topic for '" + name + "'"));
     }
 
     private int run(Command command, String path, List<String> args, List<String> globalFlags) {
         V2FlagParser parser = parserFor(command.flags(), HELP);
         try {
-            V2FlagParser.Result parsed = parser.parse(parser.moveFlagsFirst(args));
-            if (parsed.flags().contains("--help=true")) {
+            V2FlagParser.Result parsedArgs = parser.parse(parser.moveFlagsFirst(args));
+            if (parsedArgs.flags().contains("--help=true")) {
                 return printHelp(helpFormatter.commandHelp(command, path));
             }
-            command.action().orElseThrow().run(invocation(command, globalFlags, parsed));
+            command.action().orElseThrow().run(createInvocation(command, globalFlags, parsedArgs));
             return ExitException.SUCCESS;
         } catch (UsageException e) {
-            return usageError("Incorrect Usage: ", e, helpFormatter.commandHelp(command, path));
+            return reportUsageError(
+                    "Incorrect Usage: ", e, helpFormatter.commandHelp(command, path));
         }
     }
 
-    private Invocation invocation(
-            Command command, List<String> globalFlags, V2FlagParser.Result parsed)
+    private Invocation createInvocation(
+            Command command, List<String> globalFlags, V2FlagParser.Result parsedArgs)
             throws UsageException {
         List<Flag> flags = new ArrayList<>(globalFlagParser().flags());
         flags.addAll(command.flags());
         List<String> normalizedArgs = new ArrayList<>(globalFlags);
-        normalizedArgs.addAll(parsed.flags());
+        normalizedArgs.addAll(parsedArgs.flags());
         normalizedArgs.add("--");
-        normalizedArgs.addAll(parsed.remainingArgs());
+        normalizedArgs.addAll(parsedArgs.remainingArgs());
         return new Invocation(
                 command,
                 FlagValues.parse(flags, normalizedArgs),
                 root.persistentFlags(),
-                parsed.remainingArgs(),
+                parsedArgs.remainingArgs(),
                 normalizedArgs,
                 environment,
                 terminal);
     }
 
-    private int usageError(String prefix, UsageException error, String usage) {
+    private int reportUsageError(String prefix, UsageException error, String usage) {
         terminal.println(prefix + error.getMessage());
         terminal.println("");
         printHelp(usage);

@@ -16,9 +16,9 @@ import java.util.TreeMap;
  */
 record V2Request(
         String method, String escapedPath, String contentType, String body, boolean atMostOnce) {
-    private static final String JSON = "application/json";
-    private static final String FORM = "application/x-www-form-urlencoded";
-    private static final String HEX = "0123456789ABCDEF";
+    private static final String JSON_CONTENT_TYPE = "application/json";
+    private static final String FORM_CONTENT_TYPE = "application/x-www-form-urlencoded";
+    private static final String HEX_DIGITS = "0123456789ABCDEF";
 
     static V2Request get(String path) {
         return new V2Request("GET", path, "", "", false);
@@ -29,11 +29,11 @@ record V2Request(
     }
 
     static V2Request json(String method, String path, String body) {
-        return new V2Request(method, path, JSON, ByteStrings.encodeUtf8(body), true);
+        return new V2Request(method, path, JSON_CONTENT_TYPE, ByteStrings.encodeUtf8(body), true);
     }
 
     static V2Request form(String method, String path, Parameters parameters, boolean atMostOnce) {
-        return new V2Request(method, path, FORM, parameters.toString(), atMostOnce);
+        return new V2Request(method, path, FORM_CONTENT_TYPE, parameters.toString(), atMostOnce);
     }
 
     /** Returns whether this is a long-polling watch request. */
@@ -86,7 +86,9 @@ record V2Request(
                             || "-_.~".indexOf(c) >= 0
                             || allowedCharacters.indexOf(c) >= 0;
             if (unreserved) out.append(c);
-            else out.append('%').append(HEX.charAt(c >> 4)).append(HEX.charAt(c & 15));
+            else {
+                out.append('%').append(HEX_DIGITS.charAt(c >> 4)).append(HEX_DIGITS.charAt(c & 15));
+            }
         }
         return out.toString();
     }

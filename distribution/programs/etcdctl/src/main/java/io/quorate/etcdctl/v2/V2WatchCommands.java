@@ -51,15 +51,15 @@ final class V2WatchCommands {
     private static void watch(Invocation invocation) {
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
-        if (invocation.arguments().isEmpty()) throw V2Context.missingArgument("key");
-        V2WatchCommands watch =
+        if (invocation.arguments().isEmpty()) throw V2Context.missingArgumentError("key");
+        V2WatchCommands watcher =
                 new V2WatchCommands(invocation, client, invocation.arguments().getFirst());
         Terminal terminal = invocation.terminal();
         boolean forever = invocation.flags().getBoolean("forever");
         try (var _ = new ExitOnSignal(terminal)) {
             do {
-                V2Event event = watch.nextKeyEvent();
-                if (watch.recursive) {
+                V2Event event = watcher.nextNonDirectoryEvent();
+                if (watcher.recursive) {
                     terminal.println("[" + event.action() + "] " + event.node().key());
                 }
                 V2KeyCommands.print(context, event);
@@ -68,7 +68,7 @@ final class V2WatchCommands {
         }
     }
 
-    private V2Event nextKeyEvent() {
+    private V2Event nextNonDirectoryEvent() {
         V2Event event = nextEvent();
         while (event.node().directory()) event = nextEvent();
         return event;
@@ -81,12 +81,12 @@ final class V2WatchCommands {
                         .with("recursive", recursive)
                         .with("wait", true)
                         .with("waitIndex", waitIndex);
-        V2Request request = V2Request.get(query.appendTo(V2KeyCommands.path(key)));
+        V2Request request = V2Request.get(query.appendTo(V2KeyCommands.keyUrlPath(key)));
         try {
             V2Response response = client.sendWithoutTimeout(request);
             // A member that shuts down ends the response with an empty body.
             while (response.body().isEmpty()) response = client.sendWithoutTimeout(request);
-            V2Event event = V2Event.of(response);
+            V2Event event = V2Event.fromResponse(response);
             waitIndex = event.node().modifiedIndex() + 1;
             return event;
         } catch (V2Exception e) {
@@ -101,11 +101,13 @@ final class V2WatchCommands {
         V2Client client = context.connect();
         List<String> args = invocation.arguments();
         int commandIndex = args.size() > 1 && args.get(1).equals("--") ? 2 : 1;
-        if (args.size() <= commandIndex) throw V2Context.missingArgument("key and command to exec");
-        V2WatchCommands watch = new V2WatchCommands(invocation, client, args.getFirst());
+        if (args.size() <= commandIndex) {
+            throw V2Context.missingArgumentError("key and command to exec");
+        }
+        V2WatchCommands watcher = new V2WatchCommands(invocation, client, args.getFirst());
         try (var _ = new ExitOnSignal(invocation.terminal())) {
             while (true) {
-                V2Event event = watch.nextEvent();
+                V2Event event = watcher.nextEvent();
                 if (event.node().directory()) {
                     invocation
                             .terminal()

@@ -36,7 +36,7 @@ import java.io.ByteArrayOutputStream;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The expected output was recorded from etcdctl 3.7.3. */
+/** Tests the output formats. The expected output was recorded from etcdctl 3.7.3. */
 final class PrinterTest {
     private static final ResponseHeader HEADER =
             ResponseHeader.newBuilder()
@@ -65,7 +65,7 @@ final class PrinterTest {
                 .build();
     }
 
-    private static final RangeResponse RANGE =
+    private static final RangeResponse RANGE_RESPONSE =
             RangeResponse.newBuilder()
                     .setHeader(HEADER)
                     .addKvs(keyValue("foo", "\u00ff\"b"))
@@ -90,8 +90,8 @@ final class PrinterTest {
                 "More" : false
                 "Count" : 1
                 """,
-                captureOutput("fields", false, printer -> printer.get(RANGE)));
-        String hexOutput = captureOutput("fields", true, printer -> printer.get(RANGE));
+                captureOutput("fields", false, printer -> printer.get(RANGE_RESPONSE)));
+        String hexOutput = captureOutput("fields", true, printer -> printer.get(RANGE_RESPONSE));
         assertEquals(
                 "\"ClusterID\" : fedcba9876543210", hexOutput.lines().findFirst().orElseThrow());
         assertEquals(1, hexOutput.lines().filter("\"Lease\" : 000000000000001f"::equals).count());
@@ -102,19 +102,22 @@ final class PrinterTest {
     @Tag("CT-20")
     void simpleFormatPrintsRawOrHexBytes() {
         assertEquals(
-                "foo\n\u00ff\"b\n", captureOutput("simple", false, printer -> printer.get(RANGE)));
+                "foo\n\u00ff\"b\n",
+                captureOutput("simple", false, printer -> printer.get(RANGE_RESPONSE)));
         assertEquals(
                 "\u00ff\"b\n",
-                captureOutput("simple", false, printer -> printer.getValuesOnly(RANGE)));
+                captureOutput("simple", false, printer -> printer.getValuesOnly(RANGE_RESPONSE)));
         assertEquals(
                 "\\x66\\x6f\\x6f\n\\xff\\x22\\x62\n",
-                captureOutput("simple", true, printer -> printer.get(RANGE)));
+                captureOutput("simple", true, printer -> printer.get(RANGE_RESPONSE)));
         ExitException exit =
                 assertThrows(
                         ExitException.class,
                         () ->
                                 captureOutput(
-                                        "json", false, printer -> printer.getValuesOnly(RANGE)));
+                                        "json",
+                                        false,
+                                        printer -> printer.getValuesOnly(RANGE_RESPONSE)));
         assertEquals(128, exit.code());
     }
 
@@ -235,7 +238,7 @@ final class PrinterTest {
 
     @Test
     @Tag("CT-40")
-    void healthIsPrintedInAllFormats() {
+    void healthIsPrintedInSimpleAndJsonFormats() {
         var healthyResults = List.of(new EndpointResults.Health("h:1", true, "1ms", ""));
         assertEquals(
                 "h:1 is healthy: successfully committed proposal: took = 1ms\n",
@@ -313,7 +316,7 @@ final class PrinterTest {
 
     @Test
     @Tag("CT-07")
-    void unsupportedResponseTypeFailsWithCodeFour() {
+    void unsupportedResponseTypeFailsWithExitCodeFour() {
         for (String format : List.of("table", "fields")) {
             ExitException exit =
                     assertThrows(

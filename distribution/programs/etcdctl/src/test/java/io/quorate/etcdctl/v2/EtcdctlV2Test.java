@@ -1,6 +1,6 @@
 package io.quorate.etcdctl.v2;
 
-import static io.quorate.etcdctl.v2.FakeMember.ok;
+import static io.quorate.etcdctl.v2.FakeMember.okResponse;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,7 +21,7 @@ import java.util.Map;
 
 /**
  * Tests argument errors against the messages of etcdctl 3.4, and the handling of abnormal
- * responses. The end-to-end tests compare the tool with the real one.
+ * responses. The end-to-end tests compare this tool with etcd's etcdctl.
  */
 final class EtcdctlV2Test {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -80,10 +80,11 @@ final class EtcdctlV2Test {
     @Test
     @Tag("C2-02")
     void requestsGoToAdvertisedClientUrls() {
-        String node = "{\"action\":\"get\",\"node\":{\"key\":\"/a\",\"value\":\"1\"}}";
-        try (var advertisedMember = new FakeMember(request -> ok(node));
+        String eventJson = "{\"action\":\"get\",\"node\":{\"key\":\"/a\",\"value\":\"1\"}}";
+        try (var advertisedMember = new FakeMember(request -> okResponse(eventJson));
                 var seedMember =
-                        new FakeMember(request -> ok(membersJson(advertisedMember.url())))) {
+                        new FakeMember(
+                                request -> okResponse(membersJson(advertisedMember.url())))) {
             assertEquals(0, run(seedMember.url(), "get /a"), this::err);
             assertEquals("1\n", out());
             assertEquals(List.of("GET /v2/members"), seedMember.requests());
@@ -108,11 +109,11 @@ final class EtcdctlV2Test {
         String existingMemberJson =
                 "{\"id\":\"a\",\"name\":\"m\",\"peerURLs\":[\"http://o:1\"],\"clientURLs\":[]}";
         String listResponse =
-                ok("{\"members\":[" + existingMemberJson + "," + addedMemberJson + "]}");
+                okResponse("{\"members\":[" + existingMemberJson + "," + addedMemberJson + "]}");
         try (var member =
                 new FakeMember(request ->
                         request.startsWith("POST")
-                                ? ok(addedMemberJson).replace("200 OK", "201 Created")
+                                ? okResponse(addedMemberJson).replace("200 OK", "201 Created")
                                 : listResponse)) {
             assertEquals(0, run(member.url(), "--no-sync member add new http://n:1"), this::err);
             assertEquals(
@@ -150,11 +151,12 @@ final class EtcdctlV2Test {
 
     @Test
     void chunkedResponseIsDecodedAndTruncatedOrMalformedResponseFails() {
-        String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+        String responseHeaders = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
         String firstChunk = chunk("{\"action\":\"get\",\"node\":{\"k");
         String lastChunk = chunk("ey\":\"/a\",\"value\":\"\u00fc\"}}\n") + "0\r\n\r\n";
-        try (var completeMember = new FakeMember(request -> head + firstChunk + lastChunk);
-                var truncatingMember = new FakeMember(request -> head + firstChunk);
+        try (var completeMember =
+                        new FakeMember(request -> responseHeaders + firstChunk + lastChunk);
+                var truncatingMember = new FakeMember(request -> responseHeaders + firstChunk);
                 var nonHttpMember = new FakeMember(request -> "SSH-2.0-OpenSSH_9.2\r\n")) {
             assertEquals(0, run(completeMember.url(), "--no-sync get /a"), this::err);
             assertEquals("\u00fc\n", out());
@@ -177,7 +179,7 @@ final class EtcdctlV2Test {
                 new FakeMember(request ->
                         request.contains("waitIndex=0")
                                 ? "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
-                                : ok(
+                                : okResponse(
                                         "{\"action\":\"set\",\"node\":{\"key\":\"/d\",\"dir\":%s,\"modifiedIndex\":7}}"
                                                 .formatted(request.endsWith("waitIndex=6"))))) {
             assertEquals(0, run(member.url(), "--no-sync watch -r --after-index 5 /d"), this::err);

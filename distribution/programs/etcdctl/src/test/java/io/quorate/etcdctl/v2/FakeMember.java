@@ -33,11 +33,11 @@ final class FakeMember implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        Thread.ofVirtual().start(this::serve);
+        Thread.ofVirtual().start(this::acceptConnections);
     }
 
     /** Returns a complete 200 response with this body. */
-    static String ok(String body) {
+    static String okResponse(String body) {
         int length = body.getBytes(StandardCharsets.UTF_8).length;
         return "HTTP/1.1 200 OK\r\nX-Etcd-Index: 9\r\nContent-Length: "
                 + length
@@ -54,7 +54,7 @@ final class FakeMember implements AutoCloseable {
         return requests;
     }
 
-    private void serve() {
+    private void acceptConnections() {
         try {
             while (true) {
                 try (Socket socket = listener.accept()) {
@@ -76,7 +76,9 @@ final class FakeMember implements AutoCloseable {
             if (line.startsWith("Content-Length: ")) length = Integer.parseInt(line.substring(16));
         }
         char[] body = new char[length];
-        for (int read = 0; read < length; ) read += in.read(body, read, length - read);
+        for (int charsRead = 0; charsRead < length; ) {
+            charsRead += in.read(body, charsRead, length - charsRead);
+        }
         String request = requestLine.replace(" HTTP/1.1", "");
         requests.add((request + " " + new String(body)).strip());
         socket.getOutputStream().write(responder.apply(request).getBytes(StandardCharsets.UTF_8));

@@ -8,15 +8,18 @@ import java.util.Map;
 
 /** Fuzz target for the responses of the v2 API. */
 class V2ResponseFuzzTest {
-    /** The first byte selects an event, an error or a member. */
-    @FuzzTarget(rejects = V2Exception.class)
+    /**
+     * Parses the input as a response body. The first byte selects the type: {@code e} for an error,
+     * {@code m} for a member, and any other for an event.
+     */
+    @FuzzTarget(allowedExceptions = V2Exception.class)
     void response(byte[] input) throws V2Exception {
         if (input.length == 0) return;
         int status = input[0] == 'e' ? 404 : 200;
         var response =
                 new HttpExchange.V2Response(status, Map.of(), ByteStrings.of(input).substring(1));
-        if (input[0] == 'm') V2Client.read(response, V2Member::read);
-        else V2Event.of(response).toJson();
+        if (input[0] == 'm') V2Client.parseBody(response, V2Member::read);
+        else V2Event.fromResponse(response).toJson();
     }
 
     static List<String> responseSeeds() {

@@ -51,7 +51,7 @@ final class MemberHttpClient {
         String scheme = tls.isPresent() ? "https://" : "http://";
         HttpUrl url = HttpUrl.parse(endpoint.contains("://") ? endpoint : scheme + endpoint);
         TlsLayer tlsLayer =
-                tls.map(files -> TlsLayer.of(files::context, files.serverName()))
+                tls.map(tlsConfig -> TlsLayer.of(tlsConfig::context, tlsConfig.serverName()))
                         .orElse(TlsLayer.DEFAULT);
         Request request =
                 Request.of("GET", url.resolve(path), REQUEST_TIMEOUT).withReadTimeout(IDLE_TIMEOUT);

@@ -34,19 +34,19 @@ public final class ProxyHttpEndpoints {
     }
 
     /**
-     * Adds the routes, including a catch-all, so it must be called after all other routes are
-     * added.
+     * Adds the routes. Call this method after adding all other routes, because the last route
+     * matches every path.
      */
     public void addTo(HttpRouting.Builder routing) {
         routing.addFilter(new ConnectionCloseFilter());
-        routing.any("/metrics", this::memberMetrics);
-        routing.any("/proxy/metrics", this::proxyMetrics);
-        routing.any("/health", PlainResponses.getOnly(this::health));
-        routing.any("/proxy/health", PlainResponses.getOnly(this::health));
+        routing.any("/metrics", this::serveMemberMetrics);
+        routing.any("/proxy/metrics", this::serveProxyMetrics);
+        routing.any("/health", PlainResponses.allowOnlyGet(this::serveHealth));
+        routing.any("/proxy/health", PlainResponses.allowOnlyGet(this::serveHealth));
         routing.any(PlainResponses::notFound);
     }
 
-    private void memberMetrics(ServerRequest request, ServerResponse response) {
+    private void serveMemberMetrics(ServerRequest request, ServerResponse response) {
         try {
             String body = memberClient.get("/metrics");
             response.header(PROMETHEUS_CONTENT_TYPE);
@@ -60,14 +60,15 @@ public final class ProxyHttpEndpoints {
         }
     }
 
-    private void proxyMetrics(ServerRequest request, ServerResponse response) throws IOException {
+    private void serveProxyMetrics(ServerRequest request, ServerResponse response)
+            throws IOException {
         StringBuilder text = new StringBuilder();
         metrics.writeText(text);
         response.header(PROMETHEUS_CONTENT_TYPE);
         PlainResponses.send(request, response, text.toString());
     }
 
-    private void health(ServerRequest request, ServerResponse response) {
+    private void serveHealth(ServerRequest request, ServerResponse response) {
         String reason = upstream.checkHealth();
         boolean healthy = reason.isEmpty();
         String body =

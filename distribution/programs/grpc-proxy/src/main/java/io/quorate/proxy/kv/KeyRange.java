@@ -15,14 +15,14 @@ import java.util.Optional;
 record KeyRange(ByteString from, Optional<ByteString> end) {
     static final KeyRange ALL = new KeyRange(ByteString.EMPTY, Optional.empty());
 
-    private static final Comparator<ByteString> ORDER =
+    private static final Comparator<ByteString> KEY_ORDER =
             ByteString.unsignedLexicographicalComparator();
-    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+    private static final ByteString ZERO_BYTE = ByteString.copyFrom(new byte[1]);
 
     /** Converts the key and range end of a request. An empty range end selects the single key. */
     static KeyRange of(ByteString key, ByteString rangeEnd) {
         if (rangeEnd.isEmpty()) {
-            return new KeyRange(key, Optional.of(key.concat(ZERO)));
+            return new KeyRange(key, Optional.of(key.concat(ZERO_BYTE)));
         }
         return new KeyRange(
                 key,
@@ -34,6 +34,6 @@ record KeyRange(ByteString from, Optional<ByteString> end) {
     }
 
     private static boolean isBefore(ByteString key, Optional<ByteString> end) {
-        return end.isEmpty() || ORDER.compare(key, end.get()) < 0;
+        return end.isEmpty() || KEY_ORDER.compare(key, end.get()) < 0;
     }
 }

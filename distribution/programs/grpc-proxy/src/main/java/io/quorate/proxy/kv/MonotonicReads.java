@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Keeps serializable reads monotonic across members ({@code --experimental-serializable-ordering}).
- * A response older than the highest revision that this proxy has seen is retried on the next
- * member, and finally as a linearizable read. Thread-safe.
+ * If a response is older than the highest revision that this proxy has seen, the read is retried on
+ * the next member, and finally as a linearizable read. Thread-safe.
  */
 public final class MonotonicReads {
     private final AtomicLong highestRevision = new AtomicLong();
@@ -33,7 +33,7 @@ public final class MonotonicReads {
      * @param attempts the number of serializable attempts before falling back to a linearizable
      *     read
      */
-    public UnaryCall enforce(UnaryCall next, int attempts) {
+    public UnaryCall enforceMonotonicity(UnaryCall next, int attempts) {
         UnaryCall trackedCall = trackRevision(next);
         return (message, caller) -> {
             RangeRequest request = MessageTranslation.parse(RangeRequest.parser(), message);

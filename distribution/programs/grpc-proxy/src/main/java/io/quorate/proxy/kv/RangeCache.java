@@ -52,11 +52,11 @@ public final class RangeCache {
     /** Index of the single-key requests by key, so that a put need not scan them all. */
     private final Map<ByteString, Set<RangeRequest>> singleKeyRequests = new HashMap<>();
 
-    private final Set<RangeRequest> rangeRequests = new HashSet<>();
+    private final Set<RangeRequest> multiKeyRequests = new HashSet<>();
     private final Set<PendingRead> pendingReads = new HashSet<>();
     private long totalBytes;
 
-    private record Entry(byte[] message, long readNanos) {}
+    private record Entry(byte[] response, long cachedAtNanos) {}
 
     /** A read in flight. If its range is written concurrently, the response is not cached. */
     private static final class PendingRead {
@@ -99,7 +99,7 @@ public final class RangeCache {
             RangeRequest request = MessageTranslation.parse(RangeRequest.parser(), message);
             RangeRequest cacheKey = request.toBuilder().setSerializable(true).build();
             if (request.getSerializable()) {
-                byte[] cachedResponse = find(cacheKey);
+                byte[] cachedResponse = getCachedResponse(cacheKey);
                 if (cachedResponse != null) {
                     hits.increment();
                     return cachedResponse;
@@ -127,16 +127,16 @@ public final class RangeCache {
     }
 
     /** Returns the cached response, or null if it is absent or expired. */
-    private synchronized byte @Nullable [] find(RangeRequest cacheKey) {
+    private synchronized byte @Nullable [] getCachedResponse(RangeRequest cacheKey) {
         Entry entry = entries.get(cacheKey);
         if (entry == null) {
             return null;
         }
-        if (nanoClock.getAsLong() - entry.readNanos > MAX_AGE_NANOS) {
+        if (nanoClock.getAsLong() - entry.cachedAtNanos > MAX_AGE_NANOS) {
             evict(cacheKey);
             return null;
         }
-        return entry.message;
+        return entry.response;
     }
 
     private synchronized void completeRead(
@@ -153,7 +153,7 @@ public final class RangeCache {
                     .computeIfAbsent(cacheKey.getKey(), key -> new HashSet<>())
                     .add(cacheKey);
         } else {
-            rangeRequests.add(cacheKey);
+            multiKeyRequests.add(cacheKey);
         }
         while (entries.size() > MAX_ENTRIES || totalBytes > MAX_TOTAL_BYTES) {
             evict(entries.keySet().iterator().next());
@@ -165,8 +165,8 @@ public final class RangeCache {
         if (entry == null) {
             return;
         }
-        totalBytes -= entry.message.length;
-        if (!rangeRequests.remove(cacheKey)) {
+        totalBytes -= entry.response.length;
+        if (!multiKeyRequests.remove(cacheKey)) {
             Set<RangeRequest> requestsForKey =
                     requireNonNull(singleKeyRequests.get(cacheKey.getKey()));
             requestsForKey.remove(cacheKey);
@@ -179,7 +179,7 @@ public final class RangeCache {
     // ---- writes
 
     public UnaryCall invalidateOnPut(UnaryCall next) {
-        return invalidating(
+        return withInvalidation(
                 next,
                 message -> {
                     PutRequest put = MessageTranslation.parse(PutRequest.parser(), message);
@@ -188,7 +188,7 @@ public final class RangeCache {
     }
 
     public UnaryCall invalidateOnDelete(UnaryCall next) {
-        return invalidating(
+        return withInvalidation(
                 next,
                 message -> {
                     var delete = MessageTranslation.parse(DeleteRangeRequest.parser(), message);
@@ -197,7 +197,7 @@ public final class RangeCache {
     }
 
     public UnaryCall invalidateOnTxn(UnaryCall next) {
-        return invalidating(
+        return withInvalidation(
                 next,
                 message -> {
                     List<KeyRange> writtenRanges = new ArrayList<>();
@@ -232,26 +232,27 @@ public final class RangeCache {
      * revocation. It invalidates the whole cache.
      */
     public UnaryCall invalidateAll(UnaryCall next) {
-        return invalidating(next, message -> List.of(KeyRange.ALL));
+        return withInvalidation(next, message -> List.of(KeyRange.ALL));
     }
 
     /**
-     * Decorates a write. It invalidates entries even on failure, because the write may still have
-     * been applied.
+     * Decorates a write so that it invalidates the affected entries. It does so even on failure,
+     * because the write may still have been applied.
      */
-    private UnaryCall invalidating(UnaryCall next, Function<byte[], List<KeyRange>> writtenRanges) {
+    private UnaryCall withInvalidation(
+            UnaryCall next, Function<byte[], List<KeyRange>> writtenRanges) {
         return (message, caller) -> {
             try {
                 return next.invoke(message, caller);
             } finally {
-                if (!isEmpty()) {
+                if (!hasNothingToInvalidate()) {
                     writtenRanges.apply(message).forEach(this::invalidate);
                 }
             }
         };
     }
 
-    private synchronized boolean isEmpty() {
+    private synchronized boolean hasNothingToInvalidate() {
         return entries.isEmpty() && pendingReads.isEmpty();
     }
 
@@ -269,7 +270,7 @@ public final class RangeCache {
                 }
             });
         }
-        for (RangeRequest cacheKey : rangeRequests) {
+        for (RangeRequest cacheKey : multiKeyRequests) {
             if (KeyRange.of(cacheKey.getKey(), cacheKey.getRangeEnd()).overlaps(range)) {
                 staleKeys.add(cacheKey);
             }

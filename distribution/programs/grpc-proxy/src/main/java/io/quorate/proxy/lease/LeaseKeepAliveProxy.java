@@ -118,7 +118,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
 
         @Override
         public void onResponse(LeaseKeepAliveResponse response) {
-            pendingRenewals.remove().clientStream.respond(response);
+            pendingRenewals.remove().clientStream.enqueueResponse(response);
         }
 
         @Override
@@ -144,7 +144,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         private volatile @Nullable Status closeStatus;
 
         // Guarded by the enclosing instance.
-        private int pendingCount;
+        private int pendingRenewalCount;
         private boolean halfClosed;
 
         // Accessed only by send().
@@ -165,7 +165,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         @Override
         public void onMessage(LeaseKeepAliveRequest request) {
             synchronized (LeaseKeepAliveProxy.this) {
-                pendingCount++;
+                pendingRenewalCount++;
                 upstreamStream.send(new Renewal(this, request));
             }
         }
@@ -179,7 +179,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         }
 
         private void closeIfDone() {
-            if (halfClosed && pendingCount == 0) {
+            if (halfClosed && pendingRenewalCount == 0) {
                 closeWith(Status.OK);
             }
         }
@@ -200,8 +200,8 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
             }
         }
 
-        void respond(LeaseKeepAliveResponse response) {
-            pendingCount--;
+        void enqueueResponse(LeaseKeepAliveResponse response) {
+            pendingRenewalCount--;
             responses.add(response);
             sendTask.schedule();
             closeIfDone();

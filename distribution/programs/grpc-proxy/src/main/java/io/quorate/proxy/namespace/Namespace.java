@@ -191,13 +191,15 @@ public final class Namespace {
         return prefix.concat(key);
     }
 
-    /** Leaves an empty key empty, so that the member rejects it. */
-    private ByteString prefixKey(ByteString key) {
+    /**
+     * Adds the prefix to a key. An empty key stays empty, so that the member rejects the request.
+     */
+    private ByteString addPrefixUnlessEmpty(ByteString key) {
         return key.isEmpty() ? key : addPrefix(key);
     }
 
-    /** Maps an unbounded range end to the end of the namespace. */
-    private ByteString prefixRangeEnd(ByteString end) {
+    /** Adds the prefix to a range end. An unbounded range end becomes the end of the namespace. */
+    private ByteString translateRangeEnd(ByteString end) {
         if (end.isEmpty()) {
             return end;
         }
@@ -212,16 +214,16 @@ public final class Namespace {
         return kv.toBuilder().setKey(stripPrefix(kv.getKey())).build();
     }
 
-    private List<KeyValue> stripPrefix(List<KeyValue> pairs) {
-        return pairs.stream().map(this::stripPrefix).toList();
+    private List<KeyValue> stripPrefix(List<KeyValue> keyValues) {
+        return keyValues.stream().map(this::stripPrefix).toList();
     }
 
     // ---- requests and responses
 
     private RangeRequest translateRangeRequest(RangeRequest range) {
         return range.toBuilder()
-                .setKey(prefixKey(range.getKey()))
-                .setRangeEnd(prefixRangeEnd(range.getRangeEnd()))
+                .setKey(addPrefixUnlessEmpty(range.getKey()))
+                .setRangeEnd(translateRangeEnd(range.getRangeEnd()))
                 .build();
     }
 
@@ -239,19 +241,19 @@ public final class Namespace {
     }
 
     private PutRequest translatePutRequest(PutRequest put) {
-        return put.toBuilder().setKey(prefixKey(put.getKey())).build();
+        return put.toBuilder().setKey(addPrefixUnlessEmpty(put.getKey())).build();
     }
 
-    private PutResponse translatePutResponse(PutResponse put) {
-        return put.hasPrevKv()
-                ? put.toBuilder().setPrevKv(stripPrefix(put.getPrevKv())).build()
-                : put;
+    private PutResponse translatePutResponse(PutResponse response) {
+        return response.hasPrevKv()
+                ? response.toBuilder().setPrevKv(stripPrefix(response.getPrevKv())).build()
+                : response;
     }
 
     private DeleteRangeRequest translateDeleteRequest(DeleteRangeRequest delete) {
         return delete.toBuilder()
-                .setKey(prefixKey(delete.getKey()))
-                .setRangeEnd(prefixRangeEnd(delete.getRangeEnd()))
+                .setKey(addPrefixUnlessEmpty(delete.getKey()))
+                .setRangeEnd(translateRangeEnd(delete.getRangeEnd()))
                 .build();
     }
 
@@ -275,8 +277,8 @@ public final class Namespace {
 
     private Compare translateCompare(Compare compare) {
         return compare.toBuilder()
-                .setKey(prefixKey(compare.getKey()))
-                .setRangeEnd(prefixRangeEnd(compare.getRangeEnd()))
+                .setKey(addPrefixUnlessEmpty(compare.getKey()))
+                .setRangeEnd(translateRangeEnd(compare.getRangeEnd()))
                 .build();
     }
 
@@ -297,11 +299,13 @@ public final class Namespace {
         return builder.build();
     }
 
-    private TxnResponse translateTxnResponse(TxnResponse txn) {
-        return txn.toBuilder()
+    private TxnResponse translateTxnResponse(TxnResponse response) {
+        return response.toBuilder()
                 .clearResponses()
                 .addAllResponses(
-                        txn.getResponsesList().stream().map(this::translateResponseOp).toList())
+                        response.getResponsesList().stream()
+                                .map(this::translateResponseOp)
+                                .toList())
                 .build();
     }
 
@@ -323,11 +327,11 @@ public final class Namespace {
     }
 
     /** Hides the lease's keys outside the namespace. */
-    private LeaseTimeToLiveResponse translateTimeToLiveResponse(LeaseTimeToLiveResponse lease) {
-        return lease.toBuilder()
+    private LeaseTimeToLiveResponse translateTimeToLiveResponse(LeaseTimeToLiveResponse response) {
+        return response.toBuilder()
                 .clearKeys()
                 .addAllKeys(
-                        lease.getKeysList().stream()
+                        response.getKeysList().stream()
                                 .filter(key -> key.startsWith(prefix))
                                 .map(this::stripPrefix)
                                 .toList())
@@ -360,7 +364,7 @@ public final class Namespace {
         ByteString key = request.getKey().isEmpty() ? SMALLEST_KEY : request.getKey();
         return request.toBuilder()
                 .setKey(addPrefix(key))
-                .setRangeEnd(prefixRangeEnd(request.getRangeEnd()))
+                .setRangeEnd(translateRangeEnd(request.getRangeEnd()))
                 .build();
     }
 

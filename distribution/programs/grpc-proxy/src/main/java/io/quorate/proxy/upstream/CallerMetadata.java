@@ -14,24 +14,24 @@ public record CallerMetadata(String token, boolean leaderRequired, String apiVer
     /** Metadata for the proxy's own requests. */
     public static final CallerMetadata PROXY = new CallerMetadata("", false, EtcdRelease.VERSION);
 
-    private static final Metadata.Key<String> TOKEN = key("token");
-    private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
-    private static final Metadata.Key<String> HAS_LEADER = key("hasleader");
-    private static final Metadata.Key<String> API_VERSION = key("client-api-version");
+    private static final Metadata.Key<String> TOKEN = asciiKey("token");
+    private static final Metadata.Key<String> AUTHORIZATION = asciiKey("authorization");
+    private static final Metadata.Key<String> HAS_LEADER = asciiKey("hasleader");
+    private static final Metadata.Key<String> API_VERSION = asciiKey("client-api-version");
 
-    private static Metadata.Key<String> key(String name) {
+    private static Metadata.Key<String> asciiKey(String name) {
         return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 
     public static CallerMetadata of(Metadata headers) {
-        String token = header(headers, TOKEN);
+        String token = headerOrEmpty(headers, TOKEN);
         return new CallerMetadata(
-                token.isEmpty() ? header(headers, AUTHORIZATION) : token,
+                token.isEmpty() ? headerOrEmpty(headers, AUTHORIZATION) : token,
                 "true".equals(headers.get(HAS_LEADER)),
-                header(headers, API_VERSION));
+                headerOrEmpty(headers, API_VERSION));
     }
 
-    private static String header(Metadata headers, Metadata.Key<String> key) {
+    private static String headerOrEmpty(Metadata headers, Metadata.Key<String> key) {
         String value = headers.get(key);
         return value == null ? "" : value;
     }
@@ -47,13 +47,13 @@ public record CallerMetadata(String token, boolean leaderRequired, String apiVer
     /** Returns the headers for the upstream RPC. */
     public Metadata toMetadata() {
         Metadata metadata = new Metadata();
-        put(metadata, TOKEN, token);
-        put(metadata, HAS_LEADER, leaderRequired ? "true" : "");
-        put(metadata, API_VERSION, apiVersion);
+        putIfNotEmpty(metadata, TOKEN, token);
+        putIfNotEmpty(metadata, HAS_LEADER, leaderRequired ? "true" : "");
+        putIfNotEmpty(metadata, API_VERSION, apiVersion);
         return metadata;
     }
 
-    private static void put(Metadata metadata, Metadata.Key<String> key, String value) {
+    private static void putIfNotEmpty(Metadata metadata, Metadata.Key<String> key, String value) {
         if (!value.isEmpty()) {
             metadata.put(key, value);
         }

@@ -24,10 +24,10 @@ public record MessageTranslation(UnaryOperator<byte[]> request, UnaryOperator<by
             Parser<RespT> responseParser,
             UnaryOperator<RespT> response) {
         return new MessageTranslation(
-                onBytes(requestParser, request), onBytes(responseParser, response));
+                toBytesOperator(requestParser, request), toBytesOperator(responseParser, response));
     }
 
-    private static <M extends MessageLite> UnaryOperator<byte[]> onBytes(
+    private static <M extends MessageLite> UnaryOperator<byte[]> toBytesOperator(
             Parser<M> parser, UnaryOperator<M> mapper) {
         return bytes -> mapper.apply(parse(parser, bytes)).toByteArray();
     }

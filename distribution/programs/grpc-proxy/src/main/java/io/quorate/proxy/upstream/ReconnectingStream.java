@@ -64,14 +64,14 @@ public final class ReconnectingStream<RespT> {
     }
 
     private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
-    private static final String NO_LEADER = "etcdserver: no leader";
+    private static final String NO_LEADER_MESSAGE = "etcdserver: no leader";
 
     /** Reconnect delay after the second consecutive failure; it doubles up to the maximum. */
     private static final long INITIAL_BACKOFF_MILLIS = 25;
 
     private static final long MAX_BACKOFF_MILLIS = 1000;
 
-    /** How long the cluster may be without a leader before streams that require one fail. */
+    /** How long the cluster may be without a leader before streams that require a leader fail. */
     private static final long MAX_LEADERLESS_NANOS = Duration.ofSeconds(3).toNanos();
 
     private final Upstream upstream;
@@ -82,7 +82,7 @@ public final class ReconnectingStream<RespT> {
     private final int prefetch;
     private final CoalescingTask sendTask;
 
-    private final ArrayDeque<MessageLite> requests = new ArrayDeque<>();
+    private final ArrayDeque<MessageLite> queuedRequests = new ArrayDeque<>();
     private @Nullable Connection connection;
     private boolean paused;
     private boolean closed;
@@ -128,7 +128,7 @@ public final class ReconnectingStream<RespT> {
      */
     public void send(MessageLite request) {
         if (connection != null) {
-            requests.add(request);
+            queuedRequests.add(request);
             sendTask.schedule();
         }
     }
@@ -156,7 +156,7 @@ public final class ReconnectingStream<RespT> {
             boolean isNeeded;
             synchronized (monitor) {
                 currentConnection = connection;
-                request = requests.poll();
+                request = queuedRequests.poll();
                 isNeeded = !closed && (currentConnection != null || handler.needsStream());
                 if (!isNeeded) {
                     connection = null;
@@ -187,7 +187,7 @@ public final class ReconnectingStream<RespT> {
             synchronized (monitor) {
                 connection = newConnection;
                 paused = false;
-                requests.clear();
+                queuedRequests.clear();
                 handler.onConnected();
             }
             newConnection.call.start(newConnection, caller.toMetadata());
@@ -224,7 +224,7 @@ public final class ReconnectingStream<RespT> {
     }
 
     private boolean isPermanent(Status status) {
-        if (NO_LEADER.equals(status.getDescription())) {
+        if (NO_LEADER_MESSAGE.equals(status.getDescription())) {
             long now = System.nanoTime();
             if (leaderlessSinceNanos == 0) {
                 leaderlessSinceNanos = now;

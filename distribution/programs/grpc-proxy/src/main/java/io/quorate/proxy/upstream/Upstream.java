@@ -63,7 +63,7 @@ public final class Upstream implements AutoCloseable {
                     .setCountOnly(true)
                     .build();
 
-    private static final long PROBE_TIMEOUT_SECONDS = 1;
+    private static final long HEALTH_PROBE_TIMEOUT_SECONDS = 1;
 
     private final Client client;
     private final Optional<Thread> syncThread;
@@ -117,27 +117,27 @@ public final class Upstream implements AutoCloseable {
                             HEALTH_PROBE,
                             RetryPolicy.IDEMPOTENT,
                             CallerMetadata.PROXY.toMetadata(),
-                            Deadline.after(PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)));
+                            Deadline.after(HEALTH_PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)));
             return "";
         } catch (StatusRuntimeException e) {
             String description = String.valueOf(e.getStatus().getDescription());
             // The proxy has no credentials, but an auth error also proves that the cluster has a
             // quorum.
-            boolean authError =
+            boolean isAuthError =
                     description.equals("etcdserver: user name is empty")
                             || description.equals("etcdserver: permission denied");
-            return authError ? "" : "GET ERROR:" + description;
+            return isAuthError ? "" : "GET ERROR:" + description;
         }
     }
 
     /** Returns a call that forwards a unary method with the caller's metadata. */
     public UnaryCall unaryCall(MethodDescriptor<?, ?> method) {
         MethodDescriptor<byte[], byte[]> rawMethod = RawMarshaller.forMethod(method);
-        RetryPolicy retry =
+        RetryPolicy retryPolicy =
                 IDEMPOTENT_METHODS.contains(method.getFullMethodName())
                         ? RetryPolicy.IDEMPOTENT
                         : RetryPolicy.NON_IDEMPOTENT;
-        return (request, caller) -> call(rawMethod, request, retry, caller);
+        return (request, caller) -> call(rawMethod, request, retryPolicy, caller);
     }
 
     /**
@@ -148,12 +148,12 @@ public final class Upstream implements AutoCloseable {
     <ReqT, RespT> RespT call(
             MethodDescriptor<ReqT, RespT> method,
             ReqT request,
-            RetryPolicy retry,
+            RetryPolicy retryPolicy,
             CallerMetadata caller) {
         Context context = Context.current();
         CompletableFuture<RespT> future =
                 client.callAsync(
-                        method, request, retry, caller.toMetadata(), context.getDeadline());
+                        method, request, retryPolicy, caller.toMetadata(), context.getDeadline());
         Context.CancellationListener onCancel = cancelled -> future.cancel(false);
         context.addListener(onCancel, Runnable::run);
         try {

@@ -14,13 +14,14 @@ final class ClientWatch {
     long id;
 
     /**
-     * Events before this revision were already sent or precede the start revision. While the watch
-     * is attached, only {@link UpstreamWatch#nextRevision} advances.
+     * Events before this revision were already sent or precede the start revision. This field is
+     * not updated while the watch is attached to an upstream watch; {@link
+     * UpstreamWatch#nextRevision} advances instead.
      */
     long nextRevision;
 
     /** The upstream watch that supplies the events, or null while the client is lagging. */
-    @Nullable UpstreamWatch upstream;
+    @Nullable UpstreamWatch upstreamWatch;
 
     ClientWatch(ClientWatchStream stream, CoalescingKey key, boolean progressNotify, long id) {
         this.stream = stream;
@@ -31,6 +32,8 @@ final class ClientWatch {
 
     /** Returns the first revision whose events may not all have been sent. */
     long resumeRevision() {
-        return upstream == null ? nextRevision : Math.max(nextRevision, upstream.nextRevision);
+        return upstreamWatch == null
+                ? nextRevision
+                : Math.max(nextRevision, upstreamWatch.nextRevision);
     }
 }

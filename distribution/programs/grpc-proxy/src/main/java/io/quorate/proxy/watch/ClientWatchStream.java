@@ -36,7 +36,7 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     /** The watch whose creation is not acknowledged yet, or null. */
     @Nullable ClientWatch pendingCreate;
 
-    private long nextId;
+    private long nextWatchId;
     private long lastProgressRevision;
 
     private final WatchCoalescer coalescer;
@@ -69,17 +69,17 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     @Override
     public void onMessage(WatchRequest request) {
         switch (request.getRequestUnionCase()) {
-            case CREATE_REQUEST -> coalescer.create(this, request.getCreateRequest());
+            case CREATE_REQUEST -> coalescer.createWatch(this, request.getCreateRequest());
             case CANCEL_REQUEST -> {
-                coalescer.cancel(this, request.getCancelRequest().getWatchId());
-                requestNext();
+                coalescer.cancelWatch(this, request.getCancelRequest().getWatchId());
+                scheduleNextRead();
             }
             case PROGRESS_REQUEST -> {
                 coalescer.requestProgress(this);
-                requestNext();
+                scheduleNextRead();
             }
             // Like a member, ignore unknown request types.
-            case REQUESTUNION_NOT_SET -> requestNext();
+            case REQUESTUNION_NOT_SET -> scheduleNextRead();
         }
     }
 
@@ -105,10 +105,10 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         ClientWatch watcher = requireNonNull(pendingCreate);
         pendingCreate = null;
         if (watcher.id == 0) {
-            while (watchers.containsKey(nextId)) {
-                nextId++;
+            while (watchers.containsKey(nextWatchId)) {
+                nextWatchId++;
             }
-            watcher.id = nextId++;
+            watcher.id = nextWatchId++;
         }
         watchers.put(watcher.id, watcher);
         send(
@@ -117,14 +117,14 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
                         .setWatchId(watcher.id)
                         .setCreated(true)
                         .build());
-        requestNext();
+        scheduleNextRead();
     }
 
     /** Rejects the pending creation with the given response. */
     void onCreateRejected(WatchResponse response) {
         pendingCreate = null;
         send(response);
-        requestNext();
+        scheduleNextRead();
     }
 
     /**
@@ -189,7 +189,7 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         sendTask.schedule();
     }
 
-    private void requestNext() {
+    private void scheduleNextRead() {
         readyForRequest = true;
         sendTask.schedule();
     }

@@ -16,10 +16,10 @@ public final class EncodedEvents {
     static final EncodedEvents NONE = new EncodedEvents(new byte[0], 0, 0);
 
     /** Tag of {@code WatchResponse.events}, field 11. */
-    static final int TAG = 11 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    static final int EVENTS_TAG = 11 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-    private static final int EVENT_KV = 2 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
-    private static final int KV_MOD_REVISION = 3 << 3 | WireFormat.WIRETYPE_VARINT;
+    private static final int EVENT_KV_TAG = 2 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    private static final int KV_MOD_REVISION_TAG = 3 << 3 | WireFormat.WIRETYPE_VARINT;
 
     private final byte[] bytes;
     private final long firstRevision;
@@ -103,9 +103,9 @@ public final class EncodedEvents {
         CodedInputStream in = CodedInputStream.newInstance(bytes, offset, bytes.length - offset);
         in.readTag();
         enterMessage(in);
-        seek(in, EVENT_KV);
+        skipToTag(in, EVENT_KV_TAG);
         enterMessage(in);
-        seek(in, KV_MOD_REVISION);
+        skipToTag(in, KV_MOD_REVISION_TAG);
         return in.readInt64();
     }
 
@@ -113,7 +113,7 @@ public final class EncodedEvents {
         in.pushLimit(in.readRawVarint32());
     }
 
-    private static void seek(CodedInputStream in, int targetTag) throws IOException {
+    private static void skipToTag(CodedInputStream in, int targetTag) throws IOException {
         for (int tag = in.readTag(); tag != targetTag; tag = in.readTag()) {
             if (tag == 0) {
                 throw new InvalidProtocolBufferException("event has no mod revision");

@@ -36,13 +36,13 @@ final class UpstreamWatch {
 
     void add(ClientWatch watcher) {
         watchers.add(watcher);
-        watcher.upstream = this;
+        watcher.upstreamWatch = this;
     }
 
     /** Detaches a client watch and records its resume revision. */
     void remove(ClientWatch watcher) {
         watchers.remove(watcher);
         watcher.nextRevision = watcher.resumeRevision();
-        watcher.upstream = null;
+        watcher.upstreamWatch = null;
     }
 }

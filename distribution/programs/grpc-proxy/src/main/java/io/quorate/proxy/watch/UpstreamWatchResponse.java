@@ -24,24 +24,25 @@ record UpstreamWatchResponse(WatchResponse envelope, EncodedEvents events) {
      */
     static UpstreamWatchResponse parse(byte[] message) throws InvalidProtocolBufferException {
         try {
-            int end = 0;
+            int envelopeEnd = 0;
             boolean hasEvents = false;
             CodedInputStream in = CodedInputStream.newInstance(message);
             while (!in.isAtEnd()) {
                 int tag = in.readTag();
                 in.skipField(tag);
-                if (tag == EncodedEvents.TAG) {
+                if (tag == EncodedEvents.EVENTS_TAG) {
                     hasEvents = true;
                 } else if (hasEvents) {
                     throw new InvalidProtocolBufferException("events are not the last field");
                 } else {
-                    end = in.getTotalBytesRead();
+                    envelopeEnd = in.getTotalBytesRead();
                 }
             }
             return new UpstreamWatchResponse(
-                    WatchResponse.parser().parseFrom(message, 0, end),
+                    WatchResponse.parser().parseFrom(message, 0, envelopeEnd),
                     hasEvents
-                            ? EncodedEvents.of(Arrays.copyOfRange(message, end, message.length))
+                            ? EncodedEvents.of(
+                                    Arrays.copyOfRange(message, envelopeEnd, message.length))
                             : EncodedEvents.NONE);
         } catch (InvalidProtocolBufferException e) {
             throw e;

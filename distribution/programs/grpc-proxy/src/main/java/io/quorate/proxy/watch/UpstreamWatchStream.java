@@ -49,9 +49,10 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
     final Set<UpstreamWatch> upstreamWatches = new LinkedHashSet<>();
 
     /**
-     * The slow client that this stream is dedicated to and paced by, or empty for a shared stream.
+     * The lagging client that this stream is dedicated to and whose read rate it follows, or empty
+     * for a shared stream.
      */
-    private final Optional<ClientWatchStream> slowClient;
+    private final Optional<ClientWatchStream> laggingClient;
 
     private final WatchCoalescer coalescer;
     private final ReconnectingStream<UpstreamWatchResponse> stream;
@@ -65,8 +66,8 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
     private List<ProgressRequest> inFlightProgressRequests = new ArrayList<>();
 
     /**
-     * Client progress requests that arrived after the upstream request in flight was sent, and need
-     * another one.
+     * Client progress requests that arrived after the upstream request in flight was sent, and
+     * therefore need a new upstream request.
      */
     private final List<ProgressRequest> queuedProgressRequests = new ArrayList<>();
 
@@ -78,10 +79,10 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
             WatchCoalescer coalescer,
             Upstream upstream,
             CallerMetadata caller,
-            Optional<ClientWatchStream> slowClient) {
+            Optional<ClientWatchStream> laggingClient) {
         this.coalescer = coalescer;
         this.caller = caller;
-        this.slowClient = slowClient;
+        this.laggingClient = laggingClient;
         this.stream =
                 new ReconnectingStream<>(
                         upstream,
@@ -89,7 +90,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
                         caller,
                         this,
                         coalescer,
-                        isPaced() ? 1 : PREFETCH,
+                        isCatchUpStream() ? 1 : PREFETCH,
                         coalescer.executor());
     }
 
@@ -159,7 +160,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
     private void onProgress(ResponseHeader header) {
         progressInFlight = false;
         for (UpstreamWatch watch : List.copyOf(watchesById.values())) {
-            coalescer.advance(watch, header.getRevision());
+            coalescer.advanceRevision(watch, header.getRevision());
         }
         List<ProgressRequest> completedRequests = inFlightProgressRequests;
         inFlightProgressRequests = new ArrayList<>();
@@ -194,9 +195,12 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         stream.close();
     }
 
-    /** Returns whether the stream is read only as fast as its client reads. */
-    boolean isPaced() {
-        return slowClient.isPresent();
+    /**
+     * Returns whether the stream is dedicated to a lagging client, and so is read only as fast as
+     * that client reads.
+     */
+    boolean isCatchUpStream() {
+        return laggingClient.isPresent();
     }
 
     /** Resumes reading after the client has drained its queue. */
@@ -236,12 +240,12 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
 
     @Override
     public boolean shouldPause() {
-        return slowClient.isPresent() && slowClient.get().checkBackpressure();
+        return laggingClient.isPresent() && laggingClient.get().checkBackpressure();
     }
 
     @Override
     public UpstreamWatchResponse parse(byte[] message) throws InvalidProtocolBufferException {
-        return UpstreamWatchResponse.parse(coalescer.translate(message));
+        return UpstreamWatchResponse.parse(coalescer.stripNamespace(message));
     }
 
     @Override

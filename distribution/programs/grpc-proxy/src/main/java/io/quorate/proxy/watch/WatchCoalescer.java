@@ -59,7 +59,7 @@ import java.util.concurrent.TimeUnit;
  * outgoing messages are queued.
  */
 public final class WatchCoalescer implements AutoCloseable {
-    private static final String DUPLICATE_ID =
+    private static final String DUPLICATE_WATCH_ID_MESSAGE =
             "mvcc: duplicate watch ID provided on the WatchStream";
 
     /** The watch ID of a response that applies to the whole stream or to no watch. */
@@ -67,7 +67,7 @@ public final class WatchCoalescer implements AutoCloseable {
 
     private final Upstream upstream;
     private final Namespace namespace;
-    private final Map<CallerMetadata, UpstreamWatchStream> streams = new HashMap<>();
+    private final Map<CallerMetadata, UpstreamWatchStream> sharedStreams = new HashMap<>();
 
     /** Dedicated upstream streams of lagging clients. */
     private final Map<ClientWatchStream, UpstreamWatchStream> catchUpStreams = new HashMap<>();
@@ -107,12 +107,10 @@ public final class WatchCoalescer implements AutoCloseable {
                                 descriptor.getRequestMarshaller(),
                                 SerializedWatchResponse.Marshaller.INSTANCE)
                         .build(),
-                (clientStream, headers) ->
-                        open(
+                (call, headers) ->
+                        registerClientStream(
                                 new ClientWatchStream(
-                                        this,
-                                        clientStream,
-                                        CallerMetadata.of(headers).forSharedStream())));
+                                        this, call, CallerMetadata.of(headers).forSharedStream())));
     }
 
     /** Returns an executor for tasks that may block. */
@@ -121,18 +119,20 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     private synchronized double coalescedWatchCount() {
-        long watchers =
+        long clientWatchCount =
                 clientStreams.stream()
                         .mapToLong(clientStream -> clientStream.watchers.size())
                         .sum();
-        long upstreamWatches =
-                allStreams().stream().mapToLong(stream -> stream.upstreamWatches.size()).sum();
-        return Math.max(0, watchers - upstreamWatches);
+        long upstreamWatchCount =
+                allUpstreamStreams().stream()
+                        .mapToLong(stream -> stream.upstreamWatches.size())
+                        .sum();
+        return Math.max(0, clientWatchCount - upstreamWatchCount);
     }
 
     // ---- client requests
 
-    private synchronized ClientWatchStream open(ClientWatchStream clientStream) {
+    private synchronized ClientWatchStream registerClientStream(ClientWatchStream clientStream) {
         if (closed) {
             clientStream.close(stoppingStatus());
         } else {
@@ -145,7 +145,7 @@ public final class WatchCoalescer implements AutoCloseable {
      * Starts creating a watch. Either {@link ClientWatchStream#onCreated} or {@link
      * ClientWatchStream#onCreateRejected} is called with the result.
      */
-    synchronized void create(ClientWatchStream clientStream, WatchCreateRequest request) {
+    synchronized void createWatch(ClientWatchStream clientStream, WatchCreateRequest request) {
         if (!clientStreams.contains(clientStream)) {
             return;
         }
@@ -157,7 +157,7 @@ public final class WatchCoalescer implements AutoCloseable {
                             .setWatchId(NO_WATCH_ID)
                             .setCreated(true)
                             .setCanceled(true)
-                            .setCancelReason(DUPLICATE_ID)
+                            .setCancelReason(DUPLICATE_WATCH_ID_MESSAGE)
                             .build());
             return;
         }
@@ -170,7 +170,7 @@ public final class WatchCoalescer implements AutoCloseable {
         sharedStreamFor(clientStream.caller).open(watch);
     }
 
-    synchronized void cancel(ClientWatchStream clientStream, long id) {
+    synchronized void cancelWatch(ClientWatchStream clientStream, long id) {
         ClientWatch watcher = clientStream.watchers.remove(id);
         if (watcher != null) {
             detach(watcher);
@@ -190,10 +190,10 @@ public final class WatchCoalescer implements AutoCloseable {
     synchronized void requestProgress(ClientWatchStream clientStream) {
         Set<UpstreamWatchStream> upstreamStreams = new HashSet<>();
         for (ClientWatch watcher : clientStream.watchers.values()) {
-            if (watcher.upstream == null) {
+            if (watcher.upstreamWatch == null) {
                 return;
             }
-            upstreamStreams.add(watcher.upstream.stream);
+            upstreamStreams.add(watcher.upstreamWatch.stream);
         }
         ProgressRequest request = new ProgressRequest(clientStream, upstreamStreams);
         List.copyOf(upstreamStreams).forEach(stream -> stream.enqueueProgressRequest(request));
@@ -248,7 +248,7 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     private void detach(ClientWatch watcher) {
-        UpstreamWatch watch = watcher.upstream;
+        UpstreamWatch watch = watcher.upstreamWatch;
         if (watch == null) {
             watcher.stream.laggingWatchers.remove(watcher);
         } else {
@@ -267,17 +267,17 @@ public final class WatchCoalescer implements AutoCloseable {
     // ---- upstream responses
 
     /** Strips the namespace prefix from a serialized response. */
-    byte[] translate(byte[] response) {
+    byte[] stripNamespace(byte[] response) {
         return namespace.translateWatchResponse(response);
     }
 
     private UpstreamWatchStream sharedStreamFor(CallerMetadata caller) {
-        return streams.computeIfAbsent(
+        return sharedStreams.computeIfAbsent(
                 caller, key -> new UpstreamWatchStream(this, upstream, key, Optional.empty()));
     }
 
-    private List<UpstreamWatchStream> allStreams() {
-        List<UpstreamWatchStream> result = new ArrayList<>(streams.values());
+    private List<UpstreamWatchStream> allUpstreamStreams() {
+        List<UpstreamWatchStream> result = new ArrayList<>(sharedStreams.values());
         result.addAll(catchUpStreams.values());
         return result;
     }
@@ -348,11 +348,11 @@ public final class WatchCoalescer implements AutoCloseable {
             if (watcher.nextRevision > lastRevision) {
                 continue;
             }
-            if (watch.stream.isPaced() || watcher.stream.hasCapacity()) {
+            if (watch.stream.isCatchUpStream() || watcher.stream.hasCapacity()) {
                 fragments.forEach(fragment -> fragment.sendTo(watcher));
             } else {
                 watcher.nextRevision = watcher.resumeRevision();
-                watcher.upstream = null;
+                watcher.upstreamWatch = null;
                 iterator.remove();
                 watcher.stream.markLagging(watcher);
             }
@@ -393,17 +393,18 @@ public final class WatchCoalescer implements AutoCloseable {
                                 .build());
             }
         }
-        advance(watch, header.getRevision());
+        advanceRevision(watch, header.getRevision());
     }
 
     /** Records that the upstream watch has received all events up to this revision. */
-    void advance(UpstreamWatch watch, long revision) {
+    void advanceRevision(UpstreamWatch watch, long revision) {
         watch.nextRevision = Math.max(watch.nextRevision, revision + 1);
         tryCoalesce(watch);
-        if (watch.established && watch.stream.isPaced() && !hasSharedWatch(watch)) {
-            // The client has caught up and there is no shared watch to join, so create one.
+        if (watch.established && watch.stream.isCatchUpStream() && !hasSharedWatch(watch)) {
+            // The client has caught up and there is no shared watch to join, so create a shared
+            // watch.
             UpstreamWatch sharedWatch = new UpstreamWatch(watch.key, watch.nextRevision);
-            move(watch, sharedWatch);
+            moveWatchers(watch, sharedWatch);
             sharedStreamFor(watch.stream.caller).open(sharedWatch);
         }
     }
@@ -426,7 +427,7 @@ public final class WatchCoalescer implements AutoCloseable {
         }
         long revision = header.getRevision();
         for (ClientWatch watcher : clientStream.watchers.values()) {
-            if (watcher.upstream == null) {
+            if (watcher.upstreamWatch == null) {
                 return;
             }
             revision = Math.min(revision, watcher.resumeRevision() - 1);
@@ -436,7 +437,8 @@ public final class WatchCoalescer implements AutoCloseable {
 
     /**
      * Moves the client watches to the shared watch for their range if they have caught up with it.
-     * If there is no shared watch, this one takes that role.
+     * If there is no shared watch, the given watch becomes the shared watch, unless it is on a
+     * lagging client's stream.
      */
     private void tryCoalesce(UpstreamWatch watch) {
         UpstreamWatch sharedWatch = sharedWatches.get(watch.key);
@@ -444,17 +446,17 @@ public final class WatchCoalescer implements AutoCloseable {
             return;
         }
         if (sharedWatch == null || !sharedWatch.established) {
-            if (!watch.stream.isPaced()) {
+            if (!watch.stream.isCatchUpStream()) {
                 sharedWatches.put(watch.key, watch);
             }
         } else if (watch.nextRevision < sharedWatch.nextRevision) {
             watch.stream.requestProgress();
         } else {
-            move(watch, sharedWatch);
+            moveWatchers(watch, sharedWatch);
         }
     }
 
-    private static void move(UpstreamWatch from, UpstreamWatch to) {
+    private static void moveWatchers(UpstreamWatch from, UpstreamWatch to) {
         for (ClientWatch watcher : List.copyOf(from.watchers)) {
             from.remove(watcher);
             to.add(watcher);
@@ -529,9 +531,9 @@ public final class WatchCoalescer implements AutoCloseable {
     // ---- timer and shutdown
 
     private synchronized void tick() {
-        for (UpstreamWatchStream stream : allStreams()) {
+        for (UpstreamWatchStream stream : allUpstreamStreams()) {
             if (stream.upstreamWatches.isEmpty() && stream.markIdle()) {
-                streams.remove(stream.caller, stream);
+                sharedStreams.remove(stream.caller, stream);
                 catchUpStreams.values().remove(stream);
                 stream.close();
             } else {
@@ -550,8 +552,8 @@ public final class WatchCoalescer implements AutoCloseable {
         closed = true;
         timer.shutdownNow();
         List.copyOf(clientStreams).forEach(clientStream -> clientStream.close(stoppingStatus()));
-        allStreams().forEach(UpstreamWatchStream::close);
-        streams.clear();
+        allUpstreamStreams().forEach(UpstreamWatchStream::close);
+        sharedStreams.clear();
         catchUpStreams.clear();
     }
 }

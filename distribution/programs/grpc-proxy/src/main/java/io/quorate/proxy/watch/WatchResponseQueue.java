@@ -13,37 +13,37 @@ final class WatchResponseQueue {
     /** Above this count, no more requests are read from the client. */
     private static final int MAX_RESPONSES = 1000;
 
-    private ArrayDeque<SerializedWatchResponse> incoming = new ArrayDeque<>();
+    private ArrayDeque<SerializedWatchResponse> incomingResponses = new ArrayDeque<>();
     private long queuedBytes;
 
     /** Confined to the consumer. */
-    private ArrayDeque<SerializedWatchResponse> draining = new ArrayDeque<>();
+    private ArrayDeque<SerializedWatchResponse> drainingResponses = new ArrayDeque<>();
 
     synchronized boolean hasCapacity() {
         return queuedBytes < MAX_BYTES;
     }
 
     synchronized boolean hasTooManyResponses() {
-        return incoming.size() >= MAX_RESPONSES;
+        return incomingResponses.size() >= MAX_RESPONSES;
     }
 
     synchronized void add(SerializedWatchResponse response) {
-        incoming.add(response);
+        incomingResponses.add(response);
         queuedBytes += response.queuedBytes();
     }
 
     /** Returns the next response, or null if the queue is empty. */
     SerializedWatchResponse poll() {
-        if (draining.isEmpty()) {
-            swap();
+        if (drainingResponses.isEmpty()) {
+            swapQueues();
         }
-        return draining.poll();
+        return drainingResponses.poll();
     }
 
-    private synchronized void swap() {
-        ArrayDeque<SerializedWatchResponse> emptyQueue = draining;
-        draining = incoming;
-        incoming = emptyQueue;
+    private synchronized void swapQueues() {
+        ArrayDeque<SerializedWatchResponse> emptyQueue = drainingResponses;
+        drainingResponses = incomingResponses;
+        incomingResponses = emptyQueue;
         queuedBytes = 0;
     }
 }

@@ -34,12 +34,12 @@ final class RangeCacheTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static RangeRequest.Builder key(String key) {
+    private static RangeRequest.Builder keyRequest(String key) {
         return RangeRequest.newBuilder().setKey(Keys.of(key));
     }
 
-    private static RangeRequest.Builder prefix(String prefix) {
-        return key(prefix).setRangeEnd(Keys.prefixEnd(Keys.of(prefix)));
+    private static RangeRequest.Builder prefixRequest(String prefix) {
+        return keyRequest(prefix).setRangeEnd(Keys.prefixEnd(Keys.of(prefix)));
     }
 
     private String read(RangeRequest.Builder request, CallerMetadata caller) {
@@ -54,32 +54,32 @@ final class RangeCacheTest {
 
     @Test
     void serializableReadIsServedFromCache() {
-        assertEquals("response 1", read(key("a"), ANONYMOUS));
-        assertEquals("response 1", readSerializable(key("a")));
-        assertEquals("response 2", read(key("a"), ANONYMOUS));
-        assertEquals("response 2", readSerializable(key("a")));
-        assertEquals("response 3", readSerializable(key("a").setKeysOnly(true)));
+        assertEquals("response 1", read(keyRequest("a"), ANONYMOUS));
+        assertEquals("response 1", readSerializable(keyRequest("a")));
+        assertEquals("response 2", read(keyRequest("a"), ANONYMOUS));
+        assertEquals("response 2", readSerializable(keyRequest("a")));
+        assertEquals("response 3", readSerializable(keyRequest("a").setKeysOnly(true)));
     }
 
     @Test
     void writesInvalidateOverlappingEntries() {
-        readSerializable(key("a"));
-        readSerializable(key("b"));
-        readSerializable(prefix("a"));
+        readSerializable(keyRequest("a"));
+        readSerializable(keyRequest("b"));
+        readSerializable(prefixRequest("a"));
         UnaryCall writeCall = (request, caller) -> bytes("done");
         var putRequest = PutRequest.newBuilder().setKey(Keys.of("a")).build().toByteArray();
         cache.invalidateOnPut(writeCall).invoke(putRequest, ALICE);
-        assertEquals("response 4", readSerializable(key("a")));
-        assertEquals("response 2", readSerializable(key("b")));
-        assertEquals("response 5", readSerializable(prefix("a")));
+        assertEquals("response 4", readSerializable(keyRequest("a")));
+        assertEquals("response 2", readSerializable(keyRequest("b")));
+        assertEquals("response 5", readSerializable(prefixRequest("a")));
         var deleteRequest =
                 DeleteRangeRequest.newBuilder()
                         .setKey(Keys.of("b"))
                         .setRangeEnd(Keys.unboundedEnd())
                         .build();
         cache.invalidateOnDelete(writeCall).invoke(deleteRequest.toByteArray(), ANONYMOUS);
-        assertEquals("response 4", readSerializable(key("a")));
-        assertEquals("response 6", readSerializable(key("b")));
+        assertEquals("response 4", readSerializable(keyRequest("a")));
+        assertEquals("response 6", readSerializable(keyRequest("b")));
         var txn =
                 TxnRequest.newBuilder()
                         .addFailure(
@@ -87,12 +87,15 @@ final class RangeCacheTest {
                                         .setRequestPut(
                                                 PutRequest.newBuilder().setKey(Keys.of("b"))));
         cache.invalidateOnTxn(writeCall).invoke(txn.build().toByteArray(), ANONYMOUS);
-        assertEquals("response 7", readSerializable(key("b")));
+        assertEquals("response 7", readSerializable(keyRequest("b")));
         cache.invalidateAll(writeCall).invoke(new byte[0], ANONYMOUS);
-        assertEquals("response 8", readSerializable(key("a")));
+        assertEquals("response 8", readSerializable(keyRequest("a")));
     }
 
-    /** The response may predate the write, and no later invalidation would remove it. */
+    /**
+     * The read's response may predate the write. If it were cached after the write's invalidation,
+     * it would be served stale until it expires.
+     */
     @Test
     void readConcurrentWithWriteIsNotCached() {
         var putRequest = PutRequest.newBuilder().setKey(Keys.of("a")).build().toByteArray();
@@ -102,35 +105,35 @@ final class RangeCacheTest {
                             .invoke(putRequest, ANONYMOUS);
                     return bytes("before the write");
                 });
-        racingRead.invoke(key("a").build().toByteArray(), ANONYMOUS);
-        assertEquals("response 1", readSerializable(key("a")));
+        racingRead.invoke(keyRequest("a").build().toByteArray(), ANONYMOUS);
+        assertEquals("response 1", readSerializable(keyRequest("a")));
     }
 
     @Test
     void authenticatedRequestsBypassCache() {
-        assertEquals("response 1", read(key("a").setSerializable(true), ALICE));
-        assertEquals("response 2", readSerializable(key("a")));
-        assertEquals("response 3", read(key("a").setSerializable(true), ALICE));
-        assertEquals("response 2", readSerializable(key("a")));
+        assertEquals("response 1", read(keyRequest("a").setSerializable(true), ALICE));
+        assertEquals("response 2", readSerializable(keyRequest("a")));
+        assertEquals("response 3", read(keyRequest("a").setSerializable(true), ALICE));
+        assertEquals("response 2", readSerializable(keyRequest("a")));
     }
 
     @Test
     void entryExpiresAfterOneMinute() {
-        readSerializable(key("a"));
+        readSerializable(keyRequest("a"));
         nowNanos += Duration.ofSeconds(59).toNanos();
-        assertEquals("response 1", readSerializable(key("a")));
+        assertEquals("response 1", readSerializable(keyRequest("a")));
         nowNanos += Duration.ofSeconds(2).toNanos();
-        assertEquals("response 2", readSerializable(key("a")));
+        assertEquals("response 2", readSerializable(keyRequest("a")));
     }
 
     @Test
     void leastRecentlyUsedEntryIsEvicted() {
         for (int i = 0; i < 2048; i++) {
-            readSerializable(key("k" + i));
+            readSerializable(keyRequest("k" + i));
         }
-        assertEquals("response 1", readSerializable(key("k0")));
-        readSerializable(key("one more"));
-        assertEquals("response 1", readSerializable(key("k0")));
-        assertEquals("response 2050", readSerializable(key("k1")));
+        assertEquals("response 1", readSerializable(keyRequest("k0")));
+        readSerializable(keyRequest("one more"));
+        assertEquals("response 1", readSerializable(keyRequest("k0")));
+        assertEquals("response 2050", readSerializable(keyRequest("k1")));
     }
 }

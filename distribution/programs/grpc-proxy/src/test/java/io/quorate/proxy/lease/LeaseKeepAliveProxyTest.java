@@ -41,7 +41,7 @@ final class LeaseKeepAliveProxyTest {
     private static void assertKeepAlivesSurviveFailover(
             TestMember member, ClientListener firstListener, ClientListener secondListener) {
         try (GrpcProxy proxy = TestProxies.start(ClientConfig.of(firstListener.endpoint()));
-                Client client = TestMember.client(proxy.address().text())) {
+                Client client = TestMember.connectClient(proxy.address().text())) {
             List<BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> streams =
                     new ArrayList<>();
             List<Long> leaseIds = new ArrayList<>();

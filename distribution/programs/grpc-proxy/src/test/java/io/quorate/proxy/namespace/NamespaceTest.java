@@ -51,9 +51,9 @@ final class NamespaceTest {
         ClientListener listener = member.openListener();
         proxyA = TestProxies.startWithNamespace("a/", ClientConfig.of(listener.endpoint()));
         proxyB = TestProxies.startWithNamespace("b/", ClientConfig.of(listener.endpoint()));
-        clientA = TestMember.client(proxyA.address().text());
-        clientB = TestMember.client(proxyB.address().text());
-        directClient = TestMember.client(listener.endpoint());
+        clientA = TestMember.connectClient(proxyA.address().text());
+        clientB = TestMember.connectClient(proxyB.address().text());
+        directClient = TestMember.connectClient(listener.endpoint());
     }
 
     @AfterAll
@@ -63,8 +63,8 @@ final class NamespaceTest {
         member.close();
     }
 
-    private static List<String> keys(List<KeyValue> pairs) {
-        return pairs.stream().map(kv -> kv.getKey().toStringUtf8()).toList();
+    private static List<String> keys(List<KeyValue> keyValues) {
+        return keyValues.stream().map(kv -> kv.getKey().toStringUtf8()).toList();
     }
 
     private static List<String> allKeys(Client client) {
@@ -149,7 +149,7 @@ final class NamespaceTest {
         long baseRevision = member.revision();
         long leaseId = clientA.leases().grant(60).getID();
         try (TestWatchStream watch = new TestWatchStream(clientA, baseRevision)) {
-            watch.create(TestWatchStream.prefix("w/").setPrevKv(true));
+            watch.create(TestWatchStream.prefixRequest("w/").setPrevKv(true));
             watch.expect("0 created @0");
             clientB.kv().put("w/x", "1");
             clientA.kv().put("w/x", "2");

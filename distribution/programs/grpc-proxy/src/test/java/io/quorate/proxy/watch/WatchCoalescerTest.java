@@ -64,8 +64,8 @@ final class WatchCoalescerTest {
         proxy =
                 TestProxies.start(
                         ClientConfig.of(firstListener.endpoint(), secondListener.endpoint()));
-        client = TestMember.client(proxy.address().text());
-        directClient = TestMember.client(directListener.endpoint());
+        client = TestMember.connectClient(proxy.address().text());
+        directClient = TestMember.connectClient(directListener.endpoint());
         resources.addAll(
                 List.of(
                         firstListener,
@@ -93,7 +93,7 @@ final class WatchCoalescerTest {
 
     @Test
     void watchReceivesSubsequentEvents() {
-        TestWatchStream watch = openWatchStream().create(TestWatchStream.prefix("next/"));
+        TestWatchStream watch = openWatchStream().create(TestWatchStream.prefixRequest("next/"));
         watch.expect("0 created @0");
         directClient.kv().put("next/a", "1");
         directClient.kv().put("elsewhere", "2");
@@ -110,7 +110,7 @@ final class WatchCoalescerTest {
         for (int i = 0; i < 5; i++) {
             TestWatchStream watch = openWatchStream();
             for (int j = 0; j < 4; j++) {
-                watch.create(TestWatchStream.key("one"));
+                watch.create(TestWatchStream.keyRequest("one"));
                 watch.expect(j + " created @0");
             }
             streams.add(watch);
@@ -137,12 +137,14 @@ final class WatchCoalescerTest {
         for (int i = 1; i <= 50; i++) {
             directClient.kv().put("past", "v" + i);
         }
-        TestWatchStream liveWatch = openWatchStream().create(TestWatchStream.key("past"));
+        TestWatchStream liveWatch = openWatchStream().create(TestWatchStream.keyRequest("past"));
         liveWatch.expect("0 created @50");
         directClient.kv().put("past", "v51");
         TestWatchStream historicalWatch =
                 openWatchStream()
-                        .create(TestWatchStream.key("past").setStartRevision(baseRevision + 11));
+                        .create(
+                                TestWatchStream.keyRequest("past")
+                                        .setStartRevision(baseRevision + 11));
         historicalWatch.expect("0 created @51");
         for (int i = 52; i <= 70; i++) {
             directClient.kv().put("past", "v" + i);
@@ -160,7 +162,9 @@ final class WatchCoalescerTest {
     void futureWatchSkipsEventsBeforeStartRevision() {
         TestWatchStream futureWatch =
                 openWatchStream()
-                        .create(TestWatchStream.key("future").setStartRevision(baseRevision + 3));
+                        .create(
+                                TestWatchStream.keyRequest("future")
+                                        .setStartRevision(baseRevision + 3));
         futureWatch.expect("0 created @0");
         for (int i = 1; i <= 4; i++) {
             directClient.kv().put("future", "v" + i);
@@ -171,9 +175,10 @@ final class WatchCoalescerTest {
     @Test
     void filtersAndPrevKvApplyPerWatch() {
         TestWatchStream watch = openWatchStream();
-        watch.create(TestWatchStream.key("own").addFilters(FilterType.NOPUT).setPrevKv(true));
+        watch.create(
+                TestWatchStream.keyRequest("own").addFilters(FilterType.NOPUT).setPrevKv(true));
         watch.expect("0 created @0");
-        watch.create(TestWatchStream.key("own").addFilters(FilterType.NODELETE));
+        watch.create(TestWatchStream.keyRequest("own").addFilters(FilterType.NODELETE));
         watch.expect("1 created @0");
         directClient.kv().put("own", "a");
         watch.expect("1 @1: own=a (1)");
@@ -184,10 +189,12 @@ final class WatchCoalescerTest {
     @Test
     void watchIdsAreAssignedAsOnMember() {
         TestWatchStream watch = openWatchStream();
-        watch.create(TestWatchStream.key("ids").setWatchId(7));
-        watch.create(TestWatchStream.key("ids"));
-        watch.create(TestWatchStream.key("ids").setWatchId(7));
-        watch.create(TestWatchStream.key("z").setRangeEnd(TestWatchStream.key("a").getKey()));
+        watch.create(TestWatchStream.keyRequest("ids").setWatchId(7));
+        watch.create(TestWatchStream.keyRequest("ids"));
+        watch.create(TestWatchStream.keyRequest("ids").setWatchId(7));
+        watch.create(
+                TestWatchStream.keyRequest("z")
+                        .setRangeEnd(TestWatchStream.keyRequest("a").getKey()));
         watch.expect(
                 "7 created @0",
                 "0 created @0",
@@ -195,7 +202,7 @@ final class WatchCoalescerTest {
                 "-1 created canceled @0: mvcc: watcher range is empty");
         watch.cancel(7);
         watch.expect("7 canceled @0");
-        watch.create(TestWatchStream.key("ids").setWatchId(7));
+        watch.create(TestWatchStream.keyRequest("ids").setWatchId(7));
         watch.expect("7 created @0");
     }
 
@@ -203,15 +210,15 @@ final class WatchCoalescerTest {
     @Tag("GP-05")
     void requestedProgressFollowsPendingEvents() {
         TestWatchStream watch = openWatchStream();
-        watch.create(TestWatchStream.key("progress"));
+        watch.create(TestWatchStream.keyRequest("progress"));
         watch.expect("0 created @0");
-        watch.create(TestWatchStream.key("quiet"));
+        watch.create(TestWatchStream.keyRequest("quiet"));
         watch.expect("1 created @0");
         for (int i = 1; i <= 20; i++) {
             directClient.kv().put("progress", "v" + i);
             watch.requestProgress();
-            WatchResponse event = watch.next();
-            assertEquals(baseRevision + i, event.getEvents(0).getKv().getModRevision());
+            WatchResponse eventResponse = watch.next();
+            assertEquals(baseRevision + i, eventResponse.getEvents(0).getKv().getModRevision());
             watch.expect("-1 @" + i);
         }
     }
@@ -219,10 +226,11 @@ final class WatchCoalescerTest {
     @Test
     @Tag("GP-05")
     void periodicProgressGoesOnlyToWatchesThatEnableIt() {
-        TestWatchStream plainWatch = openWatchStream().create(TestWatchStream.key("notify"));
+        TestWatchStream plainWatch = openWatchStream().create(TestWatchStream.keyRequest("notify"));
         plainWatch.expect("0 created @0");
         TestWatchStream progressWatch =
-                openWatchStream().create(TestWatchStream.key("notify").setProgressNotify(true));
+                openWatchStream()
+                        .create(TestWatchStream.keyRequest("notify").setProgressNotify(true));
         progressWatch.expect("0 created @0", "0 @0");
         directClient.kv().put("elsewhere", "x");
         WatchResponse progress = progressWatch.next();
@@ -236,9 +244,9 @@ final class WatchCoalescerTest {
 
     @Test
     void watchesResumeAfterMemberFailure() {
-        TestWatchStream watchA = openWatchStream().create(TestWatchStream.key("move"));
+        TestWatchStream watchA = openWatchStream().create(TestWatchStream.keyRequest("move"));
         watchA.expect("0 created @0");
-        TestWatchStream watchB = openWatchStream().create(TestWatchStream.key("move"));
+        TestWatchStream watchB = openWatchStream().create(TestWatchStream.keyRequest("move"));
         watchB.expect("0 created @0");
         for (int i = 1; i <= 90; i++) {
             directClient.kv().put("move", "v" + i);
@@ -259,7 +267,7 @@ final class WatchCoalescerTest {
 
     @Test
     void compactedWatchIsCanceledWhileOthersResume() {
-        TestWatchStream idleWatch = openWatchStream().create(TestWatchStream.key("quiet"));
+        TestWatchStream idleWatch = openWatchStream().create(TestWatchStream.keyRequest("quiet"));
         idleWatch.expect("0 created @0");
         for (int i = 1; i <= 9; i++) {
             directClient.kv().put("busy", "v" + i);
@@ -269,7 +277,9 @@ final class WatchCoalescerTest {
         directClient.kv().compact(baseRevision + 8, true);
         TestWatchStream historicalWatch =
                 openWatchStream()
-                        .create(TestWatchStream.key("busy").setStartRevision(baseRevision + 2));
+                        .create(
+                                TestWatchStream.keyRequest("busy")
+                                        .setStartRevision(baseRevision + 2));
         historicalWatch.expect("0 created @9", "0 canceled compacted 8");
         firstListener.close();
         secondListener.close();
@@ -283,9 +293,9 @@ final class WatchCoalescerTest {
     @Test
     void slowClientNeitherBlocksOthersNorMissesEvents() {
         String largeValue = "x".repeat(100_000);
-        TestWatchStream slowWatch = openWatchStream().create(TestWatchStream.key("slow"));
+        TestWatchStream slowWatch = openWatchStream().create(TestWatchStream.keyRequest("slow"));
         slowWatch.expect("0 created @0");
-        TestWatchStream fastWatch = openWatchStream().create(TestWatchStream.key("slow"));
+        TestWatchStream fastWatch = openWatchStream().create(TestWatchStream.keyRequest("slow"));
         fastWatch.expect("0 created @0");
         for (int i = 1; i <= 60; i++) {
             directClient.kv().put("slow", largeValue);
@@ -303,7 +313,7 @@ final class WatchCoalescerTest {
         TestWatchStream watch =
                 openWatchStream()
                         .create(
-                                TestWatchStream.prefix("fragment/")
+                                TestWatchStream.prefixRequest("fragment/")
                                         .setFragment(true)
                                         .setPrevKv(true));
         watch.expect("0 created @0");

@@ -15,11 +15,13 @@ import java.util.List;
 
 /** Fuzz target for the proxy's partial parsing of watch responses. */
 class WatchResponseFuzzTest {
-    @FuzzTarget(rejects = InvalidProtocolBufferException.class, saveGenerated = false)
+    @FuzzTarget(
+            allowedExceptions = InvalidProtocolBufferException.class,
+            saveGeneratedInputs = false)
     void response(byte[] input) throws InvalidProtocolBufferException {
         EncodedEvents events = UpstreamWatchResponse.parse(input).events();
-        EncodedEvents tail = events.startingAt(events.lastRevision());
-        assertTrue(tail.firstRevision() >= events.lastRevision());
+        EncodedEvents lastRevisionEvents = events.startingAt(events.lastRevision());
+        assertTrue(lastRevisionEvents.firstRevision() >= events.lastRevision());
     }
 
     @Test

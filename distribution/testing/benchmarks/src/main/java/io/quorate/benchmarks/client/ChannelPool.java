@@ -5,5 +5,5 @@ import io.grpc.Channel;
 /** The channels through which simulated clients reach a server. */
 public interface ChannelPool {
     /** Returns the channel for the client with this index. Clients are distributed evenly. */
-    Channel channelFor(int client);
+    Channel channelFor(int clientIndex);
 }

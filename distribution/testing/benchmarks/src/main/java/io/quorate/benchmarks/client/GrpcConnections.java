@@ -85,11 +85,14 @@ public final class GrpcConnections implements ChannelPool, AutoCloseable {
                         Deadline.getSystemTicker(),
                         new GrpcClientConnection.Listener() {});
         InputStream in = socket.getInputStream();
-        Thread.ofPlatform().daemon().name("connection").start(() -> read(in, connection));
+        Thread.ofPlatform()
+                .daemon()
+                .name("connection")
+                .start(() -> readUntilClosed(in, connection));
         return connection;
     }
 
-    private static void read(InputStream in, GrpcClientConnection connection) {
+    private static void readUntilClosed(InputStream in, GrpcClientConnection connection) {
         byte[] buffer = new byte[READ_BUFFER_BYTES];
         String reason = "the server closed the connection";
         try {
@@ -120,8 +123,8 @@ public final class GrpcConnections implements ChannelPool, AutoCloseable {
     }
 
     @Override
-    public Channel channelFor(int client) {
-        return connections.get(client % connections.size());
+    public Channel channelFor(int clientIndex) {
+        return connections.get(clientIndex % connections.size());
     }
 
     public int size() {

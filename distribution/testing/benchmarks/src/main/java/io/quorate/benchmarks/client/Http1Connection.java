@@ -30,7 +30,7 @@ public final class Http1Connection {
 
     // The partial response. Confined to the reader thread.
     private byte[] buffer = new byte[INITIAL_BUFFER_BYTES];
-    private int length;
+    private int bufferedBytes;
 
     /** Connects to a loopback port and switches the socket to non-blocking mode. */
     public Http1Connection(int port) throws IOException {
@@ -60,13 +60,14 @@ public final class Http1Connection {
      * @return a task that notifies the listener, or empty if the response is still incomplete
      */
     public Optional<Runnable> read() throws IOException {
-        if (length == buffer.length) buffer = Arrays.copyOf(buffer, 2 * length);
-        int n = socket.read(ByteBuffer.wrap(buffer, length, buffer.length - length));
-        if (n < 0) throw new IOException("the server closed the connection");
-        length += n;
-        Optional<HttpResponse> response = HttpResponse.parse(buffer, length);
+        if (bufferedBytes == buffer.length) buffer = Arrays.copyOf(buffer, 2 * bufferedBytes);
+        int bytesRead =
+                socket.read(ByteBuffer.wrap(buffer, bufferedBytes, buffer.length - bufferedBytes));
+        if (bytesRead < 0) throw new IOException("the server closed the connection");
+        bufferedBytes += bytesRead;
+        Optional<HttpResponse> response = HttpResponse.parse(buffer, bufferedBytes);
         if (response.isEmpty()) return Optional.empty();
-        length = 0;
+        bufferedBytes = 0;
         ClientCall.Listener<byte[]> pendingListener = listener;
         return Optional.of(() -> complete(pendingListener, response.get()));
     }
@@ -89,7 +90,7 @@ public final class Http1Connection {
     }
 
     /** Fails the request in flight, if any. */
-    void fail(IOException cause) {
+    void failPendingRequest(IOException cause) {
         ClientCall.Listener<byte[]> pendingListener = listener;
         if (pendingListener != null) {
             pendingListener.onClose(

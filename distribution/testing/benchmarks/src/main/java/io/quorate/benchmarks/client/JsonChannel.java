@@ -81,7 +81,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
                     });
         } catch (IOException e) {
             connection.socket().keyFor(selector).cancel();
-            connection.fail(e);
+            connection.failPendingRequest(e);
         }
     }
 
@@ -93,7 +93,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
     @Override
     public <ReqT, RespT> ClientCall<ReqT, RespT> newCall(
             MethodDescriptor<ReqT, RespT> method, CallOptions options) {
-        return new Call<>(method);
+        return new JsonCall<>(method);
     }
 
     private void send(
@@ -117,7 +117,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
                     ByteBuffer.wrap(head.getBytes(StandardCharsets.US_ASCII)),
                     ByteBuffer.wrap(body));
         } catch (IOException e) {
-            connection.fail(e);
+            connection.failPendingRequest(e);
         }
     }
 
@@ -128,7 +128,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
     }
 
     /** A unary call. The methods in {@link Rpcs} use byte arrays for requests and responses. */
-    private final class Call<ReqT, RespT> extends ClientCall<ReqT, RespT> {
+    private final class JsonCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
         private final MethodDescriptor<ReqT, RespT> method;
 
         @SuppressWarnings("NullAway.Init") // Set by start().
@@ -137,7 +137,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
         @SuppressWarnings("NullAway.Init") // Set by sendMessage().
         private byte[] message;
 
-        Call(MethodDescriptor<ReqT, RespT> method) {
+        JsonCall(MethodDescriptor<ReqT, RespT> method) {
             this.method = method;
         }
 

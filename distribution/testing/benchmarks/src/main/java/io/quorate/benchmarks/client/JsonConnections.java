@@ -16,20 +16,23 @@ public final class JsonConnections implements ChannelPool, AutoCloseable {
     private final List<JsonChannel> channels = new ArrayList<>();
 
     /** Connects to several members round-robin. */
-    public JsonConnections(List<Integer> ports, int connections) throws IOException {
-        int readerCount = Math.min(READER_THREADS, connections);
-        List<List<Http1Connection>> groups = new ArrayList<>();
-        for (int i = 0; i < readerCount; i++) groups.add(new ArrayList<>());
-        for (int i = 0; i < connections; i++) {
-            groups.get(i % readerCount)
+    public JsonConnections(List<Integer> ports, int connectionCount) throws IOException {
+        int readerCount = Math.min(READER_THREADS, connectionCount);
+        List<List<Http1Connection>> connectionsByReader = new ArrayList<>();
+        for (int i = 0; i < readerCount; i++) connectionsByReader.add(new ArrayList<>());
+        for (int i = 0; i < connectionCount; i++) {
+            connectionsByReader
+                    .get(i % readerCount)
                     .add(new Http1Connection(ports.get(i / readerCount % ports.size())));
         }
-        for (List<Http1Connection> group : groups) channels.add(new JsonChannel(group));
+        for (List<Http1Connection> group : connectionsByReader) {
+            channels.add(new JsonChannel(group));
+        }
     }
 
     @Override
-    public Channel channelFor(int client) {
-        return channels.get(client % channels.size());
+    public Channel channelFor(int clientIndex) {
+        return channels.get(clientIndex % channels.size());
     }
 
     @Override

@@ -32,12 +32,15 @@ public final class RequestLoop {
         this.requestFactory = requestFactory;
     }
 
+    /**
+     * Sends all requests, blocks until they complete, and returns their latencies in nanoseconds.
+     */
     public Histogram run() {
-        Client[] workers = new Client[clientCount];
-        for (int i = 0; i < clientCount; i++) workers[i] = new Client(channels.channelFor(i));
-        for (Client client : workers) client.sendNext();
+        Client[] clients = new Client[clientCount];
+        for (int i = 0; i < clientCount; i++) clients[i] = new Client(channels.channelFor(i));
+        for (Client client : clients) client.sendNext();
         Histogram latencies = new Histogram();
-        for (Client client : workers) latencies.add(client.completion.join());
+        for (Client client : clients) latencies.add(client.completion.join());
         return latencies;
     }
 
@@ -52,12 +55,12 @@ public final class RequestLoop {
         }
 
         void sendNext() {
-            long i = nextIndex.getAndIncrement();
-            if (i >= requestCount) {
+            long requestIndex = nextIndex.getAndIncrement();
+            if (requestIndex >= requestCount) {
                 completion.complete(latencies);
                 return;
             }
-            byte[] message = requestFactory.apply(i);
+            byte[] message = requestFactory.apply(requestIndex);
             sentNanos = System.nanoTime();
             ClientCalls.asyncUnaryCall(
                     channel.newCall(method, GrpcConnections.ON_READER_THREAD), message, this);

@@ -42,7 +42,7 @@ public final class Rpcs {
             GrpcConnections.unaryMethod(ClusterGrpc.getMemberAddMethod().getFullMethodName());
 
     private static final int TIMEOUT_SECONDS = 60;
-    private static final int FILL_CONCURRENCY = 256;
+    private static final int POPULATE_CONCURRENCY = 256;
 
     private Rpcs() {}
 
@@ -114,7 +114,7 @@ public final class Rpcs {
                         connections,
                         PUT,
                         count,
-                        (int) Math.min(count, FILL_CONCURRENCY),
+                        (int) Math.min(count, POPULATE_CONCURRENCY),
                         i ->
                                 PutRequest.newBuilder()
                                         .setKey(profile.key(i % profile.keys()))

@@ -13,16 +13,16 @@ import java.util.function.Consumer;
 public final class StreamingCall extends ClientCall.Listener<byte[]> {
     private final ClientCall<byte[], byte[]> call;
     private final Consumer<byte[]> onResponse;
-    private final CompletableFuture<Void> failed;
+    private final CompletableFuture<Void> failureFuture;
 
     public StreamingCall(
             Channel channel,
             MethodDescriptor<byte[], byte[]> method,
             Consumer<byte[]> onResponse,
-            CompletableFuture<Void> failed) {
+            CompletableFuture<Void> failureFuture) {
         this.call = channel.newCall(method, GrpcConnections.ON_READER_THREAD);
         this.onResponse = onResponse;
-        this.failed = failed;
+        this.failureFuture = failureFuture;
         call.start(this, new Metadata());
         call.request(Integer.MAX_VALUE);
     }
@@ -39,6 +39,6 @@ public final class StreamingCall extends ClientCall.Listener<byte[]> {
     @Override
     public void onClose(Status status, Metadata trailers) {
         // Even an OK status is a failure: these streams should last as long as their connection.
-        failed.completeExceptionally(status.asRuntimeException());
+        failureFuture.completeExceptionally(status.asRuntimeException());
     }
 }

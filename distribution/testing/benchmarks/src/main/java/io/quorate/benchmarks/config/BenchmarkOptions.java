@@ -53,7 +53,7 @@ public final class BenchmarkOptions {
             this.durationSeconds = durationSeconds;
         }
 
-        private int members() {
+        private int defaultMembers() {
             return switch (this) {
                 case STEADY, RESTART, GAP, IDLE, FAILOVER -> 3;
                 default -> 1;
@@ -61,7 +61,7 @@ public final class BenchmarkOptions {
         }
 
         /** Returns the default request rates per second; 0 means a closed loop. */
-        private List<Integer> rates() {
+        private List<Integer> defaultRates() {
             return switch (this) {
                 case STEADY -> List.of(100, 500, 2_000);
                 case RESTART, GAP -> List.of(500);
@@ -69,7 +69,7 @@ public final class BenchmarkOptions {
             };
         }
 
-        private String workloads() {
+        private String defaultWorkloads() {
             return this == JSON ? "put,range" : "put,range,serializable";
         }
 
@@ -108,9 +108,9 @@ public final class BenchmarkOptions {
     private final int kills;
     private final int busyLoops;
     private final Duration idleDuration;
-    private final Optional<Duration> budget;
+    private final Optional<Duration> timeBudget;
     private final Path directory;
-    private final Optional<Path> json;
+    private final Optional<Path> jsonFile;
 
     private static final List<String> KNOWN_OPTIONS =
             List.of(
@@ -158,7 +158,7 @@ public final class BenchmarkOptions {
         if (servers.size() == 2 && servers.get(0).name().equals(servers.get(1).name())) {
             throw new IllegalArgumentException("both servers are named " + servers.get(0).name());
         }
-        members = intOption("--members", mode.members());
+        members = intOption("--members", mode.defaultMembers());
         int minMembers = mode == Mode.FAILOVER || mode == Mode.RESTART ? 3 : 1;
         if (members < minMembers) {
             throw new IllegalArgumentException(mode.command() + " requires at least 3 members");
@@ -168,7 +168,7 @@ public final class BenchmarkOptions {
             throw new IllegalArgumentException(
                     "restart sends requests to all members; remove --target");
         }
-        workloads = workloads(lastValue("--workloads").orElse(mode.workloads()));
+        workloads = workloads(lastValue("--workloads").orElse(mode.defaultWorkloads()));
         watchers = intListOption("--watchers", "1000");
         leases = intOption("--leases", 1_000);
         warmUp = Duration.ofSeconds(intOption("--warm-up", mode.warmUpSeconds));
@@ -178,11 +178,11 @@ public final class BenchmarkOptions {
         kills = intOption("--kills", 5);
         busyLoops = intOption("--busy-loops", 0);
         idleDuration = Duration.ofSeconds(intOption("--idle", 5));
-        budget =
+        timeBudget =
                 lastValue("--seconds")
                         .map(text -> Duration.ofSeconds(parsePositive("--seconds", text)));
         directory = Path.of(lastValue("--dir").orElse(System.getProperty("java.io.tmpdir")));
-        json = lastValue("--json").map(Path::of);
+        jsonFile = lastValue("--json").map(Path::of);
         buildProfiles();
         boolean tooFewKeys = profiles.stream().anyMatch(profile -> profile.keys() < 1_000);
         if (tooFewKeys && workloads.contains(Workload.Kind.PREFIX)) {
@@ -221,7 +221,7 @@ public final class BenchmarkOptions {
     }
 
     private List<Integer> rates() {
-        return lastValue("--rate").isEmpty() ? mode.rates() : intListOption("--rate", "");
+        return lastValue("--rate").isEmpty() ? mode.defaultRates() : intListOption("--rate", "");
     }
 
     /**
@@ -247,9 +247,9 @@ public final class BenchmarkOptions {
 
     /** Returns a copy that skips rounds that are expected to end after this many seconds. */
     public BenchmarkOptions withTimeBudget(double seconds) {
-        List<String> extended = new ArrayList<>(args);
-        extended.addAll(List.of("--seconds", Long.toString(Math.max(1, Math.round(seconds)))));
-        return new BenchmarkOptions(mode, extended);
+        List<String> extendedArgs = new ArrayList<>(args);
+        extendedArgs.addAll(List.of("--seconds", Long.toString(Math.max(1, Math.round(seconds)))));
+        return new BenchmarkOptions(mode, extendedArgs);
     }
 
     public Mode mode() {
@@ -333,8 +333,8 @@ public final class BenchmarkOptions {
     }
 
     /** Returns the time budget. Rounds that would exceed it are skipped. */
-    public Optional<Duration> budget() {
-        return budget;
+    public Optional<Duration> timeBudget() {
+        return timeBudget;
     }
 
     /** Returns the parent of the data directories. */
@@ -342,8 +342,8 @@ public final class BenchmarkOptions {
         return directory;
     }
 
-    public Optional<Path> json() {
-        return json;
+    public Optional<Path> jsonFile() {
+        return jsonFile;
     }
 
     /** Returns the servers in their order for a round. The order is reversed in odd rounds. */
@@ -401,14 +401,17 @@ public final class BenchmarkOptions {
     }
 
     static Server parseServer(String text) {
-        int equals = text.indexOf('=');
-        if (equals < 1) throw new IllegalArgumentException("--server must have the form NAME=FILE");
-        return new Server(text.substring(0, equals), Path.of(text.substring(equals + 1)));
+        int separatorIndex = text.indexOf('=');
+        if (separatorIndex < 1) {
+            throw new IllegalArgumentException("--server must have the form NAME=FILE");
+        }
+        return new Server(
+                text.substring(0, separatorIndex), Path.of(text.substring(separatorIndex + 1)));
     }
 
     private static List<Workload.Kind> workloads(String text) {
         List<Workload.Kind> workloads = new ArrayList<>();
-        for (String name : text.split(",")) workloads.add(Workload.Kind.of(name.trim()));
+        for (String name : text.split(",")) workloads.add(Workload.Kind.fromLabel(name.trim()));
         return List.copyOf(workloads);
     }
 

@@ -12,8 +12,9 @@ import java.util.Optional;
  * @param pageFile a Markdown page with table placeholders
  */
 public record ReportOptions(Path resultsDirectory, Optional<Path> pageFile) {
-    public static ReportOptions parse(List<String> args, Path home) {
-        Path resultsDirectory = home.resolve("../../../docs/reference/performance").normalize();
+    public static ReportOptions parse(List<String> args, Path benchmarksHome) {
+        Path resultsDirectory =
+                benchmarksHome.resolve("../../../docs/reference/performance").normalize();
         Optional<Path> pageFile = Optional.empty();
         Iterator<String> iterator = args.listIterator(1);
         while (iterator.hasNext()) {

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  * @param settings the plugin's settings
  * @param batchSize the number of records per commit
  * @param clients the number of requests in flight
- * @param deletes whether {@code member} also deletes, compacts and defragments
+ * @param includeDeletes whether {@code member} also deletes, compacts and defragments
  * @param directory the parent of the data directories
  */
 public record StorageOptions(
@@ -27,9 +27,9 @@ public record StorageOptions(
         int batchSize,
         int clients,
         int rounds,
-        boolean deletes,
+        boolean includeDeletes,
         Path directory,
-        Optional<Path> json) {
+        Optional<Path> jsonFile) {
     public static StorageOptions parse(List<String> args) {
         String backend = "file";
         Optional<BenchmarkOptions.Server> server = Optional.empty();
@@ -39,9 +39,9 @@ public record StorageOptions(
         int batchSize = 1_000;
         int clients = 256;
         int rounds = 25;
-        boolean deletes = true;
+        boolean includeDeletes = true;
         Path directory = Path.of(System.getProperty("java.io.tmpdir"));
-        Optional<Path> json = Optional.empty();
+        Optional<Path> jsonFile = Optional.empty();
         Iterator<String> iterator = args.iterator();
         while (iterator.hasNext()) {
             String option = iterator.next();
@@ -61,9 +61,9 @@ public record StorageOptions(
                 case "--batch" -> batchSize = BenchmarkOptions.parsePositive(option, value);
                 case "--clients" -> clients = BenchmarkOptions.parsePositive(option, value);
                 case "--rounds" -> rounds = BenchmarkOptions.parsePositive(option, value);
-                case "--deletes" -> deletes = !value.equals("no");
+                case "--deletes" -> includeDeletes = !value.equals("no");
                 case "--dir" -> directory = Path.of(value);
-                case "--json" -> json = Optional.of(Path.of(value));
+                case "--json" -> jsonFile = Optional.of(Path.of(value));
                 default -> throw new IllegalArgumentException("unknown option " + option);
             }
         }
@@ -76,16 +76,16 @@ public record StorageOptions(
                 batchSize,
                 clients,
                 rounds,
-                deletes,
+                includeDeletes,
                 directory,
-                json);
+                jsonFile);
     }
 
     private static String settingName(String setting) {
-        int equals = setting.indexOf('=');
-        if (equals < 1) {
+        int separatorIndex = setting.indexOf('=');
+        if (separatorIndex < 1) {
             throw new IllegalArgumentException("--setting must have the form KEY=VALUE");
         }
-        return setting.substring(0, equals);
+        return setting.substring(0, separatorIndex);
     }
 }

@@ -12,7 +12,7 @@ public record DiskCounters(double logSyncs, double commits) {
     private static final String LOG_SYNCS = "etcd_disk_wal_fsync_duration_seconds_count";
     private static final String COMMITS = "etcd_disk_backend_commit_duration_seconds_count";
 
-    public static DiskCounters of(MetricsSnapshot metrics) {
+    public static DiskCounters fromMetrics(MetricsSnapshot metrics) {
         return new DiskCounters(metrics.value(LOG_SYNCS), metrics.value(COMMITS));
     }
 

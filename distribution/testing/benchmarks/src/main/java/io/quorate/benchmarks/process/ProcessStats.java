@@ -23,7 +23,7 @@ public record ProcessStats(long pid) {
     }
 
     /** Returns the peak resident set size in bytes. */
-    long peakBytes() throws IOException {
+    long peakResidentBytes() throws IOException {
         return statusBytes("VmHWM:");
     }
 

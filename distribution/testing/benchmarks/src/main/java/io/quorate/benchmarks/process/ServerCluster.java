@@ -54,7 +54,7 @@ public final class ServerCluster implements AutoCloseable {
         this.members = ServerProcess.Member.allocate(totalMembers);
         this.initialMembers = initialMembers;
         try {
-            for (int i = 0; i < initialMembers; i++) processes.add(start(i));
+            for (int i = 0; i < initialMembers; i++) processes.add(startMember(i));
             for (ServerProcess process : processes) process.awaitReady();
         } catch (IOException e) {
             close();
@@ -62,7 +62,7 @@ public final class ServerCluster implements AutoCloseable {
         }
     }
 
-    private ServerProcess start(int index) throws IOException {
+    private ServerProcess startMember(int index) throws IOException {
         boolean joinsExistingCluster = index >= initialMembers;
         String initialCluster =
                 members.subList(0, joinsExistingCluster ? index + 1 : initialMembers).stream()
@@ -86,14 +86,14 @@ public final class ServerCluster implements AutoCloseable {
 
     /** Starts the process of the member that was just added to the cluster. */
     public ServerProcess startAddedMember() throws IOException {
-        ServerProcess process = start(processes.size());
+        ServerProcess process = startMember(processes.size());
         processes.add(process);
         return process;
     }
 
     /** Restarts a member whose process has exited, and waits until it is ready. */
     public void restart(int index) throws IOException {
-        processes.set(index, start(index));
+        processes.set(index, startMember(index));
         processes.get(index).awaitReady();
     }
 
@@ -160,9 +160,9 @@ public final class ServerCluster implements AutoCloseable {
     }
 
     /** Returns the sum of the members' peak resident memory. */
-    public long peakBytes() throws IOException {
+    public long peakResidentBytes() throws IOException {
         long sum = 0;
-        for (ServerProcess process : processes) sum += process.peakBytes();
+        for (ServerProcess process : processes) sum += process.peakResidentBytes();
         return sum;
     }
 

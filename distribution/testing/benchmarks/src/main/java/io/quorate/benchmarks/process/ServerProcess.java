@@ -58,9 +58,9 @@ public final class ServerProcess implements AutoCloseable {
                 }
                 List<Member> members = new ArrayList<>();
                 for (int i = 0; i < count; i++) {
-                    int client = sockets.get(2 * i).getLocalPort();
-                    int peer = sockets.get(2 * i + 1).getLocalPort();
-                    members.add(new Member("m" + (i + 1), client, peer));
+                    int clientPort = sockets.get(2 * i).getLocalPort();
+                    int peerPort = sockets.get(2 * i + 1).getLocalPort();
+                    members.add(new Member("m" + (i + 1), clientPort, peerPort));
                 }
                 for (ServerSocket socket : sockets) socket.close();
                 return members;
@@ -141,7 +141,7 @@ public final class ServerProcess implements AutoCloseable {
         if (logTail.size() > LOG_TAIL_LINES) logTail.removeFirst();
     }
 
-    private synchronized String log() {
+    private synchronized String logTailText() {
         return String.join(System.lineSeparator(), logTail);
     }
 
@@ -150,7 +150,7 @@ public final class ServerProcess implements AutoCloseable {
         try {
             ready.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException(name + " did not become ready:\n" + log(), e);
+            throw new IOException(name + " did not become ready:\n" + logTailText(), e);
         } catch (InterruptedException e) {
             throw new IOException(e);
         }
@@ -171,7 +171,7 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Returns the member's fsync counters from its metrics. */
     DiskCounters diskCounters() throws IOException {
-        return DiskCounters.of(MetricsSnapshot.scrape(member.clientPort()));
+        return DiskCounters.fromMetrics(MetricsSnapshot.scrape(member.clientPort()));
     }
 
     /** Returns the user and system CPU time so far, in nanoseconds. */
@@ -185,8 +185,8 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /** Returns the peak resident set size in bytes. */
-    long peakBytes() throws IOException {
-        return stats().peakBytes();
+    long peakResidentBytes() throws IOException {
+        return stats().peakResidentBytes();
     }
 
     private ProcessStats stats() {

@@ -32,17 +32,17 @@ public final class LatencyTimeline {
     }
 
     /** Returns the latencies of the requests scheduled in this second or later. */
-    public Histogram from(int second) {
-        return between(second, Integer.MAX_VALUE);
+    public Histogram latenciesFrom(int second) {
+        return latenciesBetween(second, Integer.MAX_VALUE);
     }
 
     /**
-     * Returns the latencies of the requests scheduled from {@code second} (inclusive) to {@code
-     * end} (exclusive).
+     * Returns the latencies of the requests scheduled from {@code startSecond} (inclusive) to
+     * {@code endSecond} (exclusive).
      */
-    public synchronized Histogram between(int second, int end) {
+    public synchronized Histogram latenciesBetween(int startSecond, int endSecond) {
         Histogram merged = new Histogram();
-        histogramsBySecond.stream().limit(end).skip(second).forEach(merged::add);
+        histogramsBySecond.stream().limit(endSecond).skip(startSecond).forEach(merged::add);
         return merged;
     }
 

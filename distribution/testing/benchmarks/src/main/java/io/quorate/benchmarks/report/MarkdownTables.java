@@ -25,12 +25,12 @@ public final class MarkdownTables {
                     "(<!-- results: (\\S+) -->\n).*?(<!-- end of results -->)", Pattern.DOTALL);
 
     /** Columns for the throughput scenarios. */
-    private static final List<Report.Metric> COLUMNS =
+    private static final List<Report.Metric> THROUGHPUT_COLUMNS =
             List.of(
-                    Report.Metric.PER_SECOND,
+                    Report.Metric.REQUESTS_PER_SECOND,
                     Report.Metric.P50,
                     Report.Metric.P99,
-                    Report.Metric.CPU,
+                    Report.Metric.CPU_PER_REQUEST,
                     Report.Metric.LOG_SYNCS);
 
     /** Columns for the {@code steady} scenario, whose request rate is fixed. */
@@ -39,18 +39,18 @@ public final class MarkdownTables {
                     Report.Metric.P50,
                     Report.Metric.P99,
                     Report.Metric.P999,
-                    Report.Metric.CPU,
+                    Report.Metric.CPU_PER_REQUEST,
                     Report.Metric.RSS);
 
     /** Metrics that get a ratio column. The others omit it to keep lines short. */
-    private static final Set<Report.Metric> WITH_RATIO =
+    private static final Set<Report.Metric> METRICS_WITH_RATIO =
             Set.of(
-                    Report.Metric.PER_SECOND,
+                    Report.Metric.REQUESTS_PER_SECOND,
                     Report.Metric.P50,
                     Report.Metric.P99,
                     Report.Metric.P999);
 
-    private static final Set<String> WIDE_COMMANDS =
+    private static final Set<String> WIDE_TABLE_COMMANDS =
             Set.of("load", "json", "watch", "keepalive", "fsyncs");
 
     private MarkdownTables() {}
@@ -66,11 +66,11 @@ public final class MarkdownTables {
         return PLACEHOLDER
                 .matcher(page)
                 .replaceAll(placeholder -> {
-                    String pattern = placeholder.group(2);
-                    Pattern names =
-                            Pattern.compile(Pattern.quote(pattern).replace("*", "\\E.*\\Q"));
-                    String generatedTable = tables(names, resultFiles);
-                    if (generatedTable.isEmpty()) onMissing.accept(pattern);
+                    String glob = placeholder.group(2);
+                    Pattern namePattern =
+                            Pattern.compile(Pattern.quote(glob).replace("*", "\\E.*\\Q"));
+                    String generatedTable = tableForMatchingFiles(namePattern, resultFiles);
+                    if (generatedTable.isEmpty()) onMissing.accept(glob);
                     String replacement =
                             placeholder.group(1)
                                     + "\n"
@@ -82,12 +82,12 @@ public final class MarkdownTables {
                 });
     }
 
-    private static String tables(Pattern names, List<ResultFile> resultFiles) {
-        List<ResultFile> matching =
+    private static String tableForMatchingFiles(Pattern namePattern, List<ResultFile> resultFiles) {
+        List<ResultFile> matchingFiles =
                 resultFiles.stream()
-                        .filter(results -> names.matcher(results.name()).matches())
+                        .filter(results -> namePattern.matcher(results.name()).matches())
                         .toList();
-        return matching.isEmpty() ? "" : table(matching);
+        return matchingFiles.isEmpty() ? "" : table(matchingFiles);
     }
 
     /** Returns one table for several result files of the same scenario. */
@@ -105,8 +105,8 @@ public final class MarkdownTables {
             return commandLines(files) + wideTable(rows, servers, STEADY_COLUMNS);
         }
         String table =
-                WIDE_COMMANDS.contains(command)
-                        ? wideTable(rows, servers, COLUMNS)
+                WIDE_TABLE_COMMANDS.contains(command)
+                        ? wideTable(rows, servers, THROUGHPUT_COLUMNS)
                         : narrowTable(rows, servers);
         return commandLines(files) + table;
     }
@@ -124,7 +124,7 @@ public final class MarkdownTables {
             List<ResultFile.Row> rows, List<String> servers, List<Report.Metric> metrics) {
         Map<String, Map<String, List<ResultFile.Row>>> rowsByOperation = new LinkedHashMap<>();
         for (ResultFile.Row row : rows) {
-            if (Report.Metric.of(row.metric()).filter(metrics::contains).isEmpty()) continue;
+            if (Report.Metric.fromLabel(row.metric()).filter(metrics::contains).isEmpty()) continue;
             rowsByOperation
                     .computeIfAbsent(row.operation(), operation -> new LinkedHashMap<>())
                     .computeIfAbsent(row.loadLabel(), loadLabel -> new ArrayList<>())
@@ -141,19 +141,19 @@ public final class MarkdownTables {
             if (hasRatio(metric, servers)) header.add("ratio");
         }
         List<List<String>> lines = new ArrayList<>();
-        rowsByOperation.forEach((operation, setups) ->
-                setups.forEach((loadLabel, matching) -> {
+        rowsByOperation.forEach((operation, rowsByLoadLabel) ->
+                rowsByLoadLabel.forEach((loadLabel, matchingRows) -> {
                     List<String> cells = new ArrayList<>(List.of(operation, loadLabel));
                     for (Report.Metric metric : columns) {
-                        cells.addAll(metricCells(metric, matching, servers));
+                        cells.addAll(metricCells(metric, matchingRows, servers));
                     }
                     lines.add(cells);
                 }));
-        return markdown(header, lines);
+        return renderTable(header, lines);
     }
 
     private static boolean hasRatio(Report.Metric metric, List<String> servers) {
-        return servers.size() == 2 && WITH_RATIO.contains(metric);
+        return servers.size() == 2 && METRICS_WITH_RATIO.contains(metric);
     }
 
     private static List<String> metricCells(
@@ -162,9 +162,9 @@ public final class MarkdownTables {
                 rows.stream().filter(candidate -> candidate.hasMetric(metric)).findAny();
         List<String> cells = new ArrayList<>();
         for (String server : servers) {
-            cells.add(row.map(candidate -> median(candidate, server)).orElse(""));
+            cells.add(row.map(candidate -> formatMedian(candidate, server)).orElse(""));
         }
-        if (hasRatio(metric, servers)) cells.add(row.map(MarkdownTables::ratio).orElse(""));
+        if (hasRatio(metric, servers)) cells.add(row.map(MarkdownTables::formatRatio).orElse(""));
         return cells;
     }
 
@@ -176,11 +176,11 @@ public final class MarkdownTables {
         List<List<String>> lines = new ArrayList<>();
         for (ResultFile.Row row : rows) {
             List<String> cells = new ArrayList<>(List.of(row.label(), row.metric()));
-            for (String server : servers) cells.add(median(row, server));
-            if (servers.size() == 2) cells.add(ratio(row));
+            for (String server : servers) cells.add(formatMedian(row, server));
+            if (servers.size() == 2) cells.add(formatRatio(row));
             lines.add(cells);
         }
-        return markdown(header, lines);
+        return renderTable(header, lines);
     }
 
     /** Returns a table with one column per result file. */
@@ -200,15 +200,15 @@ public final class MarkdownTables {
             }
             lines.add(cells);
         }
-        return markdown(header, lines);
+        return renderTable(header, lines);
     }
 
-    private static String median(ResultFile.Row row, String server) {
+    private static String formatMedian(ResultFile.Row row, String server) {
         List<Double> values = row.values().getOrDefault(server, List.of());
         return values.isEmpty() ? "" : formatNumber(Report.median(values));
     }
 
-    private static String ratio(ResultFile.Row row) {
+    private static String formatRatio(ResultFile.Row row) {
         if (row.ratios().isEmpty()) return "";
         String median = formatNumber(Report.median(row.ratios()));
         if (row.ratios().size() == 1) return median;
@@ -226,7 +226,7 @@ public final class MarkdownTables {
         return String.format(Locale.ROOT, format, value);
     }
 
-    private static String markdown(List<String> header, List<List<String>> lines) {
+    private static String renderTable(List<String> header, List<List<String>> lines) {
         StringBuilder out = new StringBuilder();
         appendRow(out, header);
         appendRow(out, Collections.nCopies(header.size(), "---"));

@@ -10,7 +10,7 @@ import java.util.Locale;
  * per step. Steps are started by a single thread.
  */
 public final class ProgressDisplay implements AutoCloseable {
-    private static final int WIDTH = 30;
+    private static final int BAR_WIDTH = 30;
     private static final long REPAINT_MILLIS = 500;
 
     private final PrintStream out;
@@ -21,7 +21,7 @@ public final class ProgressDisplay implements AutoCloseable {
     private double doneSeconds;
     private double stepSeconds;
     private long stepStartNanos = startNanos;
-    private String text = "";
+    private String stepDescription = "";
     private boolean closed;
 
     /**
@@ -40,17 +40,17 @@ public final class ProgressDisplay implements AutoCloseable {
     }
 
     /** Creates a progress display on standard error, where it does not mix with the results. */
-    public static ProgressDisplay of(double totalSeconds, double budgetSeconds) {
+    public static ProgressDisplay onStandardError(double totalSeconds, double budgetSeconds) {
         boolean interactive = System.console() != null && System.console().isTerminal();
         return new ProgressDisplay(System.err, interactive, totalSeconds, budgetSeconds);
     }
 
     /** Finishes the previous step and starts one with the given estimated duration. */
-    public synchronized void startStep(double seconds, String text) {
+    public synchronized void startStep(double seconds, String stepDescription) {
         doneSeconds += stepSeconds;
         stepSeconds = seconds;
         stepStartNanos = System.nanoTime();
-        this.text = text;
+        this.stepDescription = stepDescription;
         if (interactive) paint();
         else out.println(statusLine());
     }
@@ -84,7 +84,7 @@ public final class ProgressDisplay implements AutoCloseable {
     private String statusLine() {
         long now = System.nanoTime();
         double fraction = fractionDone(now);
-        int filled = (int) (fraction * WIDTH);
+        int filled = (int) (fraction * BAR_WIDTH);
         double elapsed = (now - startNanos) / 1e9;
         double remaining = totalSeconds - doneSeconds - (now - stepStartNanos) / 1e9;
         remaining = Math.max(0, Math.min(remaining, budgetSeconds - elapsed));
@@ -92,11 +92,11 @@ public final class ProgressDisplay implements AutoCloseable {
                 Locale.ROOT,
                 "[%s%s] %3.0f %% %s, %s left: %s",
                 "#".repeat(filled),
-                "-".repeat(WIDTH - filled),
+                "-".repeat(BAR_WIDTH - filled),
                 fraction * 100,
                 formatTime(elapsed),
                 formatTime(remaining),
-                text);
+                stepDescription);
     }
 
     private static String formatTime(double seconds) {

@@ -19,14 +19,14 @@ import java.util.Optional;
  */
 public final class Report {
     public enum Metric {
-        PER_SECOND("requests/s", true),
+        REQUESTS_PER_SECOND("requests/s", true),
         MEBIBYTES_PER_SECOND("MiB/s", true),
         P50("p50 us", false),
         P99("p99 us", false),
         P99_CORRECTED("p99 us corrected", false),
         P999("p99.9 us", false),
         MAX("max us", false),
-        CPU("server CPU us/request", false),
+        CPU_PER_REQUEST("server CPU us/request", false),
         CPU_UTILIZATION("CPU ms/s", false),
         SLOW_REQUESTS("requests over 100 ms", false),
         REJECTED("rejected requests/s", false),
@@ -38,7 +38,7 @@ public final class Report {
         MILLIS("ms", false),
         FIRST_RESPONSE("ms to first response", false),
         CPU_MILLIS("CPU ms to first response", false),
-        GAP("longest gap ms", false),
+        LONGEST_GAP("longest gap ms", false),
         RELATIVE_THROUGHPUT("relative throughput", true);
 
         private final String label;
@@ -58,29 +58,29 @@ public final class Report {
             return higherIsBetter;
         }
 
-        static Optional<Metric> of(String label) {
+        static Optional<Metric> fromLabel(String label) {
             return Arrays.stream(values()).filter(metric -> metric.label.equals(label)).findAny();
         }
     }
 
     /** Identifies a row by operation, load profile and metric. */
-    record Row(String operation, String loadLabel, Metric metric) {
+    record RowKey(String operation, String loadLabel, Metric metric) {
         String name() {
             return loadLabel.isEmpty() ? operation : operation + ", " + loadLabel;
         }
     }
 
     /** Identifies the latency distribution of one server over all rounds. */
-    record Curve(String operation, String loadLabel, String server) {}
+    record DistributionKey(String operation, String loadLabel, String server) {}
 
-    /** The quantiles that are stored for a latency curve. */
+    /** The quantiles that are stored for a latency distribution. */
     private static final double[] QUANTILES = {
         0, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.98, 0.99, 0.995, 0.998, 0.999, 0.9995, 0.9999, 1
     };
 
     private final List<String> servers;
-    private final Map<Row, Map<String, List<Double>>> rows = new LinkedHashMap<>();
-    private final Map<Curve, Histogram> curves = new LinkedHashMap<>();
+    private final Map<RowKey, Map<String, List<Double>>> rows = new LinkedHashMap<>();
+    private final Map<DistributionKey, Histogram> distributions = new LinkedHashMap<>();
     private final List<ResultFile.TimeSeries> timeSeries = new ArrayList<>();
 
     public Report(List<String> servers) {
@@ -89,7 +89,7 @@ public final class Report {
 
     public void add(
             String server, String operation, String loadLabel, Metric metric, double value) {
-        rows.computeIfAbsent(new Row(operation, loadLabel, metric), row -> new LinkedHashMap<>())
+        rows.computeIfAbsent(new RowKey(operation, loadLabel, metric), row -> new LinkedHashMap<>())
                 .computeIfAbsent(server, name -> new ArrayList<>())
                 .add(value);
     }
@@ -100,13 +100,15 @@ public final class Report {
     }
 
     /**
-     * Adds the latency quantiles of one round, and merges the histogram into the curve of all
-     * rounds.
+     * Adds the latency quantiles of one round, and merges the histogram into the distribution over
+     * all rounds.
      */
     public void addLatencies(
             String server, String operation, String loadLabel, Histogram latencies) {
         addQuantiles(server, operation, loadLabel, latencies);
-        curves.computeIfAbsent(new Curve(operation, loadLabel, server), curve -> new Histogram())
+        distributions
+                .computeIfAbsent(
+                        new DistributionKey(operation, loadLabel, server), key -> new Histogram())
                 .add(latencies);
     }
 
@@ -127,7 +129,7 @@ public final class Report {
     }
 
     /** Returns a text table with the median, minimum and maximum of each metric. */
-    public String table() {
+    public String toTextTable() {
         int width = rows.keySet().stream().mapToInt(row -> row.name().length()).max().orElse(1);
         String rowFormat = "%-" + (width + 2) + "s %-24s";
         StringBuilder out = new StringBuilder();
@@ -151,7 +153,7 @@ public final class Report {
     }
 
     /**
-     * Returns the results and latency curves as JSON, which {@link ResultFile} reads.
+     * Returns the results and latency distributions as JSON, which {@link ResultFile} reads.
      *
      * @param metadata the run's metadata, such as the command, machine and versions
      */
@@ -171,13 +173,13 @@ public final class Report {
             out.append("  \"time_series\": [\n").append(joined).append("\n  ],\n");
         }
         lines.clear();
-        curves.forEach((curve, latencies) -> lines.add(json(curve, latencies)));
+        distributions.forEach((key, latencies) -> lines.add(json(key, latencies)));
         out.append("  \"curves\": [");
         if (!lines.isEmpty()) out.append('\n').append(String.join(",\n", lines)).append("\n  ");
         return out.append("]\n}\n").toString();
     }
 
-    private String json(Row row, Map<String, List<Double>> values) {
+    private String json(RowKey row, Map<String, List<Double>> values) {
         StringBuilder out =
                 new StringBuilder("    {\"title\": ").append(JsonWriter.quote(row.operation));
         out.append(", \"setup\": ").append(JsonWriter.quote(row.loadLabel));
@@ -206,7 +208,7 @@ public final class Report {
         return "[" + String.join(", ", formatted) + "]";
     }
 
-    private static String json(Curve curve, Histogram latencies) {
+    private static String json(DistributionKey key, Histogram latencies) {
         List<String> points = new ArrayList<>();
         for (double quantile : QUANTILES) {
             double micros = latencies.quantile(quantile) / 1e3;
@@ -215,9 +217,9 @@ public final class Report {
         return String.format(
                 Locale.ROOT,
                 "    {\"title\": %s, \"setup\": %s, \"server\": %s, \"share_us\": [%s]}",
-                JsonWriter.quote(curve.operation),
-                JsonWriter.quote(curve.loadLabel),
-                JsonWriter.quote(curve.server),
+                JsonWriter.quote(key.operation),
+                JsonWriter.quote(key.loadLabel),
+                JsonWriter.quote(key.server),
                 String.join(", ", points));
     }
 
@@ -262,10 +264,10 @@ public final class Report {
 
     private static String formatMedianAndRange(List<Double> values, int decimals) {
         if (values.isEmpty()) return "-";
-        String number = "%." + decimals + "f";
+        String numberFormat = "%." + decimals + "f";
         return String.format(
                 Locale.ROOT,
-                number + " (" + number + " .. " + number + ")",
+                numberFormat + " (" + numberFormat + " .. " + numberFormat + ")",
                 median(values),
                 Collections.min(values),
                 Collections.max(values));

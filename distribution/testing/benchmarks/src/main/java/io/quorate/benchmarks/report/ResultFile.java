@@ -26,7 +26,7 @@ public record ResultFile(
         String name,
         Map<String, String> metadata,
         List<Row> rows,
-        List<Curve> curves,
+        List<LatencyDistribution> distributions,
         List<TimeSeries> timeSeries,
         Map<String, Double> storageResults) {
     /**
@@ -51,9 +51,10 @@ public record ResultFile(
     }
 
     /** The latency at one quantile. */
-    public record Point(double quantile, double micros) {}
+    public record QuantileLatency(double quantile, double micros) {}
 
-    public record Curve(String operation, String loadLabel, String server, List<Point> points) {}
+    public record LatencyDistribution(
+            String operation, String loadLabel, String server, List<QuantileLatency> points) {}
 
     /** Latency of the puts scheduled in one second of a run. */
     public record Sample(int second, double p50Micros, double p99Micros) {}
@@ -93,13 +94,13 @@ public record ResultFile(
             if (value instanceof String string) metadata.put(key, string);
         });
         List<Row> rows = asList(file.get("rows")).stream().map(ResultFile::parseRow).toList();
-        List<Curve> curves =
-                asList(file.get("curves")).stream().map(ResultFile::parseCurve).toList();
+        List<LatencyDistribution> distributions =
+                asList(file.get("curves")).stream().map(ResultFile::parseDistribution).toList();
         List<TimeSeries> timeSeries =
                 asList(file.getOrDefault("time_series", List.of())).stream()
                         .map(ResultFile::parseTimeSeries)
                         .toList();
-        return new ResultFile(name, metadata, rows, curves, timeSeries, Map.of());
+        return new ResultFile(name, metadata, rows, distributions, timeSeries, Map.of());
     }
 
     private static Row parseRow(Object json) {
@@ -115,17 +116,17 @@ public record ResultFile(
                 asNumbers(row.getOrDefault("ratio", List.of())));
     }
 
-    private static Curve parseCurve(Object json) {
-        Map<String, Object> curve = asObject(json);
-        List<Point> points = new ArrayList<>();
-        for (Object point : asList(curve.get("share_us"))) {
+    private static LatencyDistribution parseDistribution(Object json) {
+        Map<String, Object> distribution = asObject(json);
+        List<QuantileLatency> points = new ArrayList<>();
+        for (Object point : asList(distribution.get("share_us"))) {
             List<Double> pair = asNumbers(point);
-            points.add(new Point(pair.get(0), pair.get(1)));
+            points.add(new QuantileLatency(pair.get(0), pair.get(1)));
         }
-        return new Curve(
-                asString(curve.get("title")),
-                asString(curve.get("setup")),
-                asString(curve.get("server")),
+        return new LatencyDistribution(
+                asString(distribution.get("title")),
+                asString(distribution.get("setup")),
+                asString(distribution.get("server")),
                 points);
     }
 

@@ -22,7 +22,7 @@ public final class StorageResults {
         System.err.println(format(name, value));
     }
 
-    public void addMicros(String name, Histogram latencies) {
+    public void addLatencies(String name, Histogram latencies) {
         add(name + " p50 us", latencies.quantile(0.5) / 1e3);
         add(name + " p99 us", latencies.quantile(0.99) / 1e3);
         add(name + " max us", latencies.max() / 1e3);
@@ -33,7 +33,7 @@ public final class StorageResults {
         add(name, count * 1e9 / (System.nanoTime() - startNanos));
     }
 
-    public void addMillis(String name, long startNanos) {
+    public void addElapsedMillis(String name, long startNanos) {
         add(name, (System.nanoTime() - startNanos) / 1e6);
     }
 
@@ -41,7 +41,7 @@ public final class StorageResults {
         add(name, bytes / 1048576.0);
     }
 
-    public String table() {
+    public String toTextTable() {
         return values.entrySet().stream()
                 .map(value -> format(value.getKey(), value.getValue()) + "\n")
                 .collect(Collectors.joining());

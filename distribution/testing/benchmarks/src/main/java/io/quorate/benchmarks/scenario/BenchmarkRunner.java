@@ -26,18 +26,18 @@ public final class BenchmarkRunner {
         Report report = new Report(options.serverNames());
         long start = System.nanoTime();
         for (int i = 0; i < options.rounds(); i++) {
-            if (i > 0 && !fitsInBudget(i, System.nanoTime() - start, options)) {
+            if (i > 0 && !nextRoundFitsInBudget(i, System.nanoTime() - start, options)) {
                 int skippedRounds = options.rounds() - i;
                 progress.skip(
                         skippedRounds * options.servers().size() * options.estimatedRoundSeconds());
                 break;
             }
             for (BenchmarkOptions.Server server : options.serversInRound(i)) {
-                String text =
+                String stepDescription =
                         String.format(
                                 "%s, round %d of %d, %s",
                                 options.mode().command(), i + 1, options.rounds(), server.name());
-                progress.startStep(options.estimatedRoundSeconds(), text);
+                progress.startStep(options.estimatedRoundSeconds(), stepDescription);
                 try (var _ = new BusyLoops(options.busyLoops())) {
                     scenario.measure(options, server, report);
                 }
@@ -47,9 +47,10 @@ public final class BenchmarkRunner {
     }
 
     /** Returns whether another round of average length fits in the time budget. */
-    private static boolean fitsInBudget(int rounds, long nanos, BenchmarkOptions options) {
-        return options.budget()
-                .map(budget -> nanos + nanos / rounds <= budget.toNanos())
+    private static boolean nextRoundFitsInBudget(
+            int completedRounds, long elapsedNanos, BenchmarkOptions options) {
+        return options.timeBudget()
+                .map(budget -> elapsedNanos + elapsedNanos / completedRounds <= budget.toNanos())
                 .orElse(true);
     }
 
@@ -57,10 +58,10 @@ public final class BenchmarkRunner {
     public static Scenario scenarioFor(BenchmarkOptions.Mode mode) {
         return switch (mode) {
             case LOAD, JSON -> LoadScenarios::measure;
-            case STEADY -> SteadyLoadScenarios::afterStartup;
-            case RESTART -> SteadyLoadScenarios::rollingRestart;
-            case GAP -> SteadyLoadScenarios::duringMaintenance;
-            case IDLE -> SteadyLoadScenarios::idle;
+            case STEADY -> SteadyLoadScenarios::measureAfterStartup;
+            case RESTART -> SteadyLoadScenarios::measureRollingRestart;
+            case GAP -> SteadyLoadScenarios::measureDuringMaintenance;
+            case IDLE -> SteadyLoadScenarios::measureIdle;
             case FSYNCS -> LoadScenarios::measureFsyncs;
             case WATCH -> LoadScenarios::measureWatch;
             case PROXY -> ProxyScenario::measure;

@@ -36,15 +36,16 @@ final class CatchUpScenario {
         LoadProfile profile = options.profile();
         String loadLabel = LoadProfile.pluralize(profile.keys(), "key");
         try (ServerCluster cluster = new ServerCluster(options, server, List.of(), 2, 1);
-                GrpcConnections leader = cluster.connect(options, profile.connections())) {
-            Rpcs.populate(leader, profile, profile.keys());
-            long revision = Rpcs.revision(leader.channelFor(0), false);
+                GrpcConnections leaderConnections =
+                        cluster.connect(options, profile.connections())) {
+            Rpcs.populate(leaderConnections, profile, profile.keys());
+            long revision = Rpcs.revision(leaderConnections.channelFor(0), false);
             byte[] addRequest =
                     MemberAddRequest.newBuilder()
                             .addPeerURLs(cluster.member(1).peerUrl())
                             .build()
                             .toByteArray();
-            Rpcs.call(leader.channelFor(0), Rpcs.MEMBER_ADD, addRequest);
+            Rpcs.call(leaderConnections.channelFor(0), Rpcs.MEMBER_ADD, addRequest);
             ServerProcess follower = cluster.startAddedMember();
             awaitRevision(follower, revision);
             double millis = (System.nanoTime() - follower.startedNanos()) / 1e6;
@@ -55,7 +56,7 @@ final class CatchUpScenario {
                     loadLabel,
                     Report.Metric.RSS,
                     follower.residentBytes() / 1048576.0);
-            verifyHashesMatch(leader, follower, revision);
+            verifyHashesMatch(leaderConnections, follower, revision);
         }
     }
 
@@ -80,18 +81,22 @@ final class CatchUpScenario {
     }
 
     private static void verifyHashesMatch(
-            GrpcConnections leader, ServerProcess follower, long revision) throws IOException {
+            GrpcConnections leaderConnections, ServerProcess follower, long revision)
+            throws IOException {
         try (GrpcConnections followerConnections = new GrpcConnections(follower.clientPort(), 1)) {
-            long expected = hash(leader, revision);
-            long actual = hash(followerConnections, revision);
-            if (expected != actual) {
+            long leaderHash = hashKv(leaderConnections, revision);
+            long followerHash = hashKv(followerConnections, revision);
+            if (leaderHash != followerHash) {
                 throw new IOException(
-                        "hash mismatch: the follower has " + actual + ", the leader " + expected);
+                        "hash mismatch: the follower has "
+                                + followerHash
+                                + ", the leader "
+                                + leaderHash);
             }
         }
     }
 
-    private static long hash(GrpcConnections connections, long revision) {
+    private static long hashKv(GrpcConnections connections, long revision) {
         byte[] request = HashKVRequest.newBuilder().setRevision(revision).build().toByteArray();
         try {
             byte[] response = Rpcs.call(connections.channelFor(0), Rpcs.HASH_KV, request);

@@ -30,46 +30,54 @@ final class DiskStallScenario {
             throws IOException {
         LoadProfile profile = options.profile();
         try (ServerCluster cluster = new ServerCluster(options, server, straceCommand(), 1, 1);
-                GrpcConnections readers = cluster.connect(options, profile.connections());
-                GrpcConnections writers = cluster.connect(options, 1)) {
-            Rpcs.populate(readers, profile, profile.keys());
+                GrpcConnections readConnections = cluster.connect(options, profile.connections());
+                GrpcConnections writeConnections = cluster.connect(options, 1)) {
+            Rpcs.populate(readConnections, profile, profile.keys());
             LoadProfile writerProfile = profile.withClients(WRITER_CLIENTS);
-            UnaryLoadGenerator puts =
+            UnaryLoadGenerator putLoad =
                     new UnaryLoadGenerator(
                             Workload.Kind.PUT.create(writerProfile),
                             "put",
                             writerProfile,
-                            writers,
+                            writeConnections,
                             0);
-            UnaryLoadGenerator reads =
+            UnaryLoadGenerator readLoad =
                     new UnaryLoadGenerator(
-                            Workload.Kind.RANGE.create(profile), "range", profile, readers, 0);
-            Measurement.runFor(reads, options.warmUp());
-            puts.startMeasuring();
+                            Workload.Kind.RANGE.create(profile),
+                            "range",
+                            profile,
+                            readConnections,
+                            0);
+            Measurement.runFor(readLoad, options.warmUp());
+            putLoad.startMeasuring();
             Measurement measurement =
-                    Measurement.take(reads, Duration.ZERO, options.duration(), cluster);
-            Histogram putLatencies = puts.stopMeasuring();
-            long gap = reads.longestGapNanos();
-            puts.drain();
-            String name = server.name();
+                    Measurement.measure(readLoad, Duration.ZERO, options.duration(), cluster);
+            Histogram putLatencies = putLoad.stopMeasuring();
+            long longestGapNanos = readLoad.longestGapNanos();
+            putLoad.drain();
+            String serverName = server.name();
             report.add(
-                    name,
+                    serverName,
                     "range with disk stalls",
                     profile.displayName(),
-                    Report.Metric.PER_SECOND,
-                    measurement.perSecond());
+                    Report.Metric.REQUESTS_PER_SECOND,
+                    measurement.requestsPerSecond());
             report.addLatencies(
-                    name, "range with disk stalls", profile.displayName(), measurement.latencies());
-            report.add(
-                    name,
+                    serverName,
                     "range with disk stalls",
                     profile.displayName(),
-                    Report.Metric.GAP,
-                    gap / 1e6);
+                    measurement.latencies());
+            report.add(
+                    serverName,
+                    "range with disk stalls",
+                    profile.displayName(),
+                    Report.Metric.LONGEST_GAP,
+                    longestGapNanos / 1e6);
             report.addLatencies(
-                    name, "put with disk stalls", writerProfile.displayName(), putLatencies);
+                    serverName, "put with disk stalls", writerProfile.displayName(), putLatencies);
             if (putLatencies.max() < STALL_MICROS * 1_000L) {
-                throw new IOException("no put to " + name + " was stalled; try --duration 30");
+                throw new IOException(
+                        "no put to " + serverName + " was stalled; try --duration 30");
             }
         }
     }
@@ -80,8 +88,8 @@ final class DiskStallScenario {
      */
     private static List<String> straceCommand() throws IOException {
         requireStrace();
-        String syncs = "fsync,fdatasync";
-        String inject = "inject=" + syncs + ":delay_enter=" + STALL_MICROS;
+        String syncSyscalls = "fsync,fdatasync";
+        String injectExpression = "inject=" + syncSyscalls + ":delay_enter=" + STALL_MICROS;
         return List.of(
                 "strace",
                 "-D", // Keeps the server a child of this process; strace becomes a grandchild.
@@ -91,9 +99,9 @@ final class DiskStallScenario {
                 "-o",
                 "/dev/null",
                 "-e",
-                "trace=" + syncs,
+                "trace=" + syncSyscalls,
                 "-e",
-                inject + ":when=" + STALL_EVERY_NTH_SYNC + "+" + STALL_EVERY_NTH_SYNC);
+                injectExpression + ":when=" + STALL_EVERY_NTH_SYNC + "+" + STALL_EVERY_NTH_SYNC);
     }
 
     private static void requireStrace() throws IOException {

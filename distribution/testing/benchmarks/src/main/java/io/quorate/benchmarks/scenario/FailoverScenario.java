@@ -43,10 +43,10 @@ final class FailoverScenario {
         String loadLabel = LoadProfile.pluralize(options.members(), "member");
         try (ServerCluster cluster = new ServerCluster(options, server)) {
             for (int kill = 0; kill < options.kills(); kill++) {
-                int leader = cluster.awaitLeader();
+                int leaderIndex = cluster.awaitLeader();
                 // Lets all members learn the leader, and the previously killed member catch up.
                 Sleep.millis(options.warmUp().toMillis());
-                Outage outage = killLeader(cluster, leader, options.members());
+                Outage outage = killLeaderAndMeasureOutage(cluster, leaderIndex, options.members());
                 report.add(
                         server.name(),
                         "failover, first put",
@@ -59,7 +59,7 @@ final class FailoverScenario {
                         loadLabel,
                         Report.Metric.MILLIS,
                         outage.readNanos / 1e6);
-                cluster.restart(leader);
+                cluster.restart(leaderIndex);
             }
         }
     }
@@ -67,43 +67,47 @@ final class FailoverScenario {
     /** Time from the kill to the first successful put and read. */
     private record Outage(long putNanos, long readNanos) {}
 
-    private static Outage killLeader(ServerCluster cluster, int leader, int members)
-            throws IOException {
+    private static Outage killLeaderAndMeasureOutage(
+            ServerCluster cluster, int leaderIndex, int memberCount) throws IOException {
         List<Integer> ports = new ArrayList<>();
-        for (int i = 0; i < members; i++) {
-            if (i != leader) ports.add(cluster.member(i).clientPort());
+        for (int i = 0; i < memberCount; i++) {
+            if (i != leaderIndex) ports.add(cluster.member(i).clientPort());
         }
-        try (GrpcConnections survivors = new GrpcConnections(ports, ports.size())) {
+        try (GrpcConnections survivorConnections = new GrpcConnections(ports, ports.size())) {
             for (int i = 0; i < ports.size(); i++) {
-                Rpcs.call(survivors.channelFor(i), Rpcs.PUT, PUT_REQUEST);
+                Rpcs.call(survivorConnections.channelFor(i), Rpcs.PUT, PUT_REQUEST);
             }
             long start = System.nanoTime();
-            cluster.process(leader).kill();
-            CompletableFuture<Long> put = new CompletableFuture<>();
-            CompletableFuture<Long> read = new CompletableFuture<>();
-            for (long probe = 0; !put.isDone() || !read.isDone(); probe++) {
+            cluster.process(leaderIndex).kill();
+            CompletableFuture<Long> firstPutNanos = new CompletableFuture<>();
+            CompletableFuture<Long> firstReadNanos = new CompletableFuture<>();
+            for (long probe = 0; !firstPutNanos.isDone() || !firstReadNanos.isDone(); probe++) {
                 if (probe * PROBE_INTERVAL_MILLIS > TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS)) {
                     throw new IOException("no leader was elected within " + TIMEOUT_SECONDS + " s");
                 }
                 for (int i = 0; i < ports.size(); i++) {
-                    sendProbes(survivors.channelFor(i), start, put, read);
+                    sendProbes(
+                            survivorConnections.channelFor(i),
+                            start,
+                            firstPutNanos,
+                            firstReadNanos);
                 }
                 Sleep.millis(PROBE_INTERVAL_MILLIS);
             }
-            return new Outage(put.join(), read.join());
+            return new Outage(firstPutNanos.join(), firstReadNanos.join());
         }
     }
 
     private static void sendProbes(
             Channel channel,
             long start,
-            CompletableFuture<Long> put,
-            CompletableFuture<Long> read) {
+            CompletableFuture<Long> firstPutNanos,
+            CompletableFuture<Long> firstReadNanos) {
         Consumer<CompletableFuture<Long>> recordElapsed =
                 result -> result.complete(System.nanoTime() - start);
         Rpcs.callAsync(channel, Rpcs.PUT, PUT_REQUEST)
-                .thenAccept(response -> recordElapsed.accept(put));
+                .thenAccept(response -> recordElapsed.accept(firstPutNanos));
         Rpcs.callAsync(channel, Rpcs.RANGE, RANGE_REQUEST)
-                .thenAccept(response -> recordElapsed.accept(read));
+                .thenAccept(response -> recordElapsed.accept(firstReadNanos));
     }
 }

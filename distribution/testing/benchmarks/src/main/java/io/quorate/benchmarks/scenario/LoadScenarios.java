@@ -38,15 +38,15 @@ final class LoadScenarios {
                     // workloads.
                     Rpcs.populate(connections, profile, profile.keys());
                     for (Workload.Kind kind : options.workloads()) {
-                        measure(options, kind, kind.title(), profile, cluster, connections)
-                                .addTo(report, server.name(), kind.title(), profile.displayName());
+                        measure(options, kind, kind.label(), profile, cluster, connections)
+                                .addTo(report, server.name(), kind.label(), profile.displayName());
                     }
                 }
                 if (options.mode() == BenchmarkOptions.Mode.JSON) {
                     measureJson(options, server, report, profile, cluster);
                 }
             }
-            double peakMebibytes = cluster.peakBytes() / 1048576.0;
+            double peakMebibytes = cluster.peakResidentBytes() / 1048576.0;
             report.add(server.name(), "all", "", Report.Metric.PEAK_RSS, peakMebibytes);
         }
     }
@@ -64,7 +64,7 @@ final class LoadScenarios {
             throws IOException {
         try (JsonConnections connections = cluster.connectJson(options, profile.clients())) {
             for (Workload.Kind kind : options.workloads()) {
-                String operation = kind.title() + " as JSON";
+                String operation = kind.label() + " as JSON";
                 measure(options, kind, operation, profile, cluster, connections)
                         .addTo(report, server.name(), operation, profile.displayName());
             }
@@ -83,7 +83,7 @@ final class LoadScenarios {
                 new UnaryLoadGenerator(
                         kind.create(profile), operation, profile, channels, options.requestLimit());
         Duration duration = options.requestLimit() > 0 ? UNLIMITED : options.duration();
-        return Measurement.take(load, options.warmUp(), duration, cluster);
+        return Measurement.measure(load, options.warmUp(), duration, cluster);
     }
 
     /** Measures puts and reports only throughput and fsync counts. */
@@ -120,7 +120,7 @@ final class LoadScenarios {
                 try (GrpcConnections connections = cluster.connect(options, connectionCount)) {
                     WatchLoadGenerator load =
                             new WatchLoadGenerator(watchers, profile.valueBytes(), connections);
-                    Measurement.take(load, options.warmUp(), options.duration(), cluster)
+                    Measurement.measure(load, options.warmUp(), options.duration(), cluster)
                             .addTo(
                                     report,
                                     server.name(),
@@ -140,8 +140,8 @@ final class LoadScenarios {
                 for (V2LoadGenerator.Kind kind : V2LoadGenerator.Kind.values()) {
                     V2LoadGenerator load =
                             new V2LoadGenerator(kind, profile, cluster.targetPorts(options));
-                    Measurement.take(load, options.warmUp(), options.duration(), cluster)
-                            .addTo(report, server.name(), kind.title(), profile.displayName());
+                    Measurement.measure(load, options.warmUp(), options.duration(), cluster)
+                            .addTo(report, server.name(), kind.label(), profile.displayName());
                 }
             }
         }
@@ -155,7 +155,7 @@ final class LoadScenarios {
                 GrpcConnections connections = cluster.connect(options, profile.connections())) {
             KeepAliveGenerator load =
                     new KeepAliveGenerator(options.leases(), profile.clients(), connections);
-            Measurement.take(load, options.warmUp(), options.duration(), cluster)
+            Measurement.measure(load, options.warmUp(), options.duration(), cluster)
                     .addTo(report, server.name(), "keepalive", profile.displayName());
         }
     }

@@ -64,9 +64,9 @@ final class MaintenanceScenario implements BenchmarkRunner.Scenario {
         try (ServerCluster cluster = new ServerCluster(options, server);
                 GrpcConnections connections = cluster.connect(options, profile.connections())) {
             Rpcs.populate(connections, profile, options.profile().keys());
-            UnaryLoadGenerator loadBefore = startPuts(profile, connections);
+            UnaryLoadGenerator loadBefore = startPutLoad(profile, connections);
             Measurement baseline =
-                    Measurement.take(loadBefore, options.warmUp(), options.duration(), cluster);
+                    Measurement.measure(loadBefore, options.warmUp(), options.duration(), cluster);
             report.addLatencies(
                     server.name(), "put before the " + name, loadLabel, baseline.latencies());
             addGap(
@@ -76,39 +76,41 @@ final class MaintenanceScenario implements BenchmarkRunner.Scenario {
                     loadLabel,
                     loadBefore.longestGapNanos());
 
-            UnaryLoadGenerator loadDuring = startPuts(profile, connections);
+            UnaryLoadGenerator loadDuring = startPutLoad(profile, connections);
             Measurement.runFor(loadDuring, options.warmUp());
             long start = System.nanoTime();
             loadDuring.startMeasuring();
-            double millis = run(connections);
+            double millis = runOperation(connections);
             Sleep.until(start + MIN_WINDOW_NANOS);
             Histogram latencies = loadDuring.stopMeasuring();
-            long gap = loadDuring.longestGapNanos();
+            long longestGapNanos = loadDuring.longestGapNanos();
             double perSecond = latencies.count() * 1e9 / (System.nanoTime() - start);
             loadDuring.drain();
             report.addLatencies(server.name(), "put during the " + name, loadLabel, latencies);
-            addGap(report, server.name(), "put during the " + name, loadLabel, gap);
+            addGap(report, server.name(), "put during the " + name, loadLabel, longestGapNanos);
             report.add(
                     server.name(),
                     "put during the " + name,
                     loadLabel,
                     Report.Metric.RELATIVE_THROUGHPUT,
-                    perSecond / baseline.perSecond());
+                    perSecond / baseline.requestsPerSecond());
             report.add(server.name(), name, loadLabel, Report.Metric.MILLIS, millis);
         }
     }
 
-    private static UnaryLoadGenerator startPuts(LoadProfile profile, GrpcConnections connections) {
+    private static UnaryLoadGenerator startPutLoad(
+            LoadProfile profile, GrpcConnections connections) {
         return new UnaryLoadGenerator(
                 Workload.Kind.PUT.create(profile), "put", profile, connections, 0);
     }
 
     /** Runs the maintenance operation and returns its duration in milliseconds. */
-    double run(GrpcConnections connections) {
-        byte[] message = requestFactory.apply(connections);
+    double runOperation(GrpcConnections connections) {
+        byte[] request = requestFactory.apply(connections);
         long start = System.nanoTime();
-        CompletableFuture<byte[]> done = Rpcs.callAsync(connections.channelFor(0), method, message);
-        done.orTimeout(TIMEOUT_MINUTES, TimeUnit.MINUTES).join();
+        CompletableFuture<byte[]> response =
+                Rpcs.callAsync(connections.channelFor(0), method, request);
+        response.orTimeout(TIMEOUT_MINUTES, TimeUnit.MINUTES).join();
         return (System.nanoTime() - start) / 1e6;
     }
 
@@ -122,6 +124,6 @@ final class MaintenanceScenario implements BenchmarkRunner.Scenario {
 
     private static void addGap(
             Report report, String server, String operation, String loadLabel, long nanos) {
-        report.add(server, operation, loadLabel, Report.Metric.GAP, nanos / 1e6);
+        report.add(server, operation, loadLabel, Report.Metric.LONGEST_GAP, nanos / 1e6);
     }
 }

@@ -19,47 +19,47 @@ import java.util.concurrent.TimeoutException;
 /**
  * The result of one measurement window.
  *
- * @param rejected the number of requests that the server rejected as overload
+ * @param rejectedCount the number of requests that the server rejected because it was overloaded
  * @param closedLoopClients the number of clients that wait for a response before sending again
- * @param nanos the length of the window
- * @param details additional latency series by title
+ * @param windowNanos the length of the window
+ * @param additionalLatencies additional latency series by operation name
  * @param cpuNanos CPU time of all members during the window
  * @param rssBytes resident memory of all members at the end of the window
- * @param disk fsync counts during the window
+ * @param diskCounters fsync counts during the window
  */
 record Measurement(
         Histogram latencies,
-        Map<String, Histogram> details,
-        long rejected,
+        Map<String, Histogram> additionalLatencies,
+        long rejectedCount,
         int closedLoopClients,
-        long nanos,
+        long windowNanos,
         long cpuNanos,
         long rssBytes,
-        DiskCounters disk) {
+        DiskCounters diskCounters) {
     /** Warms up a running load, measures it for {@code duration}, and stops it. */
-    static Measurement take(
+    static Measurement measure(
             LoadGenerator load, Duration warmUp, Duration duration, ServerCluster cluster)
             throws IOException {
         runFor(load, warmUp);
-        DiskCounters disk = cluster.diskCounters();
+        DiskCounters diskCounters = cluster.diskCounters();
         long cpuNanos = cluster.cpuNanos();
         long start = System.nanoTime();
         load.startMeasuring();
         runFor(load, duration);
         Histogram latencies = load.stopMeasuring();
-        long nanos = System.nanoTime() - start;
+        long windowNanos = System.nanoTime() - start;
         cpuNanos = cluster.cpuNanos() - cpuNanos;
-        disk = cluster.diskCounters().since(disk);
+        diskCounters = cluster.diskCounters().since(diskCounters);
         load.drain();
         return new Measurement(
                 latencies,
-                load.details(),
+                load.additionalLatencies(),
                 load.rejectedCount(),
                 load.closedLoopClients(),
-                nanos,
+                windowNanos,
                 cpuNanos,
                 cluster.residentBytes(),
-                disk);
+                diskCounters);
     }
 
     /**
@@ -79,40 +79,63 @@ record Measurement(
         }
     }
 
-    double perSecond() {
-        return latencies.count() * 1e9 / nanos;
+    double requestsPerSecond() {
+        return latencies.count() * 1e9 / windowNanos;
     }
 
     void addTo(Report report, String server, String operation, String loadLabel) {
         double requests = Math.max(1, latencies.count());
-        report.add(server, operation, loadLabel, Report.Metric.PER_SECOND, perSecond());
+        report.add(
+                server,
+                operation,
+                loadLabel,
+                Report.Metric.REQUESTS_PER_SECOND,
+                requestsPerSecond());
         report.addLatencies(server, operation, loadLabel, latencies);
         if (closedLoopClients > 0 && latencies.count() > 0) {
-            long interval = (long) (nanos * (double) closedLoopClients / latencies.count());
-            double p99 = latencies.corrected(interval).quantile(0.99) / 1e3;
+            long interval = (long) (windowNanos * (double) closedLoopClients / latencies.count());
+            double p99 = latencies.correctedForCoordinatedOmission(interval).quantile(0.99) / 1e3;
             report.add(server, operation, loadLabel, Report.Metric.P99_CORRECTED, p99);
         }
-        report.add(server, operation, loadLabel, Report.Metric.CPU, cpuNanos / 1e3 / requests);
-        if (rejected > 0) {
+        report.add(
+                server,
+                operation,
+                loadLabel,
+                Report.Metric.CPU_PER_REQUEST,
+                cpuNanos / 1e3 / requests);
+        if (rejectedCount > 0) {
             report.add(
-                    server, operation, loadLabel, Report.Metric.REJECTED, rejected * 1e9 / nanos);
+                    server,
+                    operation,
+                    loadLabel,
+                    Report.Metric.REJECTED,
+                    rejectedCount * 1e9 / windowNanos);
         }
         report.add(server, operation, loadLabel, Report.Metric.RSS, rssBytes / 1048576.0);
         addDiskCounters(report, server, operation, loadLabel);
-        details.forEach(
+        additionalLatencies.forEach(
                 (name, histogram) -> report.addLatencies(server, name, loadLabel, histogram));
     }
 
     /** Adds only the throughput and the fsync counts to the report. */
     void addThroughputAndSyncs(Report report, String server, String operation, String loadLabel) {
-        report.add(server, operation, loadLabel, Report.Metric.PER_SECOND, perSecond());
+        report.add(
+                server,
+                operation,
+                loadLabel,
+                Report.Metric.REQUESTS_PER_SECOND,
+                requestsPerSecond());
         addDiskCounters(report, server, operation, loadLabel);
     }
 
     private void addDiskCounters(Report report, String server, String operation, String loadLabel) {
-        double syncsPerRequest = disk.logSyncs() / Math.max(1, latencies.count());
+        double syncsPerRequest = diskCounters.logSyncs() / Math.max(1, latencies.count());
         report.add(server, operation, loadLabel, Report.Metric.LOG_SYNCS, syncsPerRequest);
         report.add(
-                server, operation, loadLabel, Report.Metric.COMMITS, disk.commits() * 1e9 / nanos);
+                server,
+                operation,
+                loadLabel,
+                Report.Metric.COMMITS,
+                diskCounters.commits() * 1e9 / windowNanos);
     }
 }

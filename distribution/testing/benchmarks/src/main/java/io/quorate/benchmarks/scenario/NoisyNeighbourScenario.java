@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Measures puts with and without a noisy neighbour that sends ten times its rate limit. The limit
- * is set through an environment variable, so a server without rate limits only logs a warning.
+ * Measures puts with and without a noisy neighbour that sends requests at ten times its rate limit.
+ * The limit is set through an environment variable, so a server without rate limits only logs a
+ * warning.
  */
 final class NoisyNeighbourScenario {
     private static final String PREFIX = "/neighbour/";
@@ -54,23 +55,28 @@ final class NoisyNeighbourScenario {
             Histogram withNeighbour = new Histogram();
             for (int window = 0; window < WINDOWS; window++) {
                 withoutNeighbour.add(measurePuts(profile, connections, options.duration()));
-                UnaryLoadGenerator neighbour = startNeighbour(profile, neighbourConnections);
+                UnaryLoadGenerator neighbourLoad = startNeighbour(profile, neighbourConnections);
                 withNeighbour.add(measurePuts(profile, connections, options.duration()));
-                neighbour.stopMeasuring();
-                neighbour.drain();
+                neighbourLoad.stopMeasuring();
+                neighbourLoad.drain();
             }
             double seconds = WINDOWS * options.duration().toSeconds();
-            String name = server.name();
+            String serverName = server.name();
             for (var entry :
                     Map.of("without", withoutNeighbour, "with", withNeighbour).entrySet()) {
                 String operation = "put " + entry.getKey() + " a neighbour";
                 double rate = entry.getValue().count() / seconds;
-                report.add(name, operation, profile.displayName(), Report.Metric.PER_SECOND, rate);
-                report.addLatencies(name, operation, profile.displayName(), entry.getValue());
+                report.add(
+                        serverName,
+                        operation,
+                        profile.displayName(),
+                        Report.Metric.REQUESTS_PER_SECOND,
+                        rate);
+                report.addLatencies(serverName, operation, profile.displayName(), entry.getValue());
             }
             double relativeThroughput = withNeighbour.count() / (double) withoutNeighbour.count();
             report.add(
-                    name,
+                    serverName,
                     "put with a neighbour",
                     profile.displayName(),
                     Report.Metric.RELATIVE_THROUGHPUT,
@@ -81,13 +87,13 @@ final class NoisyNeighbourScenario {
     private static Histogram measurePuts(
             LoadProfile profile, GrpcConnections connections, Duration duration)
             throws IOException {
-        UnaryLoadGenerator puts =
+        UnaryLoadGenerator putLoad =
                 new UnaryLoadGenerator(
                         Workload.Kind.PUT.create(profile), "put", profile, connections, 0);
-        puts.startMeasuring();
-        Measurement.runFor(puts, duration);
-        Histogram latencies = puts.stopMeasuring();
-        puts.drain();
+        putLoad.startMeasuring();
+        Measurement.runFor(putLoad, duration);
+        Histogram latencies = putLoad.stopMeasuring();
+        putLoad.drain();
         return latencies;
     }
 

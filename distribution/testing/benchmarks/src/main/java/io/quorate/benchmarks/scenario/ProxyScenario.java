@@ -71,7 +71,7 @@ final class ProxyScenario implements AutoCloseable {
             for (int watchers : options.watchers()) {
                 try (GrpcConnections connections =
                         new GrpcConnections(proxy.port, setup.connections())) {
-                    String title =
+                    String loadLabel =
                             LoadProfile.pluralize(watchers, "watcher")
                                     + " of "
                                     + LoadProfile.pluralize(setup.keys(), "key");
@@ -81,7 +81,7 @@ final class ProxyScenario implements AutoCloseable {
                             options,
                             report,
                             server.name(),
-                            title);
+                            loadLabel);
                 }
             }
         }
@@ -96,21 +96,26 @@ final class ProxyScenario implements AutoCloseable {
             throws IOException {
         ProcessStats stats = new ProcessStats(process.pid());
         Measurement.runFor(load, options.warmUp());
-        long cpu = stats.cpuNanos();
+        long cpuNanos = stats.cpuNanos();
         long start = System.nanoTime();
         load.startMeasuring();
         Measurement.runFor(load, options.duration());
         Histogram latencies = load.stopMeasuring();
-        long nanos = System.nanoTime() - start;
+        long windowNanos = System.nanoTime() - start;
         double events = Math.max(1, latencies.count());
-        cpu = stats.cpuNanos() - cpu;
-        report.add(server, "proxy", setup, Report.Metric.PER_SECOND, events * 1e9 / nanos);
+        cpuNanos = stats.cpuNanos() - cpuNanos;
+        report.add(
+                server,
+                "proxy",
+                setup,
+                Report.Metric.REQUESTS_PER_SECOND,
+                events * 1e9 / windowNanos);
         report.addLatencies(server, "proxy", setup, latencies);
-        report.add(server, "proxy", setup, Report.Metric.CPU, cpu / 1e3 / events);
+        report.add(server, "proxy", setup, Report.Metric.CPU_PER_REQUEST, cpuNanos / 1e3 / events);
         double watches = MetricsSnapshot.scrape(memberPort).value(WATCHER_COUNT_METRIC);
         report.add(server, "proxy", setup, Report.Metric.WATCHES, watches);
         if (load.rejectedCount() > 0) {
-            double rejectedPerSecond = load.rejectedCount() * 1e9 / nanos;
+            double rejectedPerSecond = load.rejectedCount() * 1e9 / windowNanos;
             report.add(server, "proxy", setup, Report.Metric.REJECTED, rejectedPerSecond);
         }
         report.add(server, "proxy", setup, Report.Metric.RSS, stats.residentBytes() / 1048576.0);

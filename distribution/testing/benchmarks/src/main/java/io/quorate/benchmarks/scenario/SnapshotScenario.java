@@ -25,14 +25,14 @@ final class SnapshotScenario {
         try (ServerCluster cluster = new ServerCluster(options, server);
                 GrpcConnections connections = cluster.connect(options, profile.connections())) {
             Rpcs.populate(connections, profile, profile.keys());
-            download(connections);
+            downloadSnapshot(connections);
             long cpuNanos = cluster.cpuNanos();
             long start = System.nanoTime();
             long deadline = start + options.duration().toNanos();
             long bytes = 0;
             long snapshots = 0;
             do {
-                bytes += download(connections);
+                bytes += downloadSnapshot(connections);
                 snapshots++;
             } while (System.nanoTime() - deadline < 0);
             double seconds = (System.nanoTime() - start) / 1e9;
@@ -53,7 +53,7 @@ final class SnapshotScenario {
                     server.name(),
                     "snapshot",
                     loadLabel,
-                    Report.Metric.CPU,
+                    Report.Metric.CPU_PER_REQUEST,
                     cpuNanos / 1e3 / snapshots);
             report.add(
                     server.name(),
@@ -68,8 +68,8 @@ final class SnapshotScenario {
      * Downloads one snapshot and returns the bytes received, including the checksum and protobuf
      * framing.
      */
-    static long download(GrpcConnections connections) {
-        CompletableFuture<Long> size = new CompletableFuture<>();
+    static long downloadSnapshot(GrpcConnections connections) {
+        CompletableFuture<Long> totalBytes = new CompletableFuture<>();
         ClientCalls.asyncServerStreamingCall(
                 connections
                         .channelFor(0)
@@ -88,14 +88,14 @@ final class SnapshotScenario {
 
                     @Override
                     public void onError(Throwable cause) {
-                        size.completeExceptionally(cause);
+                        totalBytes.completeExceptionally(cause);
                     }
 
                     @Override
                     public void onCompleted() {
-                        size.complete(bytes);
+                        totalBytes.complete(bytes);
                     }
                 });
-        return size.join();
+        return totalBytes.join();
     }
 }

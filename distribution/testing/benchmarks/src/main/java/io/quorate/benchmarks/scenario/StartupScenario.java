@@ -95,7 +95,7 @@ final class StartupScenario {
             awaitListener(process);
             process.awaitReady();
             try (GrpcConnections connections = new GrpcConnections(process.clientPort(), 1)) {
-                range(connections);
+                sendRangeRequest(connections);
             }
             double millis = (System.nanoTime() - process.startedNanos()) / 1e6;
             double cpuMillis = process.cpuNanos() / 1e6;
@@ -131,7 +131,7 @@ final class StartupScenario {
         }
     }
 
-    private void range(GrpcConnections connections) {
+    private void sendRangeRequest(GrpcConnections connections) {
         byte[] request =
                 RangeRequest.newBuilder().setKey(options.profile().key(0)).build().toByteArray();
         byte[] response =

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * restart or during maintenance, and an idle cluster.
  */
 final class SteadyLoadScenarios {
-    private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long SLOW_REQUEST_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long BETWEEN_RESTARTS_MILLIS = 2_000;
 
     private static final int REVISIONS_PER_KEY = 10;
@@ -27,7 +27,7 @@ final class SteadyLoadScenarios {
     private SteadyLoadScenarios() {}
 
     /** Starts a new cluster for each rate. The warm-up begins when the first process starts. */
-    static void afterStartup(
+    static void measureAfterStartup(
             BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         for (LoadProfile profile : options.profiles()) {
@@ -40,38 +40,40 @@ final class SteadyLoadScenarios {
                 Sleep.millis(options.duration().toMillis());
                 cpuNanos = cluster.cpuNanos() - cpuNanos;
                 load.stop();
-                if (load.retries() > 0) {
+                if (load.retryCount() > 0) {
                     throw new IOException(
                             server.name()
                                     + " failed "
-                                    + LoadProfile.pluralize(load.retries(), "request"));
+                                    + LoadProfile.pluralize(load.retryCount(), "request"));
                 }
                 int firstSecond = (int) options.warmUp().toSeconds();
                 String name = server.name();
                 String loadLabel = loadLabel(options, profile);
-                Histogram puts = load.puts.from(firstSecond);
-                report.addQuantiles(name, "put", loadLabel, puts);
-                report.addQuantiles(name, "range", loadLabel, load.reads.from(firstSecond));
-                report.addQuantiles(name, "event", loadLabel, load.events.from(firstSecond));
+                Histogram putLatencies = load.putLatencies.latenciesFrom(firstSecond);
+                report.addQuantiles(name, "put", loadLabel, putLatencies);
+                report.addQuantiles(
+                        name, "range", loadLabel, load.readLatencies.latenciesFrom(firstSecond));
+                report.addQuantiles(
+                        name, "event", loadLabel, load.eventLatencies.latenciesFrom(firstSecond));
                 report.add(
                         name,
                         "members",
                         loadLabel,
-                        Report.Metric.CPU,
-                        cpuNanos / 2e3 / Math.max(1, puts.count()));
+                        Report.Metric.CPU_PER_REQUEST,
+                        cpuNanos / 2e3 / Math.max(1, putLatencies.count()));
                 report.add(
                         name,
                         "members",
                         loadLabel,
                         Report.Metric.RSS,
                         mebibytesPerMember(cluster, options));
-                report.addTimeSeries(name, loadLabel, load.puts.samples());
+                report.addTimeSeries(name, loadLabel, load.putLatencies.samples());
             }
         }
     }
 
     /** Restarts the members one at a time, and measures from the first stop onward. */
-    static void rollingRestart(
+    static void measureRollingRestart(
             BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         long start = System.nanoTime();
@@ -80,14 +82,14 @@ final class SteadyLoadScenarios {
                         new SteadyLoadGenerator(
                                 options.profile(), cluster.targetPorts(options), start)) {
             Sleep.until(start + options.warmUp().toNanos());
-            int firstStopSecond = load.puts.secondOf(System.nanoTime());
+            int firstStopSecond = load.putLatencies.secondOf(System.nanoTime());
             for (int member = 0; member < options.members(); member++) {
                 if (member > 0) Sleep.millis(BETWEEN_RESTARTS_MILLIS);
                 cluster.process(member).close();
                 cluster.restart(member);
                 load.connect(member);
             }
-            int allRestartedSecond = load.puts.secondOf(System.nanoTime()) + 1;
+            int allRestartedSecond = load.putLatencies.secondOf(System.nanoTime()) + 1;
             Sleep.millis(options.duration().toMillis());
             load.stop();
             String loadLabel = loadLabel(options, options.profile());
@@ -106,7 +108,7 @@ final class SteadyLoadScenarios {
                     load,
                     allRestartedSecond);
             report.addTimeSeries(
-                    server.name(), "rolling restart, " + loadLabel, load.puts.samples());
+                    server.name(), "rolling restart, " + loadLabel, load.putLatencies.samples());
         }
     }
 
@@ -117,14 +119,14 @@ final class SteadyLoadScenarios {
             String loadLabel,
             SteadyLoadGenerator load,
             int second) {
-        Histogram latencies = load.puts.from(second);
-        latencies.add(load.reads.from(second));
+        Histogram latencies = load.putLatencies.latenciesFrom(second);
+        latencies.add(load.readLatencies.latenciesFrom(second));
         report.add(
                 server.name(),
                 operation,
                 loadLabel,
                 Report.Metric.SLOW_REQUESTS,
-                latencies.countAbove(SLOW_NANOS));
+                latencies.countAbove(SLOW_REQUEST_THRESHOLD_NANOS));
         report.add(server.name(), operation, loadLabel, Report.Metric.MAX, latencies.max() / 1e3);
     }
 
@@ -133,7 +135,7 @@ final class SteadyLoadScenarios {
      * thirds. In an open loop, the maximum latency plus the send interval bounds the longest gap
      * between responses.
      */
-    static void duringMaintenance(
+    static void measureDuringMaintenance(
             BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         int revisions = options.profile().keys();
@@ -143,10 +145,10 @@ final class SteadyLoadScenarios {
                 LoadProfile.pluralize(revisions, "revision") + ", " + loadLabel(options, profile);
         long thirdOfDuration = options.duration().toNanos() / 3;
         try (ServerCluster cluster = new ServerCluster(options, server);
-                GrpcConnections leader =
+                GrpcConnections leaderConnections =
                         new GrpcConnections(
                                 cluster.member(cluster.awaitLeader()).clientPort(), 1)) {
-            Rpcs.populate(leader, profile, revisions);
+            Rpcs.populate(leaderConnections, profile, revisions);
             long measureStartNanos = System.nanoTime() + options.warmUp().toNanos();
             try (SteadyLoadGenerator load =
                     new SteadyLoadGenerator(
@@ -156,44 +158,48 @@ final class SteadyLoadScenarios {
                                 "the snapshot",
                                 load,
                                 measureStartNanos + thirdOfDuration,
-                                () -> SnapshotScenario.download(leader));
+                                () -> SnapshotScenario.downloadSnapshot(leaderConnections));
                 Span compaction =
                         runTaskAt(
                                 "the compaction",
                                 load,
                                 measureStartNanos + 2 * thirdOfDuration,
-                                () -> MaintenanceScenario.COMPACTION.run(leader));
+                                () ->
+                                        MaintenanceScenario.COMPACTION.runOperation(
+                                                leaderConnections));
                 Sleep.until(measureStartNanos + 3 * thirdOfDuration);
                 load.stop();
-                Span all =
+                Span wholeRun =
                         new Span(
                                 "the whole run",
                                 (int) options.warmUp().toSeconds(),
                                 Integer.MAX_VALUE);
-                for (Span span : List.of(all, snapshot, compaction)) {
-                    Histogram latencies = load.puts.between(span.first, span.end);
-                    latencies.add(load.reads.between(span.first, span.end));
+                for (Span span : List.of(wholeRun, snapshot, compaction)) {
+                    Histogram latencies =
+                            load.putLatencies.latenciesBetween(span.startSecond, span.endSecond);
+                    latencies.add(
+                            load.readLatencies.latenciesBetween(span.startSecond, span.endSecond));
                     report.addQuantiles(
                             server.name(), "requests during " + span.name, loadLabel, latencies);
                 }
-                report.addTimeSeries(server.name(), loadLabel, load.puts.samples());
+                report.addTimeSeries(server.name(), loadLabel, load.putLatencies.samples());
             }
         }
     }
 
-    /** A range of seconds in a timeline; {@code end} is exclusive. */
-    private record Span(String name, int first, int end) {}
+    /** A range of seconds in a timeline; {@code endSecond} is exclusive. */
+    private record Span(String name, int startSecond, int endSecond) {}
 
     private static Span runTaskAt(
             String name, SteadyLoadGenerator load, long dueNanos, Runnable task) {
         Sleep.until(dueNanos);
-        int first = load.puts.secondOf(System.nanoTime());
+        int startSecond = load.putLatencies.secondOf(System.nanoTime());
         task.run();
-        return new Span(name, first, load.puts.secondOf(System.nanoTime()) + 1);
+        return new Span(name, startSecond, load.putLatencies.secondOf(System.nanoTime()) + 1);
     }
 
     /** Measures the CPU time and memory of members without clients. */
-    static void idle(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    static void measureIdle(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         try (ServerCluster cluster = new ServerCluster(options, server)) {
             Sleep.millis(options.warmUp().toMillis());

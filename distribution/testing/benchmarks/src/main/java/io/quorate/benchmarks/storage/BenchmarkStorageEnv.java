@@ -38,8 +38,8 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
     private final Map<String, String> settings;
     private final Path directory;
     private final LongAdder logSyncs = new LongAdder();
-    private final LongAdder logNanos = new LongAdder();
-    private final ExecutorService background =
+    private final LongAdder logIoNanos = new LongAdder();
+    private final ExecutorService backgroundExecutor =
             Executors.newThreadPerTaskExecutor(
                     Thread.ofPlatform().daemon().name("background-", 0).factory());
     private final AtomicReference<StorageException> backgroundFailure = new AtomicReference<>();
@@ -73,11 +73,11 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
                                         "unknown storage plugin \""
                                                 + name
                                                 + "\"; found: "
-                                                + names(providers)));
+                                                + providerNames(providers)));
         return new BenchmarkStorageEnv(provider, settings, directory);
     }
 
-    private static String names(List<StorageProvider> providers) {
+    private static String providerNames(List<StorageProvider> providers) {
         return providers.stream()
                 .map(StorageProvider::name)
                 .sorted()
@@ -100,7 +100,7 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
         try (Stream<Path> paths = Files.list(directory)) {
             long sum = 0;
             for (Path path : paths.toList()) {
-                sum += Files.isDirectory(path) ? directorySize(path) : size(path);
+                sum += Files.isDirectory(path) ? directorySize(path) : sizeOrZero(path);
             }
             return sum;
         } catch (IOException e) {
@@ -108,7 +108,7 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
         }
     }
 
-    private static long size(Path file) throws IOException {
+    private static long sizeOrZero(Path file) throws IOException {
         try {
             return Files.size(file);
         } catch (NoSuchFileException deletedConcurrently) {
@@ -133,7 +133,7 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
 
     @Override
     public Executor background() {
-        return background;
+        return backgroundExecutor;
     }
 
     @Override
@@ -150,7 +150,7 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
      */
     @Override
     public void close() {
-        background.close();
+        backgroundExecutor.close();
         StorageException failure = backgroundFailure.get();
         if (failure != null) {
             throw new IllegalStateException(
@@ -163,12 +163,12 @@ public final class BenchmarkStorageEnv implements StorageEnv, AutoCloseable {
     @Override
     public void observe(Timing timing, long nanos) {
         if (timing == Timing.LOG_FSYNC) logSyncs.increment();
-        if (timing != Timing.STATE_COMMIT) logNanos.add(nanos);
+        if (timing != Timing.STATE_COMMIT) logIoNanos.add(nanos);
     }
 
     /** Returns the total time that the log has spent in write and fsync, in nanoseconds. */
-    long logNanos() {
-        return logNanos.sum();
+    long logIoNanos() {
+        return logIoNanos.sum();
     }
 
     /** Returns the number of log fsyncs so far. */

@@ -61,7 +61,7 @@ public final class MemberBenchmark {
     }
 
     private StorageResults measure(Path directory) throws IOException {
-        try (ServerProcess server = start(directory);
+        try (ServerProcess server = startServer(directory);
                 GrpcConnections connections =
                         new GrpcConnections(server.clientPort(), CONNECTIONS)) {
             measureRequests(
@@ -74,13 +74,13 @@ public final class MemberBenchmark {
                     options.clients(),
                     this::getRequest);
             measureRanges(connections);
-            if (options.deletes()) deleteAndReclaim(server, directory, connections);
+            if (options.includeDeletes()) deleteAndReclaim(server, directory, connections);
         }
         long start = System.nanoTime();
-        try (ServerProcess server = start(directory);
+        try (ServerProcess server = startServer(directory);
                 GrpcConnections connections = new GrpcConnections(server.clientPort(), 1)) {
             Rpcs.call(connections.channelFor(0), Rpcs.RANGE, getRequest(0));
-            results.addMillis("restart to first response ms", start);
+            results.addElapsedMillis("restart to first response ms", start);
             results.addMebibytes("RSS after restart MiB", server.residentBytes());
         }
         return results;
@@ -97,11 +97,11 @@ public final class MemberBenchmark {
                         Rpcs.DEFRAGMENT,
                         DefragmentRequest.getDefaultInstance().toByteArray())
                 .join();
-        results.addMillis("defragment ms", start);
+        results.addElapsedMillis("defragment ms", start);
         recordMemoryAndDisk(server, directory, "after defragment");
     }
 
-    private ServerProcess start(Path directory) throws IOException {
+    private ServerProcess startServer(Path directory) throws IOException {
         ServerProcess server =
                 new ServerProcess(
                         options.server()
@@ -142,7 +142,7 @@ public final class MemberBenchmark {
                                                 .nextInt(options.keys() - RANGE_KEYS)));
         Histogram latencies = loop.run();
         results.addRate("range keys/s", (long) count * RANGE_KEYS, start);
-        results.addMicros("range of " + RANGE_KEYS, latencies);
+        results.addLatencies("range of " + RANGE_KEYS, latencies);
     }
 
     private void measureDeletes(GrpcConnections connections) {
@@ -162,7 +162,7 @@ public final class MemberBenchmark {
                                                 .toByteArray())
                         .run();
         results.addRate("delete keys/s", requests * KEYS_PER_DELETE, start);
-        results.addMicros("delete of " + KEYS_PER_DELETE, latencies);
+        results.addLatencies("delete of " + KEYS_PER_DELETE, latencies);
     }
 
     /**
@@ -170,19 +170,19 @@ public final class MemberBenchmark {
      * rate that every server can sustain. A final compaction leaves all servers with the same data.
      */
     private void measureCompaction(GrpcConnections connections) {
-        results.addMicros("put before compaction", runPuts(connections, 20_000));
+        results.addLatencies("put before compaction", runPuts(connections, 20_000));
         long start = System.nanoTime();
-        CompletableFuture<byte[]> compacted = compact(connections);
+        CompletableFuture<byte[]> compaction = compact(connections);
         Histogram latenciesDuringCompaction = new Histogram();
         long nextBurstNanos = start;
         do {
             Sleep.until(nextBurstNanos);
             latenciesDuringCompaction.add(runPuts(connections, PUTS_PER_BURST));
             nextBurstNanos += BURST_INTERVAL_NANOS;
-        } while (!compacted.isDone());
-        compacted.join();
-        results.addMillis("compaction ms", start);
-        results.addMicros("put during compaction", latenciesDuringCompaction);
+        } while (!compaction.isDone());
+        compaction.join();
+        results.addElapsedMillis("compaction ms", start);
+        results.addLatencies("put during compaction", latenciesDuringCompaction);
         compact(connections).join();
     }
 
@@ -207,12 +207,13 @@ public final class MemberBenchmark {
             String name,
             long count,
             int clients,
-            LongFunction<byte[]> request) {
+            LongFunction<byte[]> requestFactory) {
         long start = System.nanoTime();
         MethodDescriptor<byte[], byte[]> method = name.equals("put") ? Rpcs.PUT : Rpcs.RANGE;
-        Histogram latencies = new RequestLoop(connections, method, count, clients, request).run();
+        Histogram latencies =
+                new RequestLoop(connections, method, count, clients, requestFactory).run();
         results.addRate(name + "/s", count, start);
-        results.addMicros(name, latencies);
+        results.addLatencies(name, latencies);
     }
 
     private byte[] putRequest(long i) {

@@ -63,33 +63,34 @@ public final class RaftLogBenchmark {
     }
 
     private StorageResults measure(Path directory) throws IOException, InterruptedException {
-        Optional<Path> baseline = compileBaseline(directory);
+        Optional<Path> baselineExecutable = compileBaseline(directory);
         Path logDirectory = Files.createDirectory(directory.resolve("log"));
         try (var storage =
                 BenchmarkStorageEnv.forPlugin(
                         options.backend(), options.settings(), logDirectory)) {
-            measure(storage, directory, baseline);
+            measure(storage, directory, baselineExecutable);
             long start = System.nanoTime();
             RaftLog log = storage.openLog();
-            results.addMillis("open ms", start);
+            results.addElapsedMillis("open ms", start);
             results.addMebibytes("disk MiB", BenchmarkStorageEnv.directorySize(logDirectory));
             log.close();
         }
         return results;
     }
 
-    private void measure(BenchmarkStorageEnv storage, Path directory, Optional<Path> baseline)
+    private void measure(
+            BenchmarkStorageEnv storage, Path directory, Optional<Path> baselineExecutable)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
         RaftLog log = storage.openLog();
         log.append(entries(1, 1), new HardState(1, 0, 0)).join();
-        results.addMillis("open and first append ms", start);
+        results.addElapsedMillis("open and first append ms", start);
         appendSequentially(
                 log,
                 100,
                 GROUP_COMMIT_APPENDS); // warms up the JIT compiler and grows segments to full size
-        if (baseline.isPresent()) {
-            runBaseline(baseline.get(), directory, 1); // creates the baseline's file
+        if (baselineExecutable.isPresent()) {
+            runBaseline(baselineExecutable.get(), directory, 1); // creates the baseline's file
         }
         for (int batchSize : BATCH_SIZES) {
             List<Double> ratios = new ArrayList<>();
@@ -98,9 +99,9 @@ public final class RaftLogBenchmark {
             for (int round = 0; round < options.rounds(); round++) {
                 long logNanos = appendSequentially(log, batchSize, APPENDS_PER_ROUND);
                 bestNanos = Math.min(bestNanos, logNanos);
-                if (baseline.isEmpty()) continue;
+                if (baselineExecutable.isEmpty()) continue;
                 long baselineNanos =
-                        runBaseline(baseline.get(), directory, batchSize).quantile(0.5);
+                        runBaseline(baselineExecutable.get(), directory, batchSize).quantile(0.5);
                 bestBaselineNanos = Math.min(bestBaselineNanos, baselineNanos);
                 ratios.add((double) baselineNanos / logNanos);
             }
@@ -112,8 +113,14 @@ public final class RaftLogBenchmark {
                     (double) bestBaselineNanos / bestNanos);
             results.add("batch " + batchSize + " baseline/Quorate median", median(ratios));
         }
-        for (int[] load : GROUP_COMMIT_CASES) {
-            measureGroupCommit(storage, log, load[0], load[1], baseline, directory);
+        for (int[] groupCommitCase : GROUP_COMMIT_CASES) {
+            measureGroupCommit(
+                    storage,
+                    log,
+                    groupCommitCase[0],
+                    groupCommitCase[1],
+                    baselineExecutable,
+                    directory);
         }
         log.close();
     }
@@ -141,36 +148,40 @@ public final class RaftLogBenchmark {
     private void measureGroupCommit(
             BenchmarkStorageEnv storage,
             RaftLog log,
-            int proposers,
+            int maxInFlight,
             int batchSize,
-            Optional<Path> baseline,
+            Optional<Path> baselineExecutable,
             Path directory)
             throws IOException, InterruptedException {
         List<Double> rates = new ArrayList<>();
         List<Double> entriesPerSync = new ArrayList<>();
         List<Double> ioFractions = new ArrayList<>();
         List<Double> ratios = new ArrayList<>();
-        int appends = GROUP_COMMIT_APPENDS * Math.min(proposers, 40) / batchSize + 200;
+        int appends = GROUP_COMMIT_APPENDS * Math.min(maxInFlight, 40) / batchSize + 200;
         int count = appends * batchSize;
         for (int round = 0; round < options.rounds(); round++) {
             // Allocated in advance: on two cores, collecting the caller's garbage would slow down
             // the log.
             List<List<LogEntry>> batches = batches(log.lastIndex() + 1, appends, batchSize);
             long syncsBefore = storage.logSyncs();
-            long nanosBefore = storage.logNanos();
+            long nanosBefore = storage.logIoNanos();
             long start = System.nanoTime();
-            propose(log, proposers, batches);
+            appendPipelined(log, maxInFlight, batches);
             double nanos = System.nanoTime() - start;
             double syncs = storage.logSyncs() - syncsBefore;
             rates.add(count / nanos * 1e9);
             entriesPerSync.add(count / syncs);
-            ioFractions.add((storage.logNanos() - nanosBefore) / nanos);
-            if (baseline.isEmpty()) continue;
+            ioFractions.add((storage.logIoNanos() - nanosBefore) / nanos);
+            if (baselineExecutable.isEmpty()) continue;
             double baselineNanos =
-                    runBaseline(baseline.get(), directory, (int) Math.round(count / syncs)).mean();
+                    runBaseline(
+                                    baselineExecutable.get(),
+                                    directory,
+                                    (int) Math.round(count / syncs))
+                            .mean();
             ratios.add(baselineNanos / (nanos / syncs));
         }
-        String name = proposers + " x " + batchSize;
+        String name = maxInFlight + " x " + batchSize;
         results.add(name + " entries/s", median(rates));
         results.add(name + " entries/fsync", median(entriesPerSync));
         results.add(name + " share of time in write and fsync", median(ioFractions));
@@ -185,11 +196,11 @@ public final class RaftLogBenchmark {
         return batches;
     }
 
-    private void propose(RaftLog log, int proposers, List<List<LogEntry>> batches) {
-        Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>(proposers);
+    private void appendPipelined(RaftLog log, int maxInFlight, List<List<LogEntry>> batches) {
+        Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>(maxInFlight);
         int sentCount = 0;
         for (List<LogEntry> entries : batches) {
-            if (inFlight.size() == proposers) inFlight.remove().join();
+            if (inFlight.size() == maxInFlight) inFlight.remove().join();
             inFlight.add(log.append(entries, null));
             if (sentCount++ % 64 == 0) compactIfLarge(log);
         }

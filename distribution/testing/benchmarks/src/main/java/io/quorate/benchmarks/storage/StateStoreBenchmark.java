@@ -36,14 +36,14 @@ public final class StateStoreBenchmark {
     private final StorageOptions options;
     private final StorageResults results = new StorageResults();
     private final SplittableRandom random = new SplittableRandom(7);
-    private final byte[] value;
+    private final byte[] valueTemplate;
     private long appliedIndex;
     private int commits;
 
     private StateStoreBenchmark(StorageOptions options) {
         this.options = options;
-        value = new byte[options.valueBytes() + 8];
-        new Random(7).nextBytes(value);
+        valueTemplate = new byte[options.valueBytes() + 8];
+        new Random(7).nextBytes(valueTemplate);
     }
 
     public static StorageResults run(StorageOptions options) throws IOException {
@@ -67,14 +67,14 @@ public final class StateStoreBenchmark {
         StateStore store = storage.openState();
         populate(store);
         results.addMebibytes("disk after put MiB", BenchmarkStorageEnv.directorySize(directory));
-        results.addMebibytes("heap MiB", heapBytes());
+        results.addMebibytes("heap MiB", usedHeapBytes());
         measureGets(store, "random get");
         measureRanges(store);
         store.close();
 
         long start = System.nanoTime();
         store = storage.openState();
-        results.addMillis("open ms", start);
+        results.addElapsedMillis("open ms", start);
         start = System.nanoTime();
         long records = scan(store, true);
         results.addRate("full scan rows/s", records, start);
@@ -86,14 +86,14 @@ public final class StateStoreBenchmark {
                 "disk after compaction MiB", BenchmarkStorageEnv.directorySize(directory));
         start = System.nanoTime();
         store.defragment();
-        results.addMillis("defragment ms", start);
+        results.addElapsedMillis("defragment ms", start);
         results.addMebibytes(
                 "disk after defragment MiB", BenchmarkStorageEnv.directorySize(directory));
         results.addMebibytes("in use MiB", store.sizeInUse());
         store.close();
         start = System.nanoTime();
         store = storage.openState();
-        results.addMillis("open after defragment ms", start);
+        results.addElapsedMillis("open after defragment ms", start);
         store.close();
     }
 
@@ -110,17 +110,17 @@ public final class StateStoreBenchmark {
         }
         store.commit(new WriteBatch(), new LogPosition(appliedIndex, 1), Durability.SYNC).join();
         results.addRate("put rows/s", options.keys(), start);
-        results.addMicros("put commit", latencies);
+        results.addLatencies("put commit", latencies);
     }
 
     private void commit(StateStore store, WriteBatch batch) {
         boolean sync = ++commits % COMMITS_PER_SYNC == 0;
-        var done =
+        var committed =
                 store.commit(
                         batch,
                         new LogPosition(++appliedIndex, 1),
                         sync ? Durability.SYNC : Durability.LAZY);
-        if (sync) done.join();
+        if (sync) committed.join();
     }
 
     private void measureGets(StateStore store, String name) {
@@ -135,7 +135,7 @@ public final class StateStoreBenchmark {
             }
         }
         results.addRate(name + "/s", latencies.count(), start);
-        results.addMicros(name, latencies);
+        results.addLatencies(name, latencies);
     }
 
     private void verifyValue(int i, byte @Nullable [] actual) {
@@ -180,18 +180,18 @@ public final class StateStoreBenchmark {
      * survivors.
      */
     private void measureCompaction(StateStore store) {
-        Reader reader = new Reader(store);
+        BackgroundReader reader = new BackgroundReader(store);
         Thread thread = Thread.ofPlatform().start(reader);
         Histogram latencies = new Histogram();
         long start = System.nanoTime();
-        long deleted = 0;
+        long deletedCount = 0;
         int nextNewKey = options.keys();
         for (int key = 0; key < options.keys(); ) {
             WriteBatch batch = new WriteBatch();
             for (int n = 0; n < options.batchSize() && key < options.keys(); key++) {
                 if (key % RETAIN_ONE_IN == 0) continue;
                 batch.delete(KEYSPACE, key(key));
-                deleted++;
+                deletedCount++;
                 n++;
             }
             for (int n = 0; n < 10; n++, nextNewKey++) {
@@ -202,12 +202,12 @@ public final class StateStoreBenchmark {
             latencies.record(System.nanoTime() - sentNanos);
         }
         store.commit(new WriteBatch(), new LogPosition(appliedIndex, 1), Durability.SYNC).join();
-        results.addRate("compaction rows/s", deleted, start);
-        results.addMicros("commit during compaction", latencies);
-        reader.stop = true;
+        results.addRate("compaction rows/s", deletedCount, start);
+        results.addLatencies("commit during compaction", latencies);
+        reader.stopRequested = true;
         join(thread);
         results.addRate("get during compaction/s", reader.latencies.count(), start);
-        results.addMicros("get during compaction", reader.latencies);
+        results.addLatencies("get during compaction", reader.latencies);
     }
 
     private static void join(Thread thread) {
@@ -218,19 +218,19 @@ public final class StateStoreBenchmark {
         }
     }
 
-    private final class Reader implements Runnable {
+    private final class BackgroundReader implements Runnable {
         private final StateStore store;
         private final Histogram latencies = new Histogram();
         private final SplittableRandom random = new SplittableRandom(8);
-        private volatile boolean stop;
+        private volatile boolean stopRequested;
 
-        Reader(StateStore store) {
+        BackgroundReader(StateStore store) {
             this.store = store;
         }
 
         @Override
         public void run() {
-            while (!stop) {
+            while (!stopRequested) {
                 int i = random.nextInt(options.keys() / RETAIN_ONE_IN) * RETAIN_ONE_IN;
                 long sentNanos = System.nanoTime();
                 try (ReadView view = store.view()) {
@@ -247,7 +247,7 @@ public final class StateStoreBenchmark {
 
     private byte[] value(int i) {
         byte[] record = new byte[options.valueBytes()];
-        System.arraycopy(value, i % 8, record, 0, record.length);
+        System.arraycopy(valueTemplate, i % 8, record, 0, record.length);
         // Unique content per record prevents compression across records.
         SplittableRandom valueRandom = new SplittableRandom(i);
         for (int offset = 8; offset + 8 <= record.length; offset += 8) {
@@ -256,7 +256,7 @@ public final class StateStoreBenchmark {
         return ByteBuffer.wrap(record).putLong(0, i).array();
     }
 
-    private static long heapBytes() {
+    private static long usedHeapBytes() {
         System.gc();
         System.gc();
         return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();

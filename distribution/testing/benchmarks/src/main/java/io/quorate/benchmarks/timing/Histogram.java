@@ -48,7 +48,7 @@ public final class Histogram {
      * Returns a copy that is corrected for coordinated omission: it includes the requests that a
      * client with a fixed interval would have sent while it was waiting for a response.
      */
-    public Histogram corrected(long intervalNanos) {
+    public Histogram correctedForCoordinatedOmission(long intervalNanos) {
         if (intervalNanos < 1) throw new IllegalArgumentException("the interval must be positive");
         Histogram corrected = new Histogram();
         corrected.values.addWhileCorrectingForCoordinatedOmission(values, intervalNanos);

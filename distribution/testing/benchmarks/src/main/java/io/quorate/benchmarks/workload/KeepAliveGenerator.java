@@ -25,7 +25,7 @@ public final class KeepAliveGenerator implements LoadGenerator {
     private volatile boolean measuring;
 
     public KeepAliveGenerator(int leases, int clients, GrpcConnections connections) {
-        var grant =
+        var grantMethod =
                 GrpcConnections.unaryMethod(LeaseGrpc.getLeaseGrantMethod().getFullMethodName());
         byte[][] requests = new byte[leases][];
         for (int i = 0; i < requests.length; i++) {
@@ -33,7 +33,7 @@ public final class KeepAliveGenerator implements LoadGenerator {
         }
         new RequestLoop(
                         connections,
-                        grant,
+                        grantMethod,
                         leases,
                         Math.min(leases, GRANT_CONCURRENCY),
                         KeepAliveGenerator::grantRequest)

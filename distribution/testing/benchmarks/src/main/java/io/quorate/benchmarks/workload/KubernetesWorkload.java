@@ -46,14 +46,14 @@ final class KubernetesWorkload implements Workload {
     private static final int READ_PERCENT = 33;
 
     private final LoadProfile profile;
-    private final AtomicLongArray revisions;
+    private final AtomicLongArray modRevisions;
     private final AtomicLongArray sentNanos;
     private final Histogram eventLatencies = new Histogram();
     private volatile boolean measuring;
 
     KubernetesWorkload(LoadProfile profile) {
         this.profile = profile;
-        revisions = new AtomicLongArray(profile.keys());
+        modRevisions = new AtomicLongArray(profile.keys());
         sentNanos = new AtomicLongArray(profile.keys());
     }
 
@@ -108,7 +108,7 @@ final class KubernetesWorkload implements Workload {
     }
 
     @Override
-    public Map<String, Histogram> details() {
+    public Map<String, Histogram> additionalLatencies() {
         Histogram copy = new Histogram();
         synchronized (eventLatencies) {
             copy.add(eventLatencies);
@@ -120,12 +120,15 @@ final class KubernetesWorkload implements Workload {
         return ByteString.copyFromUtf8(PREFIX + "namespace-" + index + "/");
     }
 
-    private ByteString key(int object) {
-        return namespace(object % NAMESPACES).concat(profile.key(object));
+    private ByteString key(int objectIndex) {
+        return namespace(objectIndex % NAMESPACES).concat(profile.key(objectIndex));
     }
 
-    private PutRequest putRequest(int object) {
-        return PutRequest.newBuilder().setKey(key(object)).setValue(profile.value(object)).build();
+    private PutRequest putRequest(int objectIndex) {
+        return PutRequest.newBuilder()
+                .setKey(key(objectIndex))
+                .setValue(profile.value(objectIndex))
+                .build();
     }
 
     @Override
@@ -168,7 +171,7 @@ final class KubernetesWorkload implements Workload {
                                     .setKey(key)
                                     .setTarget(Compare.CompareTarget.MOD)
                                     .setResult(Compare.CompareResult.EQUAL)
-                                    .setModRevision(revisions.get(lastUpdatedObject)))
+                                    .setModRevision(modRevisions.get(lastUpdatedObject)))
                     .addSuccess(RequestOp.newBuilder().setRequestPut(putRequest(lastUpdatedObject)))
                     .addFailure(
                             RequestOp.newBuilder()
@@ -177,8 +180,8 @@ final class KubernetesWorkload implements Workload {
                     .toByteArray();
         }
 
-        private byte[] readRequest(int object) {
-            return RangeRequest.newBuilder().setKey(key(object)).build().toByteArray();
+        private byte[] readRequest(int objectIndex) {
+            return RangeRequest.newBuilder().setKey(key(objectIndex)).build().toByteArray();
         }
 
         private byte[] listRequest(int index) {
@@ -202,10 +205,10 @@ final class KubernetesWorkload implements Workload {
             try {
                 TxnResponse response = TxnResponse.parseFrom(message);
                 if (response.getSucceeded()) {
-                    revisions.set(lastUpdatedObject, response.getHeader().getRevision());
+                    modRevisions.set(lastUpdatedObject, response.getHeader().getRevision());
                 } else {
                     RangeResponse current = response.getResponses(0).getResponseRange();
-                    revisions.set(lastUpdatedObject, current.getKvs(0).getModRevision());
+                    modRevisions.set(lastUpdatedObject, current.getKvs(0).getModRevision());
                 }
             } catch (InvalidProtocolBufferException e) {
                 throw new IllegalStateException(e);

@@ -13,8 +13,10 @@ public interface LoadGenerator {
     /** Ends the measurement window and returns the recorded latencies. */
     Histogram stopMeasuring();
 
-    /** Returns additional latency series by title. Call it after {@link #stopMeasuring()}. */
-    default Map<String, Histogram> details() {
+    /**
+     * Returns additional latency series by operation name. Call it after {@link #stopMeasuring()}.
+     */
+    default Map<String, Histogram> additionalLatencies() {
         return Map.of();
     }
 

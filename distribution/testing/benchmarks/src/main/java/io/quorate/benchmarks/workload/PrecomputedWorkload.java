@@ -18,17 +18,19 @@ import java.util.function.IntFunction;
  * keep client overhead low; each client picks them at random.
  */
 public final class PrecomputedWorkload implements Workload {
-    private static final int PREFIX_KEYS = 1_000;
+    private static final int KEYS_PER_PREFIX = 1_000;
     private static final int PREFIX_DIGITS = 3;
 
     private final MethodDescriptor<byte[], byte[]> method;
     private final byte[][] requests;
 
     private PrecomputedWorkload(
-            MethodDescriptor<byte[], byte[]> method, int count, IntFunction<byte[]> request) {
+            MethodDescriptor<byte[], byte[]> method,
+            int count,
+            IntFunction<byte[]> requestFactory) {
         this.method = method;
         requests = new byte[count][];
-        for (int i = 0; i < count; i++) requests[i] = request.apply(i);
+        for (int i = 0; i < count; i++) requests[i] = requestFactory.apply(i);
     }
 
     static PrecomputedWorkload put(LoadProfile profile) {
@@ -73,10 +75,10 @@ public final class PrecomputedWorkload implements Workload {
     static PrecomputedWorkload prefix(LoadProfile profile) {
         return new PrecomputedWorkload(
                 Rpcs.RANGE,
-                profile.keys() / PREFIX_KEYS,
-                block -> {
-                    ByteString first = profile.key((long) block * PREFIX_KEYS);
-                    ByteString prefix = first.substring(0, first.size() - PREFIX_DIGITS);
+                profile.keys() / KEYS_PER_PREFIX,
+                prefixIndex -> {
+                    ByteString firstKey = profile.key((long) prefixIndex * KEYS_PER_PREFIX);
+                    ByteString prefix = firstKey.substring(0, firstKey.size() - PREFIX_DIGITS);
                     return RangeRequest.newBuilder()
                             .setKey(prefix)
                             .setRangeEnd(Rpcs.prefixEnd(prefix))

@@ -45,15 +45,15 @@ public final class SteadyLoadGenerator implements AutoCloseable {
     private static final Executor RETRY_EXECUTOR =
             CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS);
 
-    public final LatencyTimeline puts;
-    public final LatencyTimeline reads;
-    public final LatencyTimeline events;
+    public final LatencyTimeline putLatencies;
+    public final LatencyTimeline readLatencies;
+    public final LatencyTimeline eventLatencies;
 
     private final LoadProfile profile;
     private final List<Integer> ports;
     private final AtomicReferenceArray<GrpcConnections> connectionsByMember;
     private final Semaphore inFlightPermits = new Semaphore(MAX_IN_FLIGHT);
-    private final AtomicLong retries = new AtomicLong();
+    private final AtomicLong retryCount = new AtomicLong();
     private final Thread sender;
     private volatile boolean stopping;
     private volatile boolean closed;
@@ -67,9 +67,9 @@ public final class SteadyLoadGenerator implements AutoCloseable {
             throws IOException {
         this.profile = profile;
         this.ports = ports;
-        puts = new LatencyTimeline(startNanos);
-        reads = new LatencyTimeline(startNanos);
-        events = new LatencyTimeline(startNanos);
+        putLatencies = new LatencyTimeline(startNanos);
+        readLatencies = new LatencyTimeline(startNanos);
+        eventLatencies = new LatencyTimeline(startNanos);
         connectionsByMember = new AtomicReferenceArray<>(ports.size());
         for (int member = 0; member < ports.size(); member++) connect(member);
         sender = Thread.ofPlatform().daemon().name("open-loop").start(this::runOpenLoop);
@@ -100,17 +100,18 @@ public final class SteadyLoadGenerator implements AutoCloseable {
         OpenLoopSchedule schedule = new OpenLoopSchedule(2.0 * profile.rate(), System.nanoTime());
         SplittableRandom random = new SplittableRandom(1);
         for (long sequence = 0; !stopping; sequence++) {
-            long due = schedule.dueNanos(sequence);
+            long dueNanos = schedule.dueNanos(sequence);
             ByteString key = profile.key(random.nextInt(profile.keys()));
             PendingRequest next =
                     sequence % 2 == 0
-                            ? new PendingRequest(Rpcs.PUT, putRequest(key, due), due, puts)
+                            ? new PendingRequest(
+                                    Rpcs.PUT, putRequest(key, dueNanos), dueNanos, putLatencies)
                             : new PendingRequest(
                                     Rpcs.RANGE,
                                     RangeRequest.newBuilder().setKey(key).build().toByteArray(),
-                                    due,
-                                    reads);
-            Sleep.until(due);
+                                    dueNanos,
+                                    readLatencies);
+            Sleep.until(dueNanos);
             inFlightPermits.acquireUninterruptibly();
             send(next, random.nextInt(ports.size()));
         }
@@ -144,7 +145,7 @@ public final class SteadyLoadGenerator implements AutoCloseable {
                         pending.timeline.record(pending.dueNanos, System.nanoTime());
                         inFlightPermits.release();
                     } else if (!closed) {
-                        retries.incrementAndGet();
+                        retryCount.incrementAndGet();
                         RETRY_EXECUTOR.execute(() -> send(pending, (member + 1) % ports.size()));
                     }
                 });
@@ -154,7 +155,8 @@ public final class SteadyLoadGenerator implements AutoCloseable {
         long now = System.nanoTime();
         try {
             for (Event event : WatchResponse.parseFrom(response).getEventsList()) {
-                events.record(event.getKv().getValue().asReadOnlyByteBuffer().getLong(), now);
+                eventLatencies.record(
+                        event.getKv().getValue().asReadOnlyByteBuffer().getLong(), now);
             }
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException(e);
@@ -162,8 +164,8 @@ public final class SteadyLoadGenerator implements AutoCloseable {
     }
 
     /** Returns the number of retries. */
-    public long retries() {
-        return retries.get();
+    public long retryCount() {
+        return retryCount.get();
     }
 
     /** Stops sending and waits for the requests in flight. */

@@ -35,7 +35,8 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>In a closed loop, a client sends its next request from the response callback, so the
  * connections' readers are the only client threads. A stalled server then receives fewer requests,
- * which hides latency (coordinated omission); {@link Histogram#corrected} compensates for that.
+ * which hides latency (coordinated omission); {@link Histogram#correctedForCoordinatedOmission}
+ * compensates for that.
  *
  * <p>In an open loop, requests are scheduled at a fixed rate regardless of the server. A request
  * waits if no client is idle, and its latency is measured from its scheduled time. Requests still
@@ -52,7 +53,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
             CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS);
 
     private final Workload workload;
-    private final String title;
+    private final String operation;
     private final long requestLimit;
     private final double rate;
     private final List<Client> clients = new ArrayList<>();
@@ -61,7 +62,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
     private final AtomicInteger inFlight = new AtomicInteger();
     private final AtomicLong measuredCount = new AtomicLong();
-    private final AtomicLong rejected = new AtomicLong();
+    private final AtomicLong rejectedCount = new AtomicLong();
     private final AtomicLong lastResponseNanos = new AtomicLong();
     private final CompletableFuture<Void> limitReached = new CompletableFuture<>();
 
@@ -71,7 +72,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
     private final Deque<Long> backlog = new ArrayDeque<>();
 
     private volatile Phase phase = Phase.WARM_UP;
-    private long lastGapNanos;
+    private long trailingGapNanos;
 
     private enum Phase {
         WARM_UP,
@@ -82,29 +83,30 @@ public final class UnaryLoadGenerator implements LoadGenerator {
     /**
      * Starts generating load in the warm-up phase.
      *
-     * @param title the name in the report
+     * @param operation the operation name in the report
      * @param requestLimit the number of measured requests after which the load is finished, or 0
      *     for no limit
      */
     public UnaryLoadGenerator(
             Workload workload,
-            String title,
+            String operation,
             LoadProfile profile,
             ChannelPool channels,
             long requestLimit) {
         this.workload = workload;
-        this.title = title;
+        this.operation = operation;
         this.requestLimit = requestLimit;
         this.rate = profile.rate();
         workload.start(channels, failed);
-        Map<Channel, ConnectionStats> byChannel = new IdentityHashMap<>();
+        Map<Channel, ConnectionStats> statsByChannel = new IdentityHashMap<>();
         for (int i = 0; i < profile.clients(); i++) {
             Channel channel = channels.channelFor(i);
             ConnectionStats stats =
-                    byChannel.computeIfAbsent(channel, unused -> new ConnectionStats(rate > 0));
+                    statsByChannel.computeIfAbsent(
+                            channel, unused -> new ConnectionStats(rate > 0));
             clients.add(new Client(channel, workload.newRequestSource(i), stats));
         }
-        connectionStats.addAll(byChannel.values());
+        connectionStats.addAll(statsByChannel.values());
         if (rate == 0) {
             inFlight.set(clients.size());
             clients.forEach(client -> client.send(System.nanoTime()));
@@ -119,15 +121,15 @@ public final class UnaryLoadGenerator implements LoadGenerator {
         // Count the scheduler as in flight, so that drain() does not return before it has stopped.
         inFlight.incrementAndGet();
         for (long sequence = 0; phase != Phase.STOP; sequence++) {
-            long due = schedule.dueNanos(sequence);
-            Sleep.until(due);
+            long dueNanos = schedule.dueNanos(sequence);
+            Sleep.until(dueNanos);
             Client client;
             synchronized (idleClients) {
                 client = idleClients.poll();
-                if (client == null) backlog.add(due);
+                if (client == null) backlog.add(dueNanos);
                 else inFlight.incrementAndGet();
             }
-            if (client != null) client.send(due);
+            if (client != null) client.send(dueNanos);
         }
         decrementInFlight();
     }
@@ -143,7 +145,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
     public Histogram stopMeasuring() {
         phase = Phase.STOP;
         long now = System.nanoTime();
-        lastGapNanos = now - lastResponseNanos.get();
+        trailingGapNanos = now - lastResponseNanos.get();
         workload.setMeasuring(false);
         Histogram merged = new Histogram();
         for (ConnectionStats stats : connectionStats) {
@@ -152,14 +154,14 @@ public final class UnaryLoadGenerator implements LoadGenerator {
             }
         }
         synchronized (idleClients) {
-            for (long due : backlog) merged.record(Math.max(0, now - due));
+            for (long dueNanos : backlog) merged.record(Math.max(0, now - dueNanos));
         }
         return merged;
     }
 
     @Override
-    public Map<String, Histogram> details() {
-        Map<String, Histogram> details = new LinkedHashMap<>(workload.details());
+    public Map<String, Histogram> additionalLatencies() {
+        Map<String, Histogram> details = new LinkedHashMap<>(workload.additionalLatencies());
         if (rate > 0) {
             Histogram serviceTimes = new Histogram();
             for (ConnectionStats stats : connectionStats) {
@@ -167,7 +169,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
                     serviceTimes.add(requireNonNull(stats.serviceTimes));
                 }
             }
-            details.put(title + ", service time", serviceTimes);
+            details.put(operation + ", service time", serviceTimes);
         }
         return details;
     }
@@ -177,7 +179,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
      * {@link #stopMeasuring()}.
      */
     public long longestGapNanos() {
-        long longest = lastGapNanos;
+        long longest = trailingGapNanos;
         for (ConnectionStats stats : connectionStats) {
             synchronized (stats) {
                 longest = Math.max(longest, stats.longestGapNanos);
@@ -188,7 +190,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
 
     @Override
     public long rejectedCount() {
-        return rejected.get();
+        return rejectedCount.get();
     }
 
     @Override
@@ -217,8 +219,8 @@ public final class UnaryLoadGenerator implements LoadGenerator {
 
     /**
      * Latencies of all clients of one connection, whose callbacks run sequentially on its reader
-     * thread. One instance per client would take 60 MB for 1,000 clients and slow down the tool's
-     * garbage collections.
+     * thread. One instance per client would take 60 MB for 1,000 clients and slow down garbage
+     * collection in the load generator.
      */
     private static final class ConnectionStats {
         private final Histogram latencies = new Histogram();
@@ -261,7 +263,7 @@ public final class UnaryLoadGenerator implements LoadGenerator {
         @Override
         public void onError(Throwable cause) {
             if (TOO_MANY_REQUESTS.equals(Status.fromThrowable(cause).getDescription())) {
-                if (phase == Phase.MEASURE) rejected.incrementAndGet();
+                if (phase == Phase.MEASURE) rejectedCount.incrementAndGet();
                 RETRY_EXECUTOR.execute(this::sendNextOrStop);
                 return;
             }
@@ -296,13 +298,13 @@ public final class UnaryLoadGenerator implements LoadGenerator {
         }
 
         private void sendBacklogOrIdle() {
-            Long due;
+            Long dueNanos;
             synchronized (idleClients) {
-                due = backlog.poll();
-                if (due == null) idleClients.add(this);
+                dueNanos = backlog.poll();
+                if (dueNanos == null) idleClients.add(this);
             }
-            if (due == null) decrementInFlight();
-            else send(due);
+            if (dueNanos == null) decrementInFlight();
+            else send(dueNanos);
         }
     }
 }

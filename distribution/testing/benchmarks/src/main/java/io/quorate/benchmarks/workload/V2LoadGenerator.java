@@ -33,7 +33,7 @@ public final class V2LoadGenerator implements LoadGenerator {
         PUT,
         GET;
 
-        public String title() {
+        public String label() {
             return "v2 " + name().toLowerCase(Locale.ROOT);
         }
     }
@@ -63,7 +63,7 @@ public final class V2LoadGenerator implements LoadGenerator {
     public V2LoadGenerator(Kind kind, LoadProfile profile, List<Integer> ports) throws IOException {
         clients = profile.clients();
         requests = new byte[profile.keys()][];
-        Arrays.setAll(requests, key -> request(kind, profile, key));
+        Arrays.setAll(requests, key -> encodeRequest(kind, profile, key));
         for (int i = 0; i < clients; i++) {
             Client client = new Client(new Http1Connection(ports.get(i % ports.size())));
             client.connection.socket().register(selector, SelectionKey.OP_READ, client);
@@ -88,7 +88,7 @@ public final class V2LoadGenerator implements LoadGenerator {
         try (Socket socket = connect(port)) {
             byte[] buffer = new byte[MAX_RESPONSE_BYTES];
             for (int key = 0; key < profile.keys(); key++) {
-                exchange(socket, request(Kind.PUT, profile, key), buffer);
+                exchange(socket, encodeRequest(Kind.PUT, profile, key), buffer);
             }
         }
     }
@@ -99,7 +99,7 @@ public final class V2LoadGenerator implements LoadGenerator {
         return socket;
     }
 
-    private static byte[] request(Kind kind, LoadProfile profile, long index) {
+    private static byte[] encodeRequest(Kind kind, LoadProfile profile, long index) {
         String key = LoadProfile.zeroPad(index % profile.keys(), profile.keyBytes());
         String head = kind + " /v2/keys/load/" + key + " HTTP/1.1\r\nHost: load\r\n";
         if (kind == Kind.GET) return (head + "\r\n").getBytes(StandardCharsets.US_ASCII);

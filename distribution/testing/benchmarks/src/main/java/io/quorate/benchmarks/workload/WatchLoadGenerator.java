@@ -35,17 +35,17 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class WatchLoadGenerator implements LoadGenerator {
     private static final int CREATE_TIMEOUT_SECONDS = 60;
 
-    private static final MethodDescriptor<byte[], byte[]> WATCH =
+    private static final MethodDescriptor<byte[], byte[]> WATCH_METHOD =
             GrpcConnections.bidiStreamingMethod(WatchGrpc.getWatchMethod().getFullMethodName());
 
-    private final MethodDescriptor<byte[], byte[]> put =
+    private final MethodDescriptor<byte[], byte[]> putMethod =
             GrpcConnections.unaryMethod(KVGrpc.getPutMethod().getFullMethodName());
     private final CompletableFuture<Void> failed = new CompletableFuture<>();
     private final List<Histogram> latencies = new ArrayList<>();
     private final AtomicLong canceledStreams = new AtomicLong();
 
     /** Counts the keys whose watches have not all been created yet. */
-    private final CountDownLatch created;
+    private final CountDownLatch creationLatch;
 
     private volatile boolean measuring;
     private volatile boolean stopped;
@@ -63,7 +63,7 @@ public final class WatchLoadGenerator implements LoadGenerator {
      */
     public WatchLoadGenerator(int watchers, int keys, int valueBytes, GrpcConnections connections)
             throws IOException {
-        created = new CountDownLatch(keys);
+        creationLatch = new CountDownLatch(keys);
         for (int i = 0; i < connections.size(); i++) {
             latencies.add(new Histogram());
         }
@@ -77,9 +77,9 @@ public final class WatchLoadGenerator implements LoadGenerator {
 
     private void awaitCreated() throws IOException {
         try {
-            if (!created.await(CREATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            if (!creationLatch.await(CREATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException(
-                        "timed out creating the watches of " + created.getCount() + " keys");
+                        "timed out creating the watches of " + creationLatch.getCount() + " keys");
             }
         } catch (InterruptedException e) {
             throw new IOException(e);
@@ -90,7 +90,7 @@ public final class WatchLoadGenerator implements LoadGenerator {
     private final class WatchedKey {
         private final List<WatchStream> streams = new ArrayList<>();
         private final Channel putChannel;
-        private final byte[] request;
+        private final byte[] putRequest;
         private volatile CompletableFuture<Void> putResult =
                 CompletableFuture.completedFuture(null);
         private volatile long sentNanos;
@@ -104,7 +104,7 @@ public final class WatchLoadGenerator implements LoadGenerator {
         WatchedKey(int index, int watchers, int valueBytes, GrpcConnections connections) {
             ByteString key = ByteString.copyFromUtf8("watched" + index);
             this.putChannel = connections.channelFor(index);
-            this.request =
+            this.putRequest =
                     PutRequest.newBuilder()
                             .setKey(key)
                             .setValue(ByteString.copyFrom(new byte[valueBytes]))
@@ -137,8 +137,8 @@ public final class WatchLoadGenerator implements LoadGenerator {
             putResult = result;
             sentNanos = System.nanoTime();
             ClientCalls.asyncUnaryCall(
-                    putChannel.newCall(put, GrpcConnections.ON_READER_THREAD),
-                    request,
+                    putChannel.newCall(putMethod, GrpcConnections.ON_READER_THREAD),
+                    putRequest,
                     new PutObserver(result));
         }
 
@@ -150,8 +150,8 @@ public final class WatchLoadGenerator implements LoadGenerator {
         synchronized void onStreamDone() {
             pendingStreams--;
             if (pendingStreams > 0) return;
-            if (created.getCount() > 0) {
-                created.countDown();
+            if (creationLatch.getCount() > 0) {
+                creationLatch.countDown();
             } else {
                 startRound();
             }
@@ -215,7 +215,7 @@ public final class WatchLoadGenerator implements LoadGenerator {
             CompletableFuture<Void> closed = new CompletableFuture<>();
             closed.exceptionally(this::onStreamClosed);
             StreamingCall call =
-                    new StreamingCall(channel, WATCH, response -> onResponse(), closed);
+                    new StreamingCall(channel, WATCH_METHOD, response -> onResponse(), closed);
             for (int i = 0; i < watchers; i++) call.send(createRequest);
         }
 

@@ -21,20 +21,20 @@ public interface Workload {
         TXN,
         KUBERNETES;
 
-        public static Kind of(String name) {
+        public static Kind fromLabel(String name) {
             return Arrays.stream(values())
-                    .filter(kind -> kind.title().equals(name))
+                    .filter(kind -> kind.label().equals(name))
                     .findAny()
                     .orElseThrow(() ->
                             new IllegalArgumentException(
-                                    "unknown workload " + name + " (available: " + names() + ")"));
+                                    "unknown workload " + name + " (available: " + labels() + ")"));
         }
 
-        private static String names() {
-            return Arrays.stream(values()).map(Kind::title).collect(Collectors.joining(", "));
+        private static String labels() {
+            return Arrays.stream(values()).map(Kind::label).collect(Collectors.joining(", "));
         }
 
-        public String title() {
+        public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
 
@@ -70,8 +70,8 @@ public interface Workload {
     /** Enables or disables recording of the background activity. */
     default void setMeasuring(boolean measuring) {}
 
-    /** Returns the latencies of the background activity by title. */
-    default Map<String, Histogram> details() {
+    /** Returns the latencies of the background activity by operation name. */
+    default Map<String, Histogram> additionalLatencies() {
         return Map.of();
     }
 }

@@ -43,8 +43,9 @@ final class JsonConnectionsTest {
     void requestIsSentAsJsonToGatewayPath() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var request = serveOnce(server, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}");
-            try (var clients = new JsonConnections(List.of(server.getLocalPort()), 1)) {
-                byte[] response = Rpcs.callAsync(clients.channelFor(0), Rpcs.RANGE, REQUEST).join();
+            try (var connections = new JsonConnections(List.of(server.getLocalPort()), 1)) {
+                byte[] response =
+                        Rpcs.callAsync(connections.channelFor(0), Rpcs.RANGE, REQUEST).join();
                 assertEquals("{}", new String(response, StandardCharsets.US_ASCII));
             }
             List<String> lines = request.join().lines().toList();
@@ -60,8 +61,8 @@ final class JsonConnectionsTest {
                     server,
                     "HTTP/1.1 429 Too Many Requests\r\nContent-Length: 28\r\n\r\n"
                             + "{\"code\":8,\"message\":\"later\"}");
-            try (var clients = new JsonConnections(List.of(server.getLocalPort()), 1)) {
-                var call = Rpcs.callAsync(clients.channelFor(0), Rpcs.RANGE, REQUEST);
+            try (var connections = new JsonConnections(List.of(server.getLocalPort()), 1)) {
+                var call = Rpcs.callAsync(connections.channelFor(0), Rpcs.RANGE, REQUEST);
                 var thrown = assertThrows(CompletionException.class, call::join);
                 assertEquals("later", Status.fromThrowable(thrown).getDescription());
             }

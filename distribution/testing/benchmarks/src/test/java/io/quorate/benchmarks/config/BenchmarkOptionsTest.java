@@ -31,7 +31,7 @@ final class BenchmarkOptionsTest {
         assertEquals(Duration.ofSeconds(5), options.warmUp());
         assertEquals(Duration.ofSeconds(10), options.duration());
         assertEquals(3, options.rounds());
-        assertEquals(Optional.empty(), options.json());
+        assertEquals(Optional.empty(), options.jsonFile());
     }
 
     @Test

@@ -21,9 +21,9 @@ final class LatencyTimelineTest {
         assertEquals(
                 List.of(new ResultFile.Sample(1, 3e6, 3e6), new ResultFile.Sample(3, 5, 5)),
                 timeline.samples());
-        assertEquals(1, timeline.from(1).countAbove(SECOND));
-        assertEquals(0, timeline.from(2).countAbove(SECOND));
-        assertEquals(1, timeline.from(2).count());
+        assertEquals(1, timeline.latenciesFrom(1).countAbove(SECOND));
+        assertEquals(0, timeline.latenciesFrom(2).countAbove(SECOND));
+        assertEquals(1, timeline.latenciesFrom(2).count());
     }
 
     @Test

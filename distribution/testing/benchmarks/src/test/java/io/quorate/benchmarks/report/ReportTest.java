@@ -20,10 +20,10 @@ final class ReportTest {
     void ratiosAreComputedPerRound() {
         Report report = new Report(List.of("ours", "etcd"));
         for (double[] round : new double[][] {{10, 5}, {30, 10}, {4, 4}}) {
-            report.add("ours", "put", "1 client", Report.Metric.PER_SECOND, round[0]);
-            report.add("etcd", "put", "1 client", Report.Metric.PER_SECOND, round[1]);
+            report.add("ours", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, round[0]);
+            report.add("etcd", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, round[1]);
         }
-        String row = report.table().lines().skip(1).findFirst().orElseThrow();
+        String row = report.toTextTable().lines().skip(1).findFirst().orElseThrow();
         assertTrue(row.startsWith("put, 1 client"), row);
         assertTrue(row.contains("10.0 (4.0 .. 30.0)"), row);
         assertTrue(row.endsWith("2.00 (1.00 .. 3.00)"), row);
@@ -34,14 +34,14 @@ final class ReportTest {
         Report report = new Report(List.of("ours", "etcd"));
         report.add("ours", "range", "", Report.Metric.LOG_SYNCS, 1);
         report.add("etcd", "range", "", Report.Metric.LOG_SYNCS, 0);
-        assertTrue(report.table().contains("log fsyncs/request"));
+        assertTrue(report.toTextTable().contains("log fsyncs/request"));
         assertTrue(!report.json(Map.of()).contains("ratio"), report.json(Map.of()));
     }
 
     @Test
     void fsyncCountsAreParsedFromMetrics() {
         DiskCounters counters =
-                DiskCounters.of(
+                DiskCounters.fromMetrics(
                         new MetricsSnapshot(
                                 List.of(
                                         "# TYPE etcd_disk_wal_fsync_duration_seconds histogram",

@@ -24,8 +24,8 @@ final class ResultFileTest {
     private static ResultFile sampleResults(String name) {
         Report report = new Report(List.of("ours", "etcd"));
         for (int round = 1; round <= 2; round++) {
-            report.add("ours", "put", "1 client", Report.Metric.PER_SECOND, 2_000 * round);
-            report.add("etcd", "put", "1 client", Report.Metric.PER_SECOND, 1_000);
+            report.add("ours", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, 2_000 * round);
+            report.add("etcd", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, 1_000);
             report.add("ours", "a < b & c", "", Report.Metric.RSS, 30);
             report.add("etcd", "a < b & c", "", Report.Metric.RSS, 10);
             for (String server : List.of("ours", "etcd")) {
@@ -45,11 +45,13 @@ final class ResultFileTest {
         assertEquals("put, 1 client", row.label());
         assertEquals(List.of(2_000.0, 4_000.0), row.values().get("ours"));
         assertEquals(List.of(2.0, 4.0), row.ratios());
-        ResultFile.Curve curve = results.curves().getFirst();
-        assertEquals("ours", curve.server());
-        assertEquals(new ResultFile.Point(1, 2_000), curve.points().getLast());
-        for (int i = 1; i < curve.points().size(); i++) {
-            assertTrue(curve.points().get(i - 1).micros() <= curve.points().get(i).micros());
+        ResultFile.LatencyDistribution distribution = results.distributions().getFirst();
+        assertEquals("ours", distribution.server());
+        assertEquals(new ResultFile.QuantileLatency(1, 2_000), distribution.points().getLast());
+        for (int i = 1; i < distribution.points().size(); i++) {
+            assertTrue(
+                    distribution.points().get(i - 1).micros()
+                            <= distribution.points().get(i).micros());
         }
     }
 
@@ -76,19 +78,21 @@ final class ResultFileTest {
                 none yet
                 <!-- end of results -->
                 """;
-        List<String> missing = new ArrayList<>();
+        List<String> missingPlaceholders = new ArrayList<>();
         List<ResultFile> resultFiles = List.of(sampleResults("load-1"), sampleResults("start"));
-        String updated = MarkdownTables.updatePage(page, resultFiles, missing::add);
+        String updatedPage = MarkdownTables.updatePage(page, resultFiles, missingPlaceholders::add);
         assertTrue(
-                updated.startsWith(
+                updatedPage.startsWith(
                         "before\n<!-- results: load-* -->\n\n    run load --clients 1\n"));
-        assertTrue(updated.contains("\n<!-- end of results -->\nbetween\n"));
+        assertTrue(updatedPage.contains("\n<!-- end of results -->\nbetween\n"));
         assertTrue(
-                updated.contains("| put | 1 client | 3,000 | 1,000 | 3.00 (2.00 .. 4.00) |"),
-                updated);
-        assertFalse(updated.contains("old"), updated);
-        assertTrue(updated.contains("none yet"));
-        assertEquals(List.of("later"), missing);
-        assertEquals(updated, MarkdownTables.updatePage(updated, resultFiles, missing::add));
+                updatedPage.contains("| put | 1 client | 3,000 | 1,000 | 3.00 (2.00 .. 4.00) |"),
+                updatedPage);
+        assertFalse(updatedPage.contains("old"), updatedPage);
+        assertTrue(updatedPage.contains("none yet"));
+        assertEquals(List.of("later"), missingPlaceholders);
+        assertEquals(
+                updatedPage,
+                MarkdownTables.updatePage(updatedPage, resultFiles, missingPlaceholders::add));
     }
 }

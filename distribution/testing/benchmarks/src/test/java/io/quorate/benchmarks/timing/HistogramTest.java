@@ -38,7 +38,7 @@ final class HistogramTest {
         Histogram closedLoop = new Histogram();
         for (int i = 0; i < 99; i++) closedLoop.record(10_000);
         closedLoop.record(1_000_000);
-        Histogram corrected = closedLoop.corrected(10_000);
+        Histogram corrected = closedLoop.correctedForCoordinatedOmission(10_000);
         assertEquals(100 + 99, corrected.count());
         assertEquals(1_000_000, corrected.max());
         assertTrue(closedLoop.quantile(0.9) < 11_000);
@@ -49,7 +49,7 @@ final class HistogramTest {
     void correctionAddsNothingWithoutStalls() {
         Histogram closedLoop = new Histogram();
         for (int i = 0; i < 100; i++) closedLoop.record(9_000);
-        assertEquals(100, closedLoop.corrected(10_000).count());
-        assertEquals(0, new Histogram().corrected(1).count());
+        assertEquals(100, closedLoop.correctedForCoordinatedOmission(10_000).count());
+        assertEquals(0, new Histogram().correctedForCoordinatedOmission(1).count());
     }
 }

@@ -28,9 +28,9 @@ import java.util.stream.Stream;
  * Every server class that reads the wall clock is listed here with its reason.
  */
 final class ClockIT {
-    private static final Set<String> ALLOWED =
+    private static final Set<String> ALLOWED_CLASSES =
             Set.of(
-                    // Seeds request and member IDs; last_compaction_ts.
+                    // Uses the time to seed request and member IDs, and for last_compaction_ts.
                     "io/quorate/engine/node/runtime/NodeRuntime",
                     "io/quorate/engine/service/v3/V3Services",
                     // Log timestamps.
@@ -40,7 +40,7 @@ final class ClockIT {
                     "io/quorate/engine/server/network/RequestPoliciesFactory",
                     // Timestamps reported by /raft/probing.
                     "io/quorate/engine/service/http/HttpRoutes",
-                    "io/quorate/engine/service/http/PeerProbeEndpoints",
+                    "io/quorate/engine/service/http/PeerStatusEndpoints",
                     "io/quorate/transport/rafthttp/InboundHttpConnection",
                     // v2 keys expire at an absolute time that is stored in the Raft log.
                     "io/quorate/engine/service/v2/V2Api",
@@ -55,31 +55,33 @@ final class ClockIT {
             List.of("api", "engine", "transports", "backends", "discovery", "spi", "distribution");
 
     /** Short-lived command-line tools, which are exempt. */
-    private static final List<String> TOOLS =
+    private static final List<String> EXEMPT_TOOLS =
             List.of("distribution-cli-core", "distribution-etcdctl", "distribution-etcdutl");
 
     @Test
     @Tag("T31")
     void onlyListedClassesReadTheWallClock() throws IOException {
-        Set<String> readers = new TreeSet<>();
+        Set<String> classNames = new TreeSet<>();
         int jarCount = 0;
         try (Stream<Path> files = Files.list(Binaries.home().resolve("lib"))) {
             for (Path jar : files.filter(ClockIT::isServerJar).toList()) {
                 jarCount++;
-                collectWallClockReaders(jar, readers);
+                collectWallClockReaders(jar, classNames);
             }
         }
-        assertEquals(new TreeSet<>(ALLOWED), readers, jarCount + " jars");
+        assertEquals(new TreeSet<>(ALLOWED_CLASSES), classNames, jarCount + " jars");
     }
 
     private static boolean isServerJar(Path jar) {
         String name = jar.getFileName().toString();
         return TOP_LEVEL_DIRECTORIES.stream()
                         .anyMatch(part -> name.startsWith("quorate-" + part + "-"))
-                && TOOLS.stream().noneMatch(tool -> name.startsWith("quorate-" + tool + "-"));
+                && EXEMPT_TOOLS.stream()
+                        .noneMatch(tool -> name.startsWith("quorate-" + tool + "-"));
     }
 
-    private static void collectWallClockReaders(Path jar, Set<String> readers) throws IOException {
+    private static void collectWallClockReaders(Path jar, Set<String> classNames)
+            throws IOException {
         try (JarFile file = new JarFile(jar.toFile())) {
             for (JarEntry entry : file.stream().toList()) {
                 String name = entry.getName();
@@ -87,7 +89,7 @@ final class ClockIT {
                 try (InputStream in = file.getInputStream(entry)) {
                     ClassModel model = ClassFile.of().parse(in.readAllBytes());
                     if (readsWallClock(model)) {
-                        readers.add(name.replaceAll("(\\$.*)?\\.class$", ""));
+                        classNames.add(name.replaceAll("(\\$.*)?\\.class$", ""));
                     }
                 }
             }

@@ -53,11 +53,11 @@ final class DocumentationLinksTest {
                 ```
                 """);
         // The name is concatenated so that this file does not cite a missing page itself.
-        String missing = "docs" + "/c.md";
-        Files.writeString(root.resolve("A.java"), "// See " + missing + ".");
+        String missingPage = "docs" + "/c.md";
+        Files.writeString(root.resolve("A.java"), "// See " + missingPage + ".");
 
         assertEquals(
-                List.of("A.java: " + missing, "a.md: b.md", "a.md: #comment"),
+                List.of("A.java: " + missingPage, "a.md: b.md", "a.md: #comment"),
                 brokenReferences(root).stream()
                         .map(line -> line.replaceFirst("^docs.", ""))
                         .toList());
@@ -66,7 +66,7 @@ final class DocumentationLinksTest {
     private static List<String> brokenReferences(Path root) throws IOException {
         List<String> broken = new ArrayList<>();
         for (Path file : sourceFiles(root)) {
-            String text = read(file);
+            String text = readText(file);
             if (file.toString().endsWith(".md")) {
                 String prose = INLINE_CODE.matcher(withoutCodeBlocks(text)).replaceAll("");
                 for (Matcher link = RELATIVE_LINK.matcher(prose); link.find(); ) {
@@ -91,12 +91,12 @@ final class DocumentationLinksTest {
         Path target = base.resolve(pathAndAnchor[0]);
         String name = target.getFileName().toString();
         if (ADR_NUMBER.matcher(name).matches() && Files.isDirectory(target.getParent())) {
-            return list(target.getParent()).stream()
+            return listSorted(target.getParent()).stream()
                     .anyMatch(file -> file.getFileName().toString().startsWith(name + "-"));
         }
         if (!Files.exists(target)) return false;
         if (pathAndAnchor.length == 1 || !name.endsWith(".md")) return true;
-        return HEADING.matcher(withoutCodeBlocks(read(target)))
+        return HEADING.matcher(withoutCodeBlocks(readText(target)))
                 .results()
                 .anyMatch(heading -> anchor(heading.group(1)).equals(pathAndAnchor[1]));
     }
@@ -112,7 +112,7 @@ final class DocumentationLinksTest {
 
     private static List<Path> sourceFiles(Path directory) throws IOException {
         List<Path> files = new ArrayList<>();
-        for (Path entry : list(directory)) {
+        for (Path entry : listSorted(directory)) {
             String name = entry.getFileName().toString();
             if (Files.isDirectory(entry)) {
                 if (!SKIPPED_DIRECTORY.matcher(name).matches()) files.addAll(sourceFiles(entry));
@@ -123,14 +123,17 @@ final class DocumentationLinksTest {
         return files;
     }
 
-    private static List<Path> list(Path directory) throws IOException {
+    private static List<Path> listSorted(Path directory) throws IOException {
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.sorted().toList();
         }
     }
 
-    /** Replaces malformed input, because a file without an extension can be binary. */
-    private static String read(Path file) throws IOException {
+    /**
+     * Reads a file as UTF-8. Malformed input is replaced, because a file without an extension can
+     * be binary.
+     */
+    private static String readText(Path file) throws IOException {
         return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     }
 }

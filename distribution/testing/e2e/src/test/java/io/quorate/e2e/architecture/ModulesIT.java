@@ -30,7 +30,7 @@ import java.util.zip.ZipFile;
 /** Checks the module descriptors, licenses and scripts of the shipped installation. */
 class ModulesIT {
     private static final String MODULE_PREFIX = "io.quorate.";
-    private static final Set<String> MAY_REQUIRE_HELIDON =
+    private static final Set<String> MODULES_ALLOWED_TO_REQUIRE_HELIDON =
             Set.of(
                     "io.quorate.api.http.server",
                     "io.quorate.engine.service.discovery",
@@ -67,7 +67,7 @@ class ModulesIT {
             }
         }
         assertEquals(
-                resource("/module-dependencies.txt"),
+                readResource("/module-dependencies.txt"),
                 String.join("\n", dependencies) + "\n",
                 "a module dependency was added or removed; if that is intended, explain it in the"
                         + " commit and update"
@@ -82,7 +82,8 @@ class ModulesIT {
                     module.requires().stream()
                             .anyMatch(requires -> requires.name().startsWith("io.helidon"));
             assertTrue(
-                    !requiresHelidon || MAY_REQUIRE_HELIDON.contains(module.name()), module.name());
+                    !requiresHelidon || MODULES_ALLOWED_TO_REQUIRE_HELIDON.contains(module.name()),
+                    module.name());
         }
     }
 
@@ -101,7 +102,7 @@ class ModulesIT {
 
     @Test
     void noPackageIsSplitAcrossJars() throws Exception {
-        Process java =
+        Process process =
                 new ProcessBuilder(
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                                 "--validate-modules",
@@ -109,8 +110,8 @@ class ModulesIT {
                                 Binaries.home().resolve("lib").toString())
                         .redirectErrorStream(true)
                         .start();
-        String output = new String(java.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertEquals(0, java.waitFor(), output);
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), output);
         assertEquals("", output);
     }
 
@@ -166,13 +167,13 @@ class ModulesIT {
     void installationIsRelocatable() throws Exception {
         Path directory = Files.createTempDirectory("a place with blanks ");
         try {
-            run(
+            assertCommandSucceeds(
                     directory,
                     "cp",
                     "-r",
                     Binaries.home().toString(),
                     directory.resolve("moved").toString());
-            run(directory, "rm", "-f", "moved/lib/etcd.aot.stamp");
+            assertCommandSucceeds(directory, "rm", "-f", "moved/lib/etcd.aot.stamp");
             ProcessBuilder etcd =
                     new ProcessBuilder(directory.resolve("moved/bin/etcd").toString(), "plugins")
                             .directory(Path.of("/").toFile())
@@ -184,7 +185,7 @@ class ModulesIT {
             assertEquals(0, process.waitFor(), output);
             assertTrue(output.startsWith("file ") && output.contains("\nmemory "), output);
         } finally {
-            run(Path.of("/"), "rm", "-rf", directory.toString());
+            assertCommandSucceeds(Path.of("/"), "rm", "-rf", directory.toString());
         }
     }
 
@@ -196,16 +197,16 @@ class ModulesIT {
     void aotCacheIsReusedHoweverJavaIsLocated() throws Exception {
         List<String> etcdctl = List.of(Binaries.home().resolve("bin/etcdctl").toString());
         Path cache = Binaries.home().resolve("lib/etcdctl.aot");
-        String java = System.getProperty("java.home");
-        String path = java + "/bin:" + System.getenv("PATH");
-        Map<String, String> viaJavaHome = Map.of("JAVA_HOME", java, "QUORATE_AOT", "record");
+        String javaHome = System.getProperty("java.home");
+        String path = javaHome + "/bin:" + System.getenv("PATH");
+        Map<String, String> viaJavaHome = Map.of("JAVA_HOME", javaHome, "QUORATE_AOT", "record");
         Map<String, String> viaPath =
                 Map.of("JAVA_HOME", "", "PATH", path, "QUORATE_AOT", "record");
         assertEquals(0, Exec.run(etcdctl, viaJavaHome, "").exitCode());
-        FileTime recorded = Files.getLastModifiedTime(cache);
+        FileTime initialModifiedTime = Files.getLastModifiedTime(cache);
         for (Map<String, String> environment : List.of(viaPath, viaJavaHome, viaPath)) {
             assertEquals(0, Exec.run(etcdctl, environment, "").exitCode());
-            assertEquals(recorded, Files.getLastModifiedTime(cache));
+            assertEquals(initialModifiedTime, Files.getLastModifiedTime(cache));
         }
     }
 
@@ -223,21 +224,21 @@ class ModulesIT {
         assertTrue(text.contains("/bin/etcd plugins\n" + expectedOutput + "```"), expectedOutput);
     }
 
-    private static void run(Path directory, String... command) throws Exception {
-        int exit =
+    private static void assertCommandSucceeds(Path directory, String... command) throws Exception {
+        int exitCode =
                 new ProcessBuilder(command)
                         .directory(directory.toFile())
                         .inheritIO()
                         .start()
                         .waitFor();
-        assertEquals(0, exit, String.join(" ", command));
+        assertEquals(0, exitCode, String.join(" ", command));
     }
 
     private static String shortName(String module) {
         return module.substring(MODULE_PREFIX.length());
     }
 
-    private static String resource(String name) throws IOException {
+    private static String readResource(String name) throws IOException {
         try (InputStream in = ModulesIT.class.getResourceAsStream(name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }

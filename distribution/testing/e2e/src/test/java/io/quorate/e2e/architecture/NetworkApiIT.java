@@ -23,7 +23,7 @@ import java.util.jar.JarFile;
 final class NetworkApiIT {
     @Test
     void memberUrlsAreNotParsedByTheJdk() throws IOException {
-        Set<String> allowed =
+        Set<String> allowedClasses =
                 Set.of(
                         // Jersey's API; the host is a constant.
                         "api/jersey/JerseyApplication",
@@ -33,7 +33,7 @@ final class NetworkApiIT {
                         "etcd/aot/WarmupWorkload");
         Set<String> classNames =
                 classesReferencing("java/net/UR[IL]\\.(<init>|create|of|getHost|getAuthority)");
-        classNames.removeAll(allowed);
+        classNames.removeAll(allowedClasses);
         assertEquals(Set.of(), classNames, "use MemberUrl, GoUrl or HttpUrl");
     }
 

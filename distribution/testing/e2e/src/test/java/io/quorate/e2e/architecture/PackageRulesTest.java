@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 final class PackageRulesTest {
     private static final Path REPOSITORY = Path.of(System.getProperty("quorate.base", ""));
     private static final Pattern MODULE = Pattern.compile("<module>(.+?)</module>");
-    private static final String SOURCES = "src/main/java/io/quorate";
+    private static final String SOURCE_DIRECTORY = "src/main/java/io/quorate";
 
     /** Modules with hand-written main code. */
     private static List<Path> modules;
@@ -40,7 +40,7 @@ final class PackageRulesTest {
                 MODULE.matcher(Files.readString(REPOSITORY.resolve("pom.xml")))
                         .results()
                         .map(match -> REPOSITORY.resolve(match.group(1)))
-                        .filter(module -> Files.isDirectory(module.resolve(SOURCES)))
+                        .filter(module -> Files.isDirectory(module.resolve(SOURCE_DIRECTORY)))
                         .toList();
         assertFalse(modules.isEmpty(), "no modules found in " + REPOSITORY);
         List<Path> directories = new ArrayList<>();
@@ -75,15 +75,16 @@ final class PackageRulesTest {
     /** Reads the sources, because javac emits no class for an unannotated package declaration. */
     @Test
     void everyPackageHasPackageInfo() throws IOException {
-        Set<Path> undocumented = new TreeSet<>();
+        Set<Path> undocumentedPackages = new TreeSet<>();
         for (Path module : modules) {
-            try (Stream<Path> files = Files.walk(module.resolve(SOURCES))) {
+            try (Stream<Path> files = Files.walk(module.resolve(SOURCE_DIRECTORY))) {
                 files.filter(file -> file.toString().endsWith(".java"))
                         .map(Path::getParent)
                         .filter(directory -> !Files.exists(directory.resolve("package-info.java")))
-                        .forEach(directory -> undocumented.add(REPOSITORY.relativize(directory)));
+                        .forEach(directory ->
+                                undocumentedPackages.add(REPOSITORY.relativize(directory)));
             }
         }
-        assertEquals(Set.of(), undocumented, "packages without package-info.java");
+        assertEquals(Set.of(), undocumentedPackages, "packages without package-info.java");
     }
 }

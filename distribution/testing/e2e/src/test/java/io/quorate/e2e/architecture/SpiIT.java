@@ -35,8 +35,8 @@ import java.util.stream.Stream;
 
 /** Compares the public SPI in the shipped jars with a recorded baseline. */
 class SpiIT {
-    private static final String SPI = "io.quorate.spi.";
-    private static final String STORAGE = SPI + "storage.StorageProvider";
+    private static final String SPI_PREFIX = "io.quorate.spi.";
+    private static final String STORAGE_PROVIDER_CLASS = SPI_PREFIX + "storage.StorageProvider";
     private static final Path BASELINE = Path.of("src/test/resources/spi.txt");
 
     /** The public exported types, by name. */
@@ -44,34 +44,34 @@ class SpiIT {
 
     @Test
     void spiSignaturesMatchBaseline() throws IOException {
-        Set<String> found = new TreeSet<>();
+        Set<String> signatures = new TreeSet<>();
         for (Class<?> type : types.values()) {
-            if (!isExperimental(type)) describe(type, found);
+            if (!isExperimental(type)) collectSignatures(type, signatures);
         }
-        Path copy = Files.write(Path.of("target/spi.txt"), found);
-        Set<String> baseline = new TreeSet<>(resource("/spi.txt").lines().toList());
+        Path actualFile = Files.write(Path.of("target/spi.txt"), signatures);
+        Set<String> baseline = new TreeSet<>(readResource("/spi.txt").lines().toList());
         assertEquals(
                 List.of(),
-                differences(baseline, found),
+                differences(baseline, signatures),
                 "the SPI has changed. Removing or changing a signature breaks existing plugins and requires a new SPI_MAJOR. Adding one requires a new SPI_MINOR, unless the current one is unreleased. See package-info.java in spi/plugin for the rules. If the change is intended, copy %s to distribution/testing/e2e/%s"
-                        .formatted(copy.toAbsolutePath(), BASELINE));
+                        .formatted(actualFile.toAbsolutePath(), BASELINE));
     }
 
     @Test
     void noExperimentalApiIsPastItsDeadline() throws ReflectiveOperationException {
         for (Class<?> type : types.values()) {
-            List<AnnotatedElement> marked = new ArrayList<>(List.of(type));
-            marked.addAll(List.of(type.getDeclaredMethods()));
-            marked.addAll(List.of(type.getDeclaredConstructors()));
-            marked.addAll(List.of(type.getDeclaredFields()));
-            for (AnnotatedElement element : marked) {
+            List<AnnotatedElement> elements = new ArrayList<>(List.of(type));
+            elements.addAll(List.of(type.getDeclaredMethods()));
+            elements.addAll(List.of(type.getDeclaredConstructors()));
+            elements.addAll(List.of(type.getDeclaredFields()));
+            for (AnnotatedElement element : elements) {
                 for (Annotation annotation : element.getAnnotations()) {
                     if (!isExperimental(annotation)) continue;
                     String deadlineVersion =
                             (String)
                                     annotation
                                             .annotationType()
-                                            .getMethod("decideIn")
+                                            .getMethod("until")
                                             .invoke(annotation);
                     String currentVersion = spiVersion(type.getPackageName());
                     assertTrue(
@@ -86,9 +86,9 @@ class SpiIT {
         }
     }
 
-    private static List<String> differences(Set<String> baseline, Set<String> found) {
-        Stream<String> removed = baseline.stream().filter(line -> !found.contains(line));
-        Stream<String> added = found.stream().filter(line -> !baseline.contains(line));
+    private static List<String> differences(Set<String> baseline, Set<String> signatures) {
+        Stream<String> removed = baseline.stream().filter(line -> !signatures.contains(line));
+        Stream<String> added = signatures.stream().filter(line -> !baseline.contains(line));
         return Stream.concat(removed.map("removed: "::concat), added.map("new: "::concat)).toList();
     }
 
@@ -108,7 +108,7 @@ class SpiIT {
                         .filter(type -> type.getPackageName().equals(packageName))
                         .filter(type -> type.getSimpleName().endsWith("Provider"))
                         .findFirst()
-                        .orElse(types.get(STORAGE));
+                        .orElse(types.get(STORAGE_PROVIDER_CLASS));
         return provider.getField("SPI_MAJOR").get(null)
                 + "."
                 + provider.getField("SPI_MINOR").get(null);
@@ -117,30 +117,33 @@ class SpiIT {
     // ---- reading the jars
 
     private static TreeMap<String, Class<?>> loadSpiTypes() {
-        ModuleFinder lib = ModuleFinder.of(Binaries.home().resolve("lib"));
+        ModuleFinder finder = ModuleFinder.of(Binaries.home().resolve("lib"));
         Set<String> modules =
-                lib.findAll().stream()
+                finder.findAll().stream()
                         .map(module -> module.descriptor().name())
-                        .filter(name -> name.startsWith(SPI))
+                        .filter(name -> name.startsWith(SPI_PREFIX))
                         .collect(Collectors.toCollection(TreeSet::new));
         ModuleLayer boot = ModuleLayer.boot();
-        Configuration configuration = boot.configuration().resolve(lib, ModuleFinder.of(), modules);
+        Configuration configuration =
+                boot.configuration().resolve(finder, ModuleFinder.of(), modules);
         ModuleLayer layer =
                 boot.defineModulesWithOneLoader(
                         configuration, ClassLoader.getPlatformClassLoader());
         TreeMap<String, Class<?>> types = new TreeMap<>();
         for (String name : modules) {
             Module module = layer.findModule(name).orElseThrow();
-            for (String type : classes(lib.find(name).orElseThrow())) {
-                Class<?> found = Class.forName(module, type);
-                boolean exported = module.isExported(found.getPackageName());
-                if (exported && isReachable(found)) types.put(type, found);
+            for (String className : classNames(finder.find(name).orElseThrow())) {
+                Class<?> loadedClass = Class.forName(module, className);
+                boolean exported = module.isExported(loadedClass.getPackageName());
+                if (exported && isPubliclyAccessible(loadedClass)) {
+                    types.put(className, loadedClass);
+                }
             }
         }
         return types;
     }
 
-    private static List<String> classes(ModuleReference module) {
+    private static List<String> classNames(ModuleReference module) {
         try (ModuleReader reader = module.open();
                 Stream<String> files = reader.list()) {
             return files.filter(file -> file.endsWith(".class") && !file.endsWith("-info.class"))
@@ -151,11 +154,12 @@ class SpiIT {
         }
     }
 
-    private static boolean isReachable(Class<?> type) {
+    private static boolean isPubliclyAccessible(Class<?> type) {
         if (type.isAnonymousClass() || type.isLocalClass()) return false;
         boolean isPublic = type.accessFlags().contains(AccessFlag.PUBLIC);
         return isPublic
-                && (type.getDeclaringClass() == null || isReachable(type.getDeclaringClass()));
+                && (type.getDeclaringClass() == null
+                        || isPubliclyAccessible(type.getDeclaringClass()));
     }
 
     // ---- describing a type
@@ -163,32 +167,37 @@ class SpiIT {
     /**
      * Adds one line for the type and one per member, each prefixed with the type name for sorting.
      */
-    private static void describe(Class<?> type, Set<String> lines) {
+    private static void collectSignatures(Class<?> type, Set<String> lines) {
         StringBuilder declaration = new StringBuilder(type.toGenericString());
-        append(declaration, " extends ", Stream.ofNullable(type.getGenericSuperclass()));
-        append(declaration, " implements ", Arrays.stream(type.getGenericInterfaces()));
+        appendTypeClause(declaration, " extends ", Stream.ofNullable(type.getGenericSuperclass()));
+        appendTypeClause(declaration, " implements ", Arrays.stream(type.getGenericInterfaces()));
         if (type.isSealed()) {
-            append(declaration, " permits ", Arrays.stream(type.getPermittedSubclasses()));
+            appendTypeClause(
+                    declaration, " permits ", Arrays.stream(type.getPermittedSubclasses()));
         }
-        lines.add(line(type, declaration.toString()));
+        lines.add(signatureLine(type, declaration.toString()));
         for (Field field : type.getDeclaredFields()) {
-            if (isPublicApi(field)) lines.add(line(type, field.toGenericString()));
+            if (isPublicApi(field)) lines.add(signatureLine(type, field.toGenericString()));
         }
         for (Constructor<?> constructor : type.getDeclaredConstructors()) {
-            if (isPublicApi(constructor)) lines.add(line(type, constructor.toGenericString()));
+            if (isPublicApi(constructor)) {
+                lines.add(signatureLine(type, constructor.toGenericString()));
+            }
         }
         for (Method method : type.getDeclaredMethods()) {
-            if (isPublicApi(method)) lines.add(line(type, method.toGenericString()));
+            if (isPublicApi(method)) lines.add(signatureLine(type, method.toGenericString()));
         }
     }
 
-    private static String line(Class<?> type, String signature) {
+    private static String signatureLine(Class<?> type, String signature) {
         String name = type.getName();
-        String text = signature.replace(name + ".", "").replace(SPI, "").replace("java.lang.", "");
-        return name.substring(SPI.length()) + ": " + text;
+        String text =
+                signature.replace(name + ".", "").replace(SPI_PREFIX, "").replace("java.lang.", "");
+        return name.substring(SPI_PREFIX.length()) + ": " + text;
     }
 
-    private static void append(StringBuilder text, String keyword, Stream<? extends Type> types) {
+    private static void appendTypeClause(
+            StringBuilder text, String keyword, Stream<? extends Type> types) {
         String names = types.map(Type::getTypeName).collect(Collectors.joining(", "));
         if (!names.isEmpty()) text.append(keyword).append(names);
     }
@@ -201,8 +210,8 @@ class SpiIT {
     }
 
     private static boolean isExperimental(AnnotatedElement element) {
-        boolean marked = Arrays.stream(element.getAnnotations()).anyMatch(SpiIT::isExperimental);
-        return marked
+        boolean annotated = Arrays.stream(element.getAnnotations()).anyMatch(SpiIT::isExperimental);
+        return annotated
                 || element instanceof Class<?> type
                         && type.getDeclaringClass() != null
                         && isExperimental(type.getDeclaringClass());
@@ -210,10 +219,10 @@ class SpiIT {
 
     /** Compares by name, because the annotation is loaded from the server's jars. */
     private static boolean isExperimental(Annotation annotation) {
-        return annotation.annotationType().getName().equals(SPI + "plugin.Experimental");
+        return annotation.annotationType().getName().equals(SPI_PREFIX + "plugin.Experimental");
     }
 
-    private static String resource(String name) throws IOException {
+    private static String readResource(String name) throws IOException {
         try (InputStream in = SpiIT.class.getResourceAsStream(name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }

@@ -62,7 +62,7 @@ final class DiscoverySrvIT {
             Exec.Result put = etcdctl(dns, serviceNameFlags, "put", "key", "value");
             assertEquals("OK\n", put.stdout(), put::stderr);
 
-            Exec.Result secureOnly =
+            Exec.Result secureOnlyResult =
                     etcdctl(
                             dns,
                             new String[] {
@@ -73,25 +73,25 @@ final class DiscoverySrvIT {
                             },
                             "get",
                             "key");
-            assertEquals(1, secureOnly.exitCode(), secureOnly::stderr);
+            assertEquals(1, secureOnlyResult.exitCode(), secureOnlyResult::stderr);
             assertTrue(
-                    secureOnly
+                    secureOnlyResult
                             .stderr()
                             .contains(
                                     "ignoring discovered insecure endpoint \"http://localhost.:"
                                             + member.clientPort()
                                             + "\""),
-                    secureOnly::stderr);
+                    secureOnlyResult::stderr);
 
-            Exec.Result noRecords = etcdctl(dns, "--discovery-srv=nowhere.org", "get", "key");
-            assertEquals(1, noRecords.exitCode(), noRecords::stderr);
+            Exec.Result noRecordsResult = etcdctl(dns, "--discovery-srv=nowhere.org", "get", "key");
+            assertEquals(1, noRecordsResult.exitCode(), noRecordsResult::stderr);
             assertTrue(
-                    noRecords
+                    noRecordsResult
                             .stderr()
                             .startsWith(
                                     "Error: dns lookup errors: lookup"
                                             + " _etcd-client-ssl._tcp.nowhere.org"),
-                    noRecords::stderr);
+                    noRecordsResult::stderr);
         }
     }
 

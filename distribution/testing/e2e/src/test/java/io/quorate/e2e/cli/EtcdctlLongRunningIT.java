@@ -39,17 +39,17 @@ final class EtcdctlLongRunningIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private static List<Path> tools() {
+    private static List<Path> etcdctlBinaries() {
         return List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl());
     }
 
-    private static Exec.Result etcdctl(Path tool, Member member, String... args) {
-        return Exec.run(command(tool, member, args), Map.of(), "");
+    private static Exec.Result etcdctl(Path etcdctlBinary, Member member, String... args) {
+        return Exec.run(command(etcdctlBinary, member, args), Map.of(), "");
     }
 
-    private static List<String> command(Path tool, Member member, String... args) {
+    private static List<String> command(Path etcdctlBinary, Member member, String... args) {
         List<String> command = new ArrayList<>();
-        command.addAll(List.of(tool.toString(), "--endpoints=" + member.endpoint()));
+        command.addAll(List.of(etcdctlBinary.toString(), "--endpoints=" + member.endpoint()));
         command.addAll(List.of("--command-timeout=60s", "--dial-timeout=30s"));
         command.addAll(List.of(args));
         return command;
@@ -60,7 +60,7 @@ final class EtcdctlLongRunningIT {
                 .formatted(result.exitCode(), result.stdout(), result.stderr());
     }
 
-    /** Asserts that both tools printed the same. */
+    /** Asserts that both etcdctl binaries printed the same output. */
     private static void assertSameOutput(List<String> outputs) {
         assertEquals(outputs.getFirst(), outputs.getLast());
     }
@@ -71,13 +71,15 @@ final class EtcdctlLongRunningIT {
         Member member = members.start("ours", Binaries.quorate(), "--max-request-bytes=4194304");
         String value = "x".repeat(3 << 20);
         List<String> outputs = new ArrayList<>();
-        for (Path tool : tools()) {
-            Exec.Result rejected = Exec.run(command(tool, member, "put", "k"), Map.of(), value);
+        for (Path etcdctlBinary : etcdctlBinaries()) {
+            Exec.Result rejected =
+                    Exec.run(command(etcdctlBinary, member, "put", "k"), Map.of(), value);
             assertTrue(rejected.stderr().contains("larger than max"), rejected::stderr);
-            String[] raisedLimit = {"--max-request-bytes=4194304", "put", "k"};
-            Exec.Result accepted = Exec.run(command(tool, member, raisedLimit), Map.of(), value);
-            assertEquals(0, accepted.exitCode(), accepted::stderr);
-            outputs.add(maskSizes(format(rejected)) + format(accepted));
+            String[] raisedLimitArgs = {"--max-request-bytes=4194304", "put", "k"};
+            Exec.Result acceptedResult =
+                    Exec.run(command(etcdctlBinary, member, raisedLimitArgs), Map.of(), value);
+            assertEquals(0, acceptedResult.exitCode(), acceptedResult::stderr);
+            outputs.add(maskSizes(format(rejected)) + format(acceptedResult));
         }
         assertSameOutput(outputs);
     }
@@ -91,25 +93,33 @@ final class EtcdctlLongRunningIT {
     @Tag("CT-51")
     void electHandsOverLeadershipOnInterrupt() throws Exception {
         List<String> outputs = new ArrayList<>();
-        for (Path tool : tools()) {
+        for (Path etcdctlBinary : etcdctlBinaries()) {
             Member member = members.start("ours", Binaries.quorate());
-            try (RunningTool first = start(tool, member, "elect", "race", "one")) {
-                String firstLeaderOutput = first.readLines(2);
-                try (RunningTool observer = start(tool, member, "elect", "-l", "race");
-                        RunningTool second = start(tool, member, "elect", "race", "two")) {
+            try (EtcdctlProcess firstCandidate =
+                    start(etcdctlBinary, member, "elect", "race", "one")) {
+                String firstLeaderOutput = firstCandidate.readLines(2);
+                try (EtcdctlProcess observer = start(etcdctlBinary, member, "elect", "-l", "race");
+                        EtcdctlProcess secondCandidate =
+                                start(etcdctlBinary, member, "elect", "race", "two")) {
                     String observerOutput = observer.readLines(2);
                     // Wait until the second candidate is queued before the first resigns.
                     Cluster.await(
                             () ->
-                                    etcdctl(tool, member, "get", "--prefix", "race/", "--keys-only")
+                                    etcdctl(
+                                                            etcdctlBinary,
+                                                            member,
+                                                            "get",
+                                                            "--prefix",
+                                                            "race/",
+                                                            "--keys-only")
                                                     .stdout()
                                                     .lines()
                                                     .filter(line -> !line.isBlank())
                                                     .count()
                                             == 2,
                             member::diagnostics);
-                    first.interrupt();
-                    String secondLeaderOutput = second.readLines(2);
+                    firstCandidate.interrupt();
+                    String secondLeaderOutput = secondCandidate.readLines(2);
                     outputs.add(
                             maskLeaseIds(
                                     firstLeaderOutput
@@ -118,7 +128,7 @@ final class EtcdctlLongRunningIT {
                                             + observer.readLines(2)));
                 }
             }
-            outputs.add(outputs.removeLast() + format(etcdctl(tool, member, "elect")));
+            outputs.add(outputs.removeLast() + format(etcdctl(etcdctlBinary, member, "elect")));
         }
         assertSameOutput(outputs);
     }
@@ -131,11 +141,11 @@ final class EtcdctlLongRunningIT {
     @Tag("CT-49")
     void makeMirrorReplicatesChanges() {
         List<String> outputs = new ArrayList<>();
-        for (Path tool : tools()) {
+        for (Path etcdctlBinary : etcdctlBinaries()) {
             Member source = members.start("source", Binaries.quorate());
             Member target = members.start("target", Binaries.quorate());
             for (String key : List.of("a/1", "a/2", "b/1")) {
-                etcdctl(tool, source, "put", key, "old");
+                etcdctl(etcdctlBinary, source, "put", key, "old");
             }
             String[] args = {
                 "make-mirror",
@@ -144,34 +154,37 @@ final class EtcdctlLongRunningIT {
                 "--max-txn-ops=2",
                 target.endpoint()
             };
-            try (RunningTool mirror = start(tool, source, args)) {
-                awaitContents(tool, target, "m/1\nold\nm/2\nold\n");
-                etcdctl(tool, source, "put", "a/3", "new");
-                etcdctl(tool, source, "del", "a/1");
-                etcdctl(tool, source, "put", "b/2", "not mirrored");
+            try (EtcdctlProcess mirror = start(etcdctlBinary, source, args)) {
+                awaitContents(etcdctlBinary, target, "m/1\nold\nm/2\nold\n");
+                etcdctl(etcdctlBinary, source, "put", "a/3", "new");
+                etcdctl(etcdctlBinary, source, "del", "a/1");
+                etcdctl(etcdctlBinary, source, "put", "b/2", "not mirrored");
                 Exec.run(
-                        command(tool, source, "txn"),
+                        command(etcdctlBinary, source, "txn"),
                         Map.of(),
                         "\nput a/4 together\nput a/5 together\n\n\n");
-                awaitContents(tool, target, "m/2\nold\nm/3\nnew\nm/4\ntogether\nm/5\ntogether\n");
+                awaitContents(
+                        etcdctlBinary,
+                        target,
+                        "m/2\nold\nm/3\nnew\nm/4\ntogether\nm/5\ntogether\n");
                 mirror.interrupt();
             }
             String[] noDestPrefixArgs = {
                 "make-mirror", "--prefix=a/", "--no-dest-prefix", target.endpoint()
             };
-            try (RunningTool mirror = start(tool, source, noDestPrefixArgs)) {
+            try (EtcdctlProcess mirror = start(etcdctlBinary, source, noDestPrefixArgs)) {
                 awaitContents(
-                        tool,
+                        etcdctlBinary,
                         target,
                         "2\nold\n3\nnew\n4\ntogether\n5\ntogether\n"
                                 + "m/2\nold\nm/3\nnew\nm/4\ntogether\nm/5\ntogether\n");
                 mirror.interrupt();
             }
             outputs.add(
-                    format(etcdctl(tool, source, "make-mirror"))
+                    format(etcdctl(etcdctlBinary, source, "make-mirror"))
                             + format(
                                     etcdctl(
-                                            tool,
+                                            etcdctlBinary,
                                             source,
                                             "make-mirror",
                                             "--dest-prefix=x",
@@ -181,18 +194,23 @@ final class EtcdctlLongRunningIT {
         assertSameOutput(outputs);
     }
 
-    private static void awaitContents(Path tool, Member member, String expected) {
+    private static void awaitContents(Path etcdctlBinary, Member member, String expected) {
         Cluster.await(
-                () -> etcdctl(tool, member, "get", "", "--prefix").stdout().equals(expected),
-                () -> etcdctl(tool, member, "get", "", "--prefix").stdout() + member.diagnostics());
+                () ->
+                        etcdctl(etcdctlBinary, member, "get", "", "--prefix")
+                                .stdout()
+                                .equals(expected),
+                () ->
+                        etcdctl(etcdctlBinary, member, "get", "", "--prefix").stdout()
+                                + member.diagnostics());
     }
 
     @Test
     @Tag("CT-57")
     void checkDatascaleReportsMemoryUse() {
-        for (Path tool : tools()) {
+        for (Path etcdctlBinary : etcdctlBinaries()) {
             Member member = members.start("ours", Binaries.quorate());
-            Exec.Result report = etcdctl(tool, member, "check", "datascale", "--load=s");
+            Exec.Result report = etcdctl(etcdctlBinary, member, "check", "datascale", "--load=s");
             assertEquals(0, report.exitCode(), report::stderr);
             String expectedPattern =
                     "(?s)Start data scale check for work load \\[10000 key-value pairs, 1024 bytes"
@@ -201,11 +219,11 @@ final class EtcdctlLongRunningIT {
             assertTrue(report.stdout().matches(expectedPattern), report::stdout);
             assertEquals(
                     "",
-                    etcdctl(tool, member, "get", "", "--prefix").stdout(),
+                    etcdctl(etcdctlBinary, member, "get", "", "--prefix").stdout(),
                     "the check must delete its keys");
             String commandLine = "check datascale --prefix=p/";
-            etcdctl(tool, member, "put", "p/1", "in use");
-            Exec.Result rejected = etcdctl(tool, member, commandLine.split(" "));
+            etcdctl(etcdctlBinary, member, "put", "p/1", "in use");
+            Exec.Result rejected = etcdctl(etcdctlBinary, member, commandLine.split(" "));
             assertEquals(3, rejected.exitCode(), rejected::stdout);
         }
     }
@@ -215,15 +233,15 @@ final class EtcdctlLongRunningIT {
     @Tag("CT-56")
     void checkPerfRejectsNonEmptyPrefixAndReportsResults() {
         List<String> outputs = new ArrayList<>();
-        for (Path tool : tools()) {
+        for (Path etcdctlBinary : etcdctlBinaries()) {
             Member member = members.start("ours", Binaries.quorate());
-            etcdctl(tool, member, "put", "/etcdctl-check-perf/1", "in use");
-            String rejected = format(etcdctl(tool, member, "check", "perf"));
-            rejected += format(etcdctl(tool, member, "check", "perf", "--load=zz"));
+            etcdctl(etcdctlBinary, member, "put", "/etcdctl-check-perf/1", "in use");
+            String rejected = format(etcdctl(etcdctlBinary, member, "check", "perf"));
+            rejected += format(etcdctl(etcdctlBinary, member, "check", "perf", "--load=zz"));
             outputs.add(rejected.replaceAll("(?m)^\\{\"level\".*\\R", ""));
             if (!Boolean.getBoolean("check.perf")) continue;
             String[] args = {"check", "perf", "--prefix=/p/", "--auto-compact", "--auto-defrag"};
-            Exec.Result report = Exec.run(command(tool, member, args), Map.of(), "");
+            Exec.Result report = Exec.run(command(etcdctlBinary, member, args), Map.of(), "");
             for (String line :
                     List.of(
                             "(PASS|FAIL): Throughput",
@@ -243,7 +261,7 @@ final class EtcdctlLongRunningIT {
     @Tag("SE-80")
     void membershipCommandsTakeHexIds() {
         List<String> outputs = new ArrayList<>();
-        for (Path tool : tools()) {
+        for (Path etcdctlBinary : etcdctlBinaries()) {
             // Prevents unrequested leader changes on a slow machine.
             String longElectionTimeout = "--election-timeout=3000";
             Cluster cluster =
@@ -253,19 +271,19 @@ final class EtcdctlLongRunningIT {
                             .withMember("c", longElectionTimeout)
                             .start();
             Member leader = cluster.awaitLeader();
-            Member follower = cluster.otherThan(leader);
+            Member follower = cluster.anyMemberExcept(leader);
             List<String> results = new ArrayList<>();
-            String id = cluster.id(follower);
-            results.add(format(etcdctl(tool, follower, "move-leader", id)));
-            results.add(format(etcdctl(tool, leader, "move-leader", "zz")));
-            results.add(format(etcdctl(tool, leader, "move-leader", id)));
+            String id = cluster.memberId(follower);
+            results.add(format(etcdctl(etcdctlBinary, follower, "move-leader", id)));
+            results.add(format(etcdctl(etcdctlBinary, leader, "move-leader", "zz")));
+            results.add(format(etcdctl(etcdctlBinary, leader, "move-leader", id)));
             assertEquals(follower, cluster.awaitLeader());
-            results.add(format(etcdctl(tool, leader, "member", "promote", id)));
+            results.add(format(etcdctl(etcdctlBinary, leader, "member", "promote", id)));
             String url = "--peer-urls=" + follower.peerUrl();
-            results.add(format(etcdctl(tool, leader, "member", "update", id, url)));
-            Exec.Result added =
+            results.add(format(etcdctl(etcdctlBinary, leader, "member", "update", id, url)));
+            Exec.Result addResult =
                     etcdctl(
-                            tool,
+                            etcdctlBinary,
                             leader,
                             "member",
                             "add",
@@ -273,10 +291,10 @@ final class EtcdctlLongRunningIT {
                             "--learner",
                             "--peer-urls=http://127.0.0.1:1");
             // A member is not considered healthy for the first five seconds after it starts.
-            while (added.stderr().contains("unhealthy cluster")) {
-                added =
+            while (addResult.stderr().contains("unhealthy cluster")) {
+                addResult =
                         etcdctl(
-                                tool,
+                                etcdctlBinary,
                                 leader,
                                 "member",
                                 "add",
@@ -284,11 +302,26 @@ final class EtcdctlLongRunningIT {
                                 "--learner",
                                 "--peer-urls=http://127.0.0.1:1");
             }
-            results.add(format(added));
-            Matcher learner = Pattern.compile("Member +([0-9a-f]+) added").matcher(added.stdout());
-            assertTrue(learner.find(), added::stdout);
-            results.add(format(etcdctl(tool, leader, "member", "promote", learner.group(1))));
-            results.add(format(etcdctl(tool, leader, "member", "remove", learner.group(1))));
+            results.add(format(addResult));
+            Matcher learnerIdMatcher =
+                    Pattern.compile("Member +([0-9a-f]+) added").matcher(addResult.stdout());
+            assertTrue(learnerIdMatcher.find(), addResult::stdout);
+            results.add(
+                    format(
+                            etcdctl(
+                                    etcdctlBinary,
+                                    leader,
+                                    "member",
+                                    "promote",
+                                    learnerIdMatcher.group(1))));
+            results.add(
+                    format(
+                            etcdctl(
+                                    etcdctlBinary,
+                                    leader,
+                                    "member",
+                                    "remove",
+                                    learnerIdMatcher.group(1))));
             outputs.add(normalize(String.join("", results)));
         }
         assertSameOutput(outputs);
@@ -302,26 +335,26 @@ final class EtcdctlLongRunningIT {
                 .replaceAll("ETCD_INITIAL_CLUSTER=\"[^\"]*\"", "ETCD_INITIAL_CLUSTER=…");
     }
 
-    private static RunningTool start(Path tool, Member member, String... args) {
+    private static EtcdctlProcess start(Path etcdctlBinary, Member member, String... args) {
         // Background jobs of a shell ignore SIGINT, and a JVM would inherit that.
-        List<String> line = new ArrayList<>(List.of("env", "--default-signal=INT"));
-        line.addAll(command(tool, member, args));
-        ProcessBuilder builder = new ProcessBuilder(line);
+        List<String> commandLine = new ArrayList<>(List.of("env", "--default-signal=INT"));
+        commandLine.addAll(command(etcdctlBinary, member, args));
+        ProcessBuilder builder = new ProcessBuilder(commandLine);
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
         builder.redirectError(ProcessBuilder.Redirect.DISCARD);
         try {
-            return new RunningTool(builder.start());
+            return new EtcdctlProcess(builder.start());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** An etcdctl process that runs until interrupted. */
-    private static final class RunningTool implements AutoCloseable {
+    private static final class EtcdctlProcess implements AutoCloseable {
         private final Process process;
         private final BufferedReader out;
 
-        RunningTool(Process process) {
+        EtcdctlProcess(Process process) {
             this.process = process;
             this.out = process.inputReader(StandardCharsets.ISO_8859_1);
         }

@@ -69,7 +69,7 @@ final class EtcdctlSessionIT {
                     "usage");
 
     /** IDs of the leases to which sessions attach keys. */
-    private static final List<Long> LEASES = List.of(0x1234L, 0x5678L);
+    private static final List<Long> LEASE_IDS = List.of(0x1234L, 0x5678L);
 
     private static final long TTL_SECONDS = 100_000;
 
@@ -79,9 +79,10 @@ final class EtcdctlSessionIT {
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 
     /** The version label of Quorate's etcdctl. */
-    private static final String QUORATE = "own";
+    private static final String QUORATE_VERSION_LABEL = "own";
 
-    private static final List<String> CLIENTS = List.of("3.4", "3.7", QUORATE);
+    private static final List<String> CLIENT_VERSIONS =
+            List.of("3.4", "3.7", QUORATE_VERSION_LABEL);
 
     private static final boolean ALL_FORMATS = "all".equals(System.getProperty("session.formats"));
 
@@ -115,7 +116,7 @@ final class EtcdctlSessionIT {
     @Execution(ExecutionMode.CONCURRENT)
     final class QuorateEtcdctlTest extends SessionRunner {
         QuorateEtcdctlTest() {
-            super(QUORATE);
+            super(QUORATE_VERSION_LABEL);
         }
     }
 
@@ -146,7 +147,8 @@ final class EtcdctlSessionIT {
 
         /** Quorate's etcdctl runs the sessions of etcdctl 3.7. */
         private boolean appliesTo(SessionScript session) {
-            return session.clients().contains(client.equals(QUORATE) ? "3.7" : client);
+            return session.clientVersions()
+                    .contains(client.equals(QUORATE_VERSION_LABEL) ? "3.7" : client);
         }
 
         /**
@@ -157,7 +159,7 @@ final class EtcdctlSessionIT {
         private List<String> formats(SessionScript session) {
             List<String> formats = session.formats();
             if (ALL_FORMATS) return formats;
-            int rotation = SESSIONS.indexOf(session.name()) + CLIENTS.indexOf(client);
+            int rotation = SESSIONS.indexOf(session.name()) + CLIENT_VERSIONS.indexOf(client);
             return List.of(formats.get(Math.floorMod(rotation, formats.size())));
         }
 
@@ -174,20 +176,20 @@ final class EtcdctlSessionIT {
         private List<Pairing> pairings(SessionScript session) {
             return switch (client) {
                 case "3.4" -> {
-                    EtcdctlRunner tool = new EtcdctlRunner(client, Binaries.etcdctl34());
-                    yield List.of(new Pairing(tool, "real"), new Pairing(tool, "ours"));
+                    EtcdctlRunner runner = new EtcdctlRunner(client, Binaries.etcdctl34());
+                    yield List.of(new Pairing(runner, "real"), new Pairing(runner, "ours"));
                 }
                 case "3.7" -> {
-                    EtcdctlRunner tool = new EtcdctlRunner(client, Binaries.etcdctl37());
-                    yield List.of(new Pairing(tool, "real"), new Pairing(tool, "ours"));
+                    EtcdctlRunner runner = new EtcdctlRunner(client, Binaries.etcdctl37());
+                    yield List.of(new Pairing(runner, "real"), new Pairing(runner, "ours"));
                 }
                 default -> {
-                    EtcdctlRunner quorateTool =
+                    EtcdctlRunner quorateRunner =
                             new EtcdctlRunner(client, Binaries.quorateEtcdctl());
                     Pairing reference =
                             new Pairing(new EtcdctlRunner("3.7", Binaries.etcdctl37()), "real");
-                    Pairing againstEtcd = new Pairing(quorateTool, "real-own");
-                    Pairing againstQuorate = new Pairing(quorateTool, "ours-own");
+                    Pairing againstEtcd = new Pairing(quorateRunner, "real-own");
+                    Pairing againstQuorate = new Pairing(quorateRunner, "ours-own");
                     if (ALL_FORMATS) yield List.of(reference, againstEtcd, againstQuorate);
                     boolean even = SESSIONS.indexOf(session.name()) % 2 == 0;
                     yield List.of(reference, even ? againstQuorate : againstEtcd);
@@ -227,10 +229,12 @@ final class EtcdctlSessionIT {
             List<Pairing> pairings = pairings(session);
             boolean passed = false;
             // Hashes would include data left by other sessions.
-            if (session.needs().contains("fresh")) stopServers();
+            if (session.preconditions().contains("fresh")) stopServers();
             try {
                 alignRevisions(pairings);
-                for (Pairing pairing : pairings) prepare(server(pairing).client(), session.needs());
+                for (Pairing pairing : pairings) {
+                    resetStore(server(pairing).client(), session.preconditions());
+                }
                 for (SessionScript.Command command : session.commands()) {
                     assertSameOutput(pairings, session, format, command);
                 }
@@ -291,8 +295,9 @@ final class EtcdctlSessionIT {
                                                             substituteDirectory(args, pairing),
                                                             command.stdin())))
                             .toList();
-            boolean quorateClient = pairings.getLast().etcdctl().version().equals(QUORATE);
-            String expected = format(results.getFirst().get(), quorateClient);
+            boolean isQuorateClient =
+                    pairings.getLast().etcdctl().version().equals(QUORATE_VERSION_LABEL);
+            String expected = formatResult(results.getFirst().get(), isQuorateClient);
             for (int i = 1; i < pairings.size(); i++) {
                 String location =
                         "%s.session:%d: etcdctl %s at %s, -w %s %s"
@@ -303,7 +308,8 @@ final class EtcdctlSessionIT {
                                         pairings.get(i).server(),
                                         format,
                                         String.join(" ", args));
-                assertEquals(expected, format(results.get(i).get(), quorateClient), location);
+                assertEquals(
+                        expected, formatResult(results.get(i).get(), isQuorateClient), location);
             }
         }
 
@@ -313,28 +319,29 @@ final class EtcdctlSessionIT {
         }
     }
 
-    private static String format(Exec.Result result, boolean quorateClient) {
-        String errors =
-                quorateClient
+    private static String formatResult(Exec.Result result, boolean isQuorateClient) {
+        String stderr =
+                isQuorateClient
                         ? EtcdctlRunner.stripGoClientDetails(result.stderr())
                         : result.stderr();
-        String all =
-                "exit %d%n%s%n--- stderr%n%s".formatted(result.exitCode(), result.stdout(), errors);
+        String output =
+                "exit %d%n%s%n--- stderr%n%s".formatted(result.exitCode(), result.stdout(), stderr);
         // Only Quorate's etcdctl has this command.
-        return all.replaceAll(
+        return output.replaceAll(
                 "(?m)^\\h+(check )?migration\\h+Check whether the cluster is ready .*\\R", "");
     }
 
     /** Empties the store, and grants two leases if the session needs them. */
-    private static void prepare(EtcdClient client, List<String> needs) throws Exception {
+    private static void resetStore(EtcdClient client, List<String> needs) throws Exception {
         ByteString zero = ByteString.copyFrom(new byte[] {0});
         client.kv
                 .deleteRange(DeleteRangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).build())
                 .get();
         if (!needs.contains("leases")) return;
-        // Grant them again with distinct TTLs, because lease list is ordered by expiry.
+        // Grant the leases again with distinct TTLs, because the output of "lease list" is ordered
+        // by expiry.
         long ttl = TTL_SECONDS;
-        for (long id : LEASES) {
+        for (long id : LEASE_IDS) {
             if (client
                     .lease
                     .leaseLeases(LeaseLeasesRequest.getDefaultInstance())

@@ -52,19 +52,19 @@ final class EtcdctlV2SessionIT {
     @ParameterizedTest
     @ValueSource(strings = {"v2-keys", "v2-members", "v2-auth"})
     void outputMatchesEtcdctl34(String name) {
-        Path reference = Binaries.etcdctl34();
+        Path referenceBinary = Binaries.etcdctl34();
         String referenceEndpoint = startServer("real");
         String testedEndpoint = startServer("own");
-        String id =
-                run(reference, referenceEndpoint, List.of("member", "list"), "")
+        String memberId =
+                runEtcdctl(referenceBinary, referenceEndpoint, List.of("member", "list"), "")
                         .stdout()
                         .replaceAll(":.*\\R", "");
         for (SessionScript.Command command : SessionScript.read(name).commands()) {
-            String line = command.text().replace("{id}", id).replace("{peer}", PEER_URL);
-            List<String> args = SessionScript.split(line);
+            String line = command.text().replace("{id}", memberId).replace("{peer}", PEER_URL);
+            List<String> args = SessionScript.splitArguments(line);
             assertEquals(
-                    run(reference, referenceEndpoint, args, command.stdin()),
-                    run(Binaries.quorateEtcdctl(), testedEndpoint, args, command.stdin()),
+                    runEtcdctl(referenceBinary, referenceEndpoint, args, command.stdin()),
+                    runEtcdctl(Binaries.quorateEtcdctl(), testedEndpoint, args, command.stdin()),
                     name + ":" + command.line() + ": " + line);
         }
     }
@@ -86,14 +86,16 @@ final class EtcdctlV2SessionIT {
                             "--total-timeout=" + totalTimeout,
                             "get",
                             "/a");
-            Exec.Result reference = run(Binaries.etcdctl34(), endpoint, args, "");
-            assertTrue(reference.stderr().contains(expected), reference::stderr);
-            assertEquals(reference, run(Binaries.quorateEtcdctl(), endpoint, args, ""));
+            Exec.Result referenceResult = runEtcdctl(Binaries.etcdctl34(), endpoint, args, "");
+            assertTrue(referenceResult.stderr().contains(expected), referenceResult::stderr);
+            assertEquals(
+                    referenceResult, runEtcdctl(Binaries.quorateEtcdctl(), endpoint, args, ""));
         }
     }
 
-    private static Exec.Result run(Path tool, String endpoint, List<String> args, String stdin) {
-        List<String> command = new ArrayList<>(List.of(tool.toString()));
+    private static Exec.Result runEtcdctl(
+            Path etcdctlBinary, String endpoint, List<String> args, String stdin) {
+        List<String> command = new ArrayList<>(List.of(etcdctlBinary.toString()));
         command.addAll(args);
         Exec.Result result;
         if (InProcessEtcdctl.supports(command)) {
@@ -122,15 +124,19 @@ final class EtcdctlV2SessionIT {
     }
 
     /**
-     * Not compared with etcdctl 3.4, which takes the last argument as the key unless a flag comes
-     * first, contrary to its documentation.
+     * The output is not compared with etcdctl 3.4, which takes the last argument as the key unless
+     * a flag comes first, contrary to its documentation.
      */
     @Test
     @Tag("C2-14")
     void execWatchRunsCommandForEachEvent() {
         String endpoint = startServer("watched");
         Exec.Result set =
-                run(Binaries.quorateEtcdctl(), endpoint, List.of("set", "/watched/key", "one"), "");
+                runEtcdctl(
+                        Binaries.quorateEtcdctl(),
+                        endpoint,
+                        List.of("set", "/watched/key", "one"),
+                        "");
         assertEquals(0, set.exitCode(), set::stderr);
         List<String> args =
                 List.of(
@@ -142,7 +148,7 @@ final class EtcdctlV2SessionIT {
                         "sh",
                         "-c",
                         "env | grep ^ETCD_WATCH | sort; kill -INT $PPID");
-        Exec.Result watch = run(Binaries.quorateEtcdctl(), endpoint, args, "");
+        Exec.Result watch = runEtcdctl(Binaries.quorateEtcdctl(), endpoint, args, "");
         assertEquals(
                 """
                 ETCD_WATCH_ACTION=set

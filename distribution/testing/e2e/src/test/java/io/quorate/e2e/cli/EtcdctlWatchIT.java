@@ -95,14 +95,15 @@ final class EtcdctlWatchIT {
 
     private static void assertSameOutput(String version, String format, List<String> command)
             throws Exception {
-        Path tool = version.equals("3.4") ? Binaries.etcdctl34() : Binaries.etcdctl37();
-        Path toolUnderTest = version.equals("own") ? Binaries.quorateEtcdctl() : tool;
+        Path referenceBinary = version.equals("3.4") ? Binaries.etcdctl34() : Binaries.etcdctl37();
+        Path binaryUnderTest = version.equals("own") ? Binaries.quorateEtcdctl() : referenceBinary;
         assertEquals(
-                watch(tool, version, format, command, etcd, etcdClient),
-                watch(toolUnderTest, version, format, command, quorate, quorateClient));
+                captureWatchOutput(referenceBinary, version, format, command, etcd, etcdClient),
+                captureWatchOutput(
+                        binaryUnderTest, version, format, command, quorate, quorateClient));
     }
 
-    private static String watch(
+    private static String captureWatchOutput(
             Path etcdctl,
             String version,
             String format,
@@ -111,9 +112,9 @@ final class EtcdctlWatchIT {
             EtcdClient client)
             throws Exception {
         String round = version + format + args.size();
-        String first = "first-" + round;
-        String second = "second-" + round;
-        write(client, first);
+        String historyRound = "first-" + round;
+        String liveRound = "second-" + round;
+        writeRound(client, historyRound);
         List<String> command = new ArrayList<>();
         command.addAll(List.of(etcdctl.toString(), "--endpoints=" + member.endpoint()));
         if (!format.equals("simple")) command.add("--write-out=" + format);
@@ -124,10 +125,10 @@ final class EtcdctlWatchIT {
         builder.redirectError(ProcessBuilder.Redirect.DISCARD);
         Process process = builder.start();
         try {
-            Output output = new Output(process.getInputStream());
-            output.await(marker(first, format));
-            write(client, second);
-            return output.await(marker(second, format))
+            OutputCollector output = new OutputCollector(process.getInputStream());
+            output.await(marker(historyRound, format));
+            writeRound(client, liveRound);
+            return output.await(marker(liveRound, format))
                     .replaceAll("\"raft_term\":\\d+", "\"raft_term\":0")
                     .replaceAll("\"RaftTerm\" : \\d+", "\"RaftTerm\" : 0");
         } finally {
@@ -143,7 +144,7 @@ final class EtcdctlWatchIT {
         return Base64.getEncoder().encodeToString(bytes);
     }
 
-    private static void write(EtcdClient client, String round) {
+    private static void writeRound(EtcdClient client, String round) {
         put(client, "w/a", round);
         put(client, "other", round);
         put(client, "w/b", "");
@@ -165,11 +166,11 @@ final class EtcdctlWatchIT {
     }
 
     /** Collects the output of a process. */
-    private static final class Output {
+    private static final class OutputCollector {
         private final StringBuilder text = new StringBuilder();
         private boolean ended;
 
-        Output(InputStream stream) {
+        OutputCollector(InputStream stream) {
             Thread.ofVirtual().start(() -> read(stream));
         }
 

@@ -39,10 +39,10 @@ final class ListenAddressIT {
     @RegisterExtension final Members members = Members.perTest();
 
     /** Not under the build directory, because socket paths have a short length limit. */
-    @TempDir Path sockets;
+    @TempDir Path socketDirectory;
 
     /** Returns both server binaries by name. */
-    private static Map<String, Path> servers() {
+    private static Map<String, Path> serverBinaries() {
         return Map.of("real", Binaries.etcd37(), "ours", Binaries.quorate());
     }
 
@@ -50,22 +50,23 @@ final class ListenAddressIT {
     @Tag("HT-24")
     @Tag("CT-11")
     void servesClientsOnUnixSocket() throws Exception {
-        for (var server : servers().entrySet()) {
-            Path file = sockets.resolve(server.getKey());
+        for (var server : serverBinaries().entrySet()) {
+            Path socketFile = socketDirectory.resolve(server.getKey());
             // Simulates a stale socket file left by a killed process.
-            Files.createFile(file);
-            String url = "unix://" + file;
+            Files.createFile(socketFile);
+            String url = "unix://" + socketFile;
             Member member =
                     members.start(
                             server.getKey(),
                             server.getValue(),
                             "--listen-client-urls=" + url,
                             "--advertise-client-urls=" + url);
-            assertBothToolsAgree(List.of("--endpoints=" + url));
+            assertSameEtcdctlOutput(List.of("--endpoints=" + url));
             assertTrue(
-                    getVersionOverSocket(file).startsWith("HTTP/1.1 200 OK\r\n"), server::getKey);
+                    getVersionOverSocket(socketFile).startsWith("HTTP/1.1 200 OK\r\n"),
+                    server::getKey);
             member.stop();
-            assertFalse(Files.exists(file), server::getKey);
+            assertFalse(Files.exists(socketFile), server::getKey);
         }
     }
 
@@ -76,11 +77,11 @@ final class ListenAddressIT {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issue("server");
         certificates.issue("client");
-        for (var server : servers().entrySet()) {
+        for (var server : serverBinaries().entrySet()) {
             // The socket's file name is the host name that the certificate must match.
-            Path directory = Files.createDirectory(sockets.resolve(server.getKey()));
-            Path file = directory.resolve("localhost");
-            String url = "unixs://" + file;
+            Path directory = Files.createDirectory(socketDirectory.resolve(server.getKey()));
+            Path socketFile = directory.resolve("localhost");
+            String url = "unixs://" + socketFile;
             Member member =
                     members.start(
                             server.getKey(),
@@ -92,23 +93,28 @@ final class ListenAddressIT {
                             "--client-cert-auth",
                             "--trusted-ca-file=" + certificates.ca());
             String caFlag = "--cacert=" + certificates.ca();
-            assertBothToolsAgree(
+            assertSameEtcdctlOutput(
                     List.of(
                             "--endpoints=" + url,
                             caFlag,
                             "--cert=" + certificates.certificate("client"),
                             "--key=" + certificates.key("client")));
-            for (Path tool : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
-                // Both tools retry until their timeout.
-                List<String> withoutCertificate = List.of("--endpoints=" + url, caFlag);
+            for (Path etcdctlBinary : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
+                // Both etcdctl binaries retry until their timeout.
+                List<String> flagsWithoutCertificate = List.of("--endpoints=" + url, caFlag);
                 Exec.Result rejected =
-                        run(tool, withoutCertificate, "get", "key", "--command-timeout=2s");
+                        runEtcdctl(
+                                etcdctlBinary,
+                                flagsWithoutCertificate,
+                                "get",
+                                "key",
+                                "--command-timeout=2s");
                 assertEquals(1, rejected.exitCode(), rejected::stderr);
             }
             member.awaitLog("rejected connection on client endpoint");
             member.awaitLog("serving client traffic securely");
             member.stop();
-            assertFalse(Files.exists(file), server::getKey);
+            assertFalse(Files.exists(socketFile), server::getKey);
         }
     }
 
@@ -120,11 +126,12 @@ final class ListenAddressIT {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issue("localhost");
         certificates.issue("alice");
-        List<String> responses = new ArrayList<>();
-        for (var server : servers().entrySet()) {
-            Path file =
-                    Files.createDirectory(sockets.resolve(server.getKey())).resolve("localhost");
-            String url = "unixs://" + file;
+        List<String> outputs = new ArrayList<>();
+        for (var server : serverBinaries().entrySet()) {
+            Path socketFile =
+                    Files.createDirectory(socketDirectory.resolve(server.getKey()))
+                            .resolve("localhost");
+            String url = "unixs://" + socketFile;
             members.start(
                     server.getKey(),
                     server.getValue(),
@@ -152,22 +159,23 @@ final class ListenAddressIT {
                             "user grant-role alice writer",
                             "auth enable")) {
                 Exec.Result setup =
-                        run(Binaries.quorateEtcdctl(), aliceFlags, commandLine.split(" "));
+                        runEtcdctl(Binaries.quorateEtcdctl(), aliceFlags, commandLine.split(" "));
                 assertEquals(0, setup.exitCode(), setup::stderr);
             }
-            for (Path tool : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
-                for (List<String> identity : List.of(aliceFlags, rootFlags)) {
+            for (Path etcdctlBinary : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
+                for (List<String> identityFlags : List.of(aliceFlags, rootFlags)) {
                     for (String commandLine : List.of("put hers v", "put others v", "get hers")) {
-                        Exec.Result result = run(tool, identity, commandLine.split(" "));
+                        Exec.Result result =
+                                runEtcdctl(etcdctlBinary, identityFlags, commandLine.split(" "));
                         output.append(result.exitCode()).append(result.stdout());
                         output.append(result.stderr().replaceAll("(?m)^\\{.*\\R", ""));
                     }
                 }
             }
-            responses.add(output.toString());
+            outputs.add(output.toString());
         }
-        assertTrue(responses.getFirst().contains("permission denied"), responses::getFirst);
-        assertEquals(responses.getFirst(), responses.getLast());
+        assertTrue(outputs.getFirst().contains("permission denied"), outputs::getFirst);
+        assertEquals(outputs.getFirst(), outputs.getLast());
     }
 
     /** The stale socket file must not prevent a restart, and no temporary files may remain. */
@@ -176,9 +184,9 @@ final class ListenAddressIT {
     void killedMemberLeavesOnlyItsSocketFile() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issue("localhost");
-        Path tempDirectory = Files.createDirectory(sockets.resolve("tmp"));
-        Path file = sockets.resolve("localhost");
-        String url = "unixs://" + file;
+        Path tempDirectory = Files.createDirectory(socketDirectory.resolve("tmp"));
+        Path socketFile = socketDirectory.resolve("localhost");
+        String url = "unixs://" + socketFile;
         Member member =
                 members.create(
                         "ours",
@@ -193,17 +201,19 @@ final class ListenAddressIT {
         for (int attempt = 0; attempt < 2; attempt++) {
             member.start();
             assertEquals(
-                    0, run(Binaries.quorateEtcdctl(), connectionFlags, "put", "k", "v").exitCode());
+                    0,
+                    runEtcdctl(Binaries.quorateEtcdctl(), connectionFlags, "put", "k", "v")
+                            .exitCode());
             try (Stream<Path> leftovers = Files.list(tempDirectory)) {
                 assertEquals(List.of(), leftovers.toList());
             }
             member.kill();
         }
-        assertTrue(Files.exists(file));
+        assertTrue(Files.exists(socketFile));
     }
 
     /** Runs several commands with etcd's and Quorate's etcdctl, and compares their output. */
-    private static void assertBothToolsAgree(List<String> connectionFlags) {
+    private static void assertSameEtcdctlOutput(List<String> connectionFlags) {
         for (List<String> args :
                 List.of(
                         List.of("put", "key", "value"),
@@ -211,30 +221,32 @@ final class ListenAddressIT {
                         List.of("member", "list", "-w", "fields"),
                         List.of("snapshot", "save", "/nonexistent/x"),
                         List.of("endpoint", "health"))) {
-            List<String> responses = new ArrayList<>();
-            for (Path tool : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
-                Exec.Result result = run(tool, connectionFlags, args.toArray(String[]::new));
+            List<String> outputs = new ArrayList<>();
+            for (Path etcdctlBinary : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
+                Exec.Result result =
+                        runEtcdctl(etcdctlBinary, connectionFlags, args.toArray(String[]::new));
                 assertEquals(
                         args.getFirst().equals("snapshot") ? 5 : 0,
                         result.exitCode(),
                         result::stderr);
-                responses.add(result.stdout().replaceAll("took = [^ \n]*|\"RaftTerm\" : \\d+", ""));
+                outputs.add(result.stdout().replaceAll("took = [^ \n]*|\"RaftTerm\" : \\d+", ""));
             }
-            assertEquals(responses.get(0), responses.get(1));
+            assertEquals(outputs.get(0), outputs.get(1));
         }
     }
 
-    private static Exec.Result run(Path tool, List<String> connectionFlags, String... args) {
-        List<String> command = new ArrayList<>(List.of(tool.toString()));
+    private static Exec.Result runEtcdctl(
+            Path etcdctlBinary, List<String> connectionFlags, String... args) {
+        List<String> command = new ArrayList<>(List.of(etcdctlBinary.toString()));
         command.addAll(connectionFlags);
         command.addAll(List.of("--command-timeout=30s", "--dial-timeout=30s"));
         command.addAll(List.of(args));
         return Exec.run(command, Map.of(), "");
     }
 
-    private static String getVersionOverSocket(Path file) throws IOException {
+    private static String getVersionOverSocket(Path socketFile) throws IOException {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-            channel.connect(UnixDomainSocketAddress.of(file));
+            channel.connect(UnixDomainSocketAddress.of(socketFile));
             channel.write(
                     StandardCharsets.US_ASCII.encode(
                             "GET /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
@@ -251,28 +263,31 @@ final class ListenAddressIT {
     @Test
     @Tag("FL-10")
     void separateHttpPortSplitsGrpcAndHttpTraffic() throws Exception {
-        for (var server : servers().entrySet()) {
-            int http = Member.freePort();
+        for (var server : serverBinaries().entrySet()) {
+            int httpPort = Member.freePort();
             Member member =
                     members.start(
                             server.getKey(),
                             server.getValue(),
-                            "--listen-client-http-urls=http://127.0.0.1:" + http);
+                            "--listen-client-http-urls=http://127.0.0.1:" + httpPort);
             List<String> grpcEndpointFlags = List.of("--endpoints=" + member.endpoint());
-            List<String> httpEndpointFlags = List.of("--endpoints=127.0.0.1:" + http);
+            List<String> httpEndpointFlags = List.of("--endpoints=127.0.0.1:" + httpPort);
             assertEquals(
-                    0, run(Binaries.etcdctl37(), grpcEndpointFlags, "put", "k", "v").exitCode());
+                    0,
+                    runEtcdctl(Binaries.etcdctl37(), grpcEndpointFlags, "put", "k", "v")
+                            .exitCode());
             // etcdctl retries until the timeout.
-            String[] put = {"put", "k", "v", "--command-timeout=5s", "--dial-timeout=5s"};
-            assertNotEquals(0, run(Binaries.etcdctl37(), httpEndpointFlags, put).exitCode());
+            String[] putArgs = {"put", "k", "v", "--command-timeout=5s", "--dial-timeout=5s"};
+            assertNotEquals(
+                    0, runEtcdctl(Binaries.etcdctl37(), httpEndpointFlags, putArgs).exitCode());
             for (String path : List.of("/version", "/health", "/metrics", "/debug/vars")) {
-                assertTrue(httpGet(http, path).startsWith("HTTP/1.1 200 OK\r\n"), path);
+                assertTrue(httpGet(httpPort, path).startsWith("HTTP/1.1 200 OK\r\n"), path);
                 // The gRPC port sends no HTTP/1.1 response; etcd sends an HTTP/2 GOAWAY.
                 assertFalse(httpGet(member.clientPort(), path).contains("HTTP/1.1"), path);
             }
-            String url = "http://127.0.0.1:" + http + "/v3/kv/range";
-            List<String> json = List.of("curl", "-s", url, "-d", "{\"key\":\"aw==\"}");
-            String body = Exec.run(json, Map.of(), "").stdout();
+            String url = "http://127.0.0.1:" + httpPort + "/v3/kv/range";
+            List<String> curlCommand = List.of("curl", "-s", url, "-d", "{\"key\":\"aw==\"}");
+            String body = Exec.run(curlCommand, Map.of(), "").stdout();
             assertTrue(body.contains("\"value\":\"dg==\""), body);
             member.awaitLog("\"traffic\":\"grpc\"");
             member.awaitLog("\"traffic\":\"http\"");
@@ -295,7 +310,7 @@ final class ListenAddressIT {
     @Test
     @Tag("FL-10")
     void sameUrlForGrpcAndHttpListenersIsRejected() {
-        for (var server : servers().entrySet()) {
+        for (var server : serverBinaries().entrySet()) {
             Member member = members.create(server.getKey(), server.getValue());
             String url = "http://" + member.endpoint();
             member.addFlags("--listen-client-http-urls=" + url).launch();
@@ -312,19 +327,21 @@ final class ListenAddressIT {
     @Test
     @Tag("FL-24")
     void reusePortRequiresFlagOnBothMembers() {
-        for (var server : servers().entrySet()) {
+        for (var server : serverBinaries().entrySet()) {
             String name = server.getKey();
             Member first = members.start(name, server.getValue(), "--socket-reuse-port");
-            List<String> urls =
+            List<String> urlFlags =
                     List.of(
                             "--listen-client-urls=http://127.0.0.1:" + first.clientPort(),
                             "--advertise-client-urls=http://127.0.0.1:" + first.clientPort(),
                             "--listen-peer-urls=" + first.peerUrl());
             Member second =
                     members.start(
-                            name + "-2", server.getValue(), concat(urls, "--socket-reuse-port"));
+                            name + "-2",
+                            server.getValue(),
+                            concat(urlFlags, "--socket-reuse-port"));
             assertTrue(first.isAlive() && second.isAlive());
-            Member third = members.create(name + "-3", server.getValue(), concat(urls));
+            Member third = members.create(name + "-3", server.getValue(), concat(urlFlags));
             third.launch();
             assertEquals(1, third.awaitExit(), third::diagnostics);
             assertTrue(third.log().contains("bind: address already in use"), third::diagnostics);

@@ -37,39 +37,39 @@ final class StartFlagsIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private static Map<String, Path> servers() {
+    private static Map<String, Path> serverBinaries() {
         return Map.of("real", Binaries.etcd37(), "ours", Binaries.quorate());
     }
 
     @Test
     @Tag("FL-98")
     void bootstrapDefragRunsOnlyAboveThreshold() {
-        for (var server : servers().entrySet()) {
+        for (var server : serverBinaries().entrySet()) {
             Member member = members.start(server.getKey(), server.getValue());
-            fill(member, 40, 512 << 10);
+            putKeys(member, 40, 512 << 10);
             // A clean stop flushes the state store, so that later deletions leave garbage on disk.
             member.stop();
             member.start();
-            deleteAll(member);
+            deleteAllAndCompact(member);
             member.stop();
             member.addFlags("--bootstrap-defrag-threshold-megabytes=1000").start();
             member.stop();
             assertTrue(member.log().contains(SKIPPED_MESSAGE), member::diagnostics);
             assertTrue(!member.log().contains(DEFRAGMENTED_MESSAGE), member::diagnostics);
-            long before = stateSize(member);
+            long sizeBefore = stateSize(member);
             member.addFlags("--bootstrap-defrag-threshold-megabytes=5").start();
             assertTrue(member.log().contains(DEFRAGMENTED_MESSAGE), member::diagnostics);
             // The old files are deleted in the background, so stop before measuring.
             member.stop();
-            assertTrue(stateSize(member) < before, () -> before + member.diagnostics());
+            assertTrue(stateSize(member) < sizeBefore, () -> sizeBefore + member.diagnostics());
         }
     }
 
-    private static void fill(Member member, int values, int bytes) {
+    private static void putKeys(Member member, int keyCount, int valueBytes) {
         try (EtcdClient client = new EtcdClient(member)) {
             KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(client.channel);
-            ByteString value = ByteString.copyFrom(new byte[bytes]);
-            for (int i = 0; i < values; i++) {
+            ByteString value = ByteString.copyFrom(new byte[valueBytes]);
+            for (int i = 0; i < keyCount; i++) {
                 kv.put(
                         PutRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8("k" + i))
@@ -79,7 +79,7 @@ final class StartFlagsIT {
         }
     }
 
-    private static void deleteAll(Member member) {
+    private static void deleteAllAndCompact(Member member) {
         try (EtcdClient client = new EtcdClient(member)) {
             KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(client.channel);
             long revision =
@@ -117,14 +117,16 @@ final class StartFlagsIT {
     @Tag("FL-13")
     void mlockFlagLocksMemory() throws IOException {
         assumeTrue(mayLockMemory(), "this process lacks CAP_IPC_LOCK");
-        for (var server : servers().entrySet()) {
+        for (var server : serverBinaries().entrySet()) {
             Member member = members.start(server.getKey(), server.getValue(), "--memory-mlock");
-            // Read in this order, because both values grow.
-            long resident = procStatusKilobytes(member.pid(), "VmRSS");
-            long locked = procStatusKilobytes(member.pid(), "VmLck");
-            assertTrue(locked > 0, member::diagnostics);
+            // Read VmRSS first: both values grow, so reading it last could make it exceed VmLck.
+            long residentKilobytes = procStatusKilobytes(member.pid(), "VmRSS");
+            long lockedKilobytes = procStatusKilobytes(member.pid(), "VmLck");
+            assertTrue(lockedKilobytes > 0, member::diagnostics);
             if (server.getKey().equals("real")) continue;
-            assertTrue(locked >= resident, () -> locked + " locked of " + resident);
+            assertTrue(
+                    lockedKilobytes >= residentKilobytes,
+                    () -> lockedKilobytes + " locked of " + residentKilobytes);
         }
     }
 
@@ -150,7 +152,7 @@ final class StartFlagsIT {
     @Tag("FL-86")
     @Tag("FL-87")
     void fullLogIsRotatedToTimestampedFile() throws IOException {
-        for (var server : servers().entrySet()) {
+        for (var server : serverBinaries().entrySet()) {
             Path directory = members.newDirectory("logs");
             Path file = directory.resolve("etcd.log");
             Files.write(file, new byte[1 << 20]);
@@ -191,7 +193,7 @@ final class StartFlagsIT {
     @Tag("FL-86")
     @Tag("FL-87")
     void invalidLogRotationConfigIsRejected(String outputs, String json, String expected) {
-        for (var server : servers().entrySet()) {
+        for (var server : serverBinaries().entrySet()) {
             Member member =
                     members.create(
                             server.getKey(),

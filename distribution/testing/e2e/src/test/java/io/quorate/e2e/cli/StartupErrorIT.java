@@ -33,8 +33,8 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * Tests invalid starts of the server. The exit code and message must match etcd's wherever etcd has
- * the same error, and no data may be modified.
+ * Tests start-up failures of the server. The exit code and message must match etcd's wherever etcd
+ * has the same error, and no data may be modified.
  */
 public final class StartupErrorIT {
     @RegisterExtension final Members members = Members.perTest();
@@ -97,17 +97,20 @@ public final class StartupErrorIT {
     @Tag("CF-07")
     void invalidConfigFilesAreRejected() throws IOException {
         Path directory = members.newDirectory("config");
-        Path missing = directory.resolve("missing.yml");
+        Path missingFile = directory.resolve("missing.yml");
         assertBothFail(
-                1, "open " + missing + ": no such file or directory", "--config-file=" + missing);
+                1,
+                "open " + missingFile + ": no such file or directory",
+                "--config-file=" + missingFile);
         // Only the prefix matches: etcd goes on to name Go types, and Quorate the file and line.
-        Path wrongType =
+        Path wrongTypeFile =
                 Files.writeString(directory.resolve("type.yml"), "heartbeat-interval: no\n");
-        assertBothFail(1, "error unmarshaling JSON: ", "--config-file=" + wrongType);
-        Path variables = Files.writeString(directory.resolve("env"), "ETCD_NAME=\"x\"\n");
-        assertBothFail(1, "error unmarshaling JSON: ", "--config-file=" + variables);
-        Path broken = Files.writeString(directory.resolve("broken.yml"), "name: [\n");
-        assertBothFail(1, "error converting YAML to JSON: yaml: ", "--config-file=" + broken);
+        assertBothFail(1, "error unmarshaling JSON: ", "--config-file=" + wrongTypeFile);
+        Path environmentFile = Files.writeString(directory.resolve("env"), "ETCD_NAME=\"x\"\n");
+        assertBothFail(1, "error unmarshaling JSON: ", "--config-file=" + environmentFile);
+        Path malformedFile = Files.writeString(directory.resolve("broken.yml"), "name: [\n");
+        assertBothFail(
+                1, "error converting YAML to JSON: yaml: ", "--config-file=" + malformedFile);
     }
 
     @Test
@@ -116,9 +119,13 @@ public final class StartupErrorIT {
         String expectedMessage =
                 "conflicting environment variable is shadowed by corresponding command-line flag"
                         + " (either unset environment variable or disable flag)";
-        for (Path program : List.of(Binaries.quorate(), Binaries.etcd37())) {
+        for (Path serverBinary : List.of(Binaries.quorate(), Binaries.etcd37())) {
             assertStartFails(
-                    program, 1, expectedMessage, Map.of("ETCD_NAME", "x"), List.of("--name=m1"));
+                    serverBinary,
+                    1,
+                    expectedMessage,
+                    Map.of("ETCD_NAME", "x"),
+                    List.of("--name=m1"));
         }
     }
 
@@ -154,10 +161,10 @@ public final class StartupErrorIT {
     void lowFileDescriptorLimitFailsStartup() throws IOException {
         String expectedMessage =
                 "file descriptor limit of etcd process is too low; please set higher";
-        for (Path program : List.of(Binaries.etcd37(), Binaries.quorate())) {
+        for (Path serverBinary : List.of(Binaries.etcd37(), Binaries.quorate())) {
             List<String> command = new ArrayList<>();
             command.addAll(List.of("sh", "-c", "ulimit -n 150; exec \"$0\" \"$@\""));
-            command.add(program.toString());
+            command.add(serverBinary.toString());
             command.addAll(validFlags(members.newDirectory("refused")));
             Exec.Result result = Exec.run(command, Map.of(), "");
             assertEquals(1, result.exitCode(), result::stderr);
@@ -169,8 +176,8 @@ public final class StartupErrorIT {
     @Tag("SE-41")
     void largeRequestLimitLogsWarning() {
         String flag = "--max-request-bytes=" + ((10 << 20) + 1);
-        for (Path program : List.of(Binaries.etcd37(), Binaries.quorate())) {
-            Member member = members.start("large", program, flag);
+        for (Path serverBinary : List.of(Binaries.etcd37(), Binaries.quorate())) {
+            Member member = members.start("large", serverBinary, flag);
             String expectedMessage = "\"msg\":\"exceeded recommended request limit\",";
             assertTrue(member.log().contains(expectedMessage), member::diagnostics);
         }
@@ -190,10 +197,10 @@ public final class StartupErrorIT {
         put(owner, "kept on");
         assertFalse(second.log().contains("ready to serve client requests"), second::diagnostics);
         owner.kill();
-        assertEquals(List.of("kept", "kept on"), keys(second));
+        assertEquals(List.of("kept", "kept on"), listKeys(second));
         assertEquals(128 + 15, second.stop(), second::diagnostics);
         owner.start();
-        assertEquals(List.of("kept", "kept on"), keys(owner));
+        assertEquals(List.of("kept", "kept on"), listKeys(owner));
     }
 
     private static void awaitLog(Member member, String expectedMessage) {
@@ -223,7 +230,7 @@ public final class StartupErrorIT {
                         "--storage-state=memory"));
         assertEquals(before, checksums(member.dataDir()));
         member.start();
-        assertEquals(List.of("kept"), keys(member));
+        assertEquals(List.of("kept"), listKeys(member));
     }
 
     @Test
@@ -240,7 +247,7 @@ public final class StartupErrorIT {
                 List.of("--data-dir=" + etcd.dataDir()));
         assertEquals(before, checksums(etcd.dataDir()));
         etcd.start();
-        assertEquals(List.of("kept"), keys(etcd));
+        assertEquals(List.of("kept"), listKeys(etcd));
     }
 
     @Test
@@ -265,15 +272,15 @@ public final class StartupErrorIT {
                 List.of(dataDirFlag, "--feature-gates=PriorityRequest=true"));
         assertEquals(before, checksums(member.dataDir()));
         member.start();
-        assertEquals(List.of("a", "b"), keys(member));
+        assertEquals(List.of("a", "b"), listKeys(member));
     }
 
     @Test
     @Tag("T32")
     void pluginErrorIsOneLineThatNamesTheJar() throws IOException {
-        Path plugins = members.newDirectory("plugins");
-        Path jar = buildPluginWithMissingNativeLibrary(plugins.resolve("acme"));
-        String pluginsDirFlag = "--plugins-dir=" + plugins;
+        Path pluginsDirectory = members.newDirectory("plugins");
+        Path jar = buildPluginWithMissingNativeLibrary(pluginsDirectory.resolve("acme"));
+        String pluginsDirFlag = "--plugins-dir=" + pluginsDirectory;
         String line = lastLogLineOfFailedStart(pluginsDirFlag, "--storage-state=acme");
         assertTrue(line.startsWith("{\"level\":\"fatal\""), line);
         assertTrue(line.contains("\"msg\":\"failed to start\""), line);
@@ -286,8 +293,8 @@ public final class StartupErrorIT {
                 lastLogLineOfFailedStart(
                         pluginsDirFlag, "--storage-setting=file.state.cache-byte=1MiB");
         assertTrue(line.contains("(did you mean \\\"cache-bytes\\\"?); valid settings: "), line);
-        Files.createDirectories(plugins.resolve("twin"));
-        Files.copy(jar, plugins.resolve("twin/twin.jar"));
+        Files.createDirectories(pluginsDirectory.resolve("twin"));
+        Files.copy(jar, pluginsDirectory.resolve("twin/twin.jar"));
         line = lastLogLineOfFailedStart(pluginsDirFlag);
         assertTrue(line.contains("two storage plugins are named \\\"acme\\\": " + jar), line);
     }
@@ -366,14 +373,14 @@ public final class StartupErrorIT {
      * default configuration. If the server starts successfully, the test times out.
      */
     private void assertStartFails(
-            Path program,
+            Path serverBinary,
             int exitCode,
             String expectedMessage,
             Map<String, String> environment,
             List<String> flags)
             throws IOException {
         Path directory = members.newDirectory("refused");
-        List<String> command = new ArrayList<>(List.of(program.toString()));
+        List<String> command = new ArrayList<>(List.of(serverBinary.toString()));
         boolean usesConfigFile = flags.stream().anyMatch(flag -> flag.startsWith("--config-file"));
         if (!usesConfigFile) command.addAll(validFlags(directory));
         command.addAll(flags);
@@ -388,22 +395,22 @@ public final class StartupErrorIT {
                                 + expectedMessage
                                 + "\nbut printed\n"
                                 + output);
-        if (program.equals(Binaries.quorate())) {
+        if (serverBinary.equals(Binaries.quorate())) {
             assertEquals(Map.of(), checksums(directory), "a failed start must not create files");
         }
     }
 
     private static List<String> validFlags(Path directory) {
-        String client = "http://127.0.0.1:" + Member.freePort();
-        String peer = "http://127.0.0.1:" + Member.freePort();
+        String clientUrl = "http://127.0.0.1:" + Member.freePort();
+        String peerUrl = "http://127.0.0.1:" + Member.freePort();
         return List.of(
                 "--name=m1",
                 "--data-dir=" + directory.resolve("data"),
-                "--listen-client-urls=" + client,
-                "--advertise-client-urls=" + client,
-                "--listen-peer-urls=" + peer,
-                "--initial-advertise-peer-urls=" + peer,
-                "--initial-cluster=m1=" + peer);
+                "--listen-client-urls=" + clientUrl,
+                "--advertise-client-urls=" + clientUrl,
+                "--listen-peer-urls=" + peerUrl,
+                "--initial-advertise-peer-urls=" + peerUrl,
+                "--initial-cluster=m1=" + peerUrl);
     }
 
     private static void put(Member member, String key) {
@@ -415,7 +422,7 @@ public final class StartupErrorIT {
         }
     }
 
-    private static List<String> keys(Member member) {
+    private static List<String> listKeys(Member member) {
         ByteString nul = ByteString.copyFrom(new byte[] {0});
         try (EtcdClient client = new EtcdClient(member)) {
             return client

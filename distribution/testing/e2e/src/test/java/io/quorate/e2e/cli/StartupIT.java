@@ -66,23 +66,23 @@ final class StartupIT {
     /** A member that receives no v2 requests must not pay the cost of loading Jersey. */
     @Test
     void jerseyIsLoadedLazilyOnFirstV2Request() throws Exception {
-        Path log = members.newDirectory("classes").resolve("loaded");
+        Path classLoadLog = members.newDirectory("classes").resolve("loaded");
         Member member =
                 members.create("idle", Binaries.quorate())
-                        .withEnv("QUORATE_JAVA_OPTS", "-Xlog:class+load:file=" + log);
+                        .withEnv("QUORATE_JAVA_OPTS", "-Xlog:class+load:file=" + classLoadLog);
         member.start();
         try (EtcdClient client = new EtcdClient(member)) {
             client.kv.put(PutRequest.newBuilder().setKey(KEY).setValue(KEY).build()).get();
         }
-        assertEquals(List.of(), jerseyClasses(log));
+        assertEquals(List.of(), loadedJerseyClasses(classLoadLog));
         try (RawHttpConnection connection = new RawHttpConnection(member.clientPort())) {
             assertEquals(200, V2Request.get("/", "").exchange(connection).status());
         }
-        assertNotEquals(List.of(), jerseyClasses(log));
+        assertNotEquals(List.of(), loadedJerseyClasses(classLoadLog));
     }
 
-    private static List<String> jerseyClasses(Path log) throws IOException {
-        try (Stream<String> lines = Files.lines(log)) {
+    private static List<String> loadedJerseyClasses(Path classLoadLog) throws IOException {
+        try (Stream<String> lines = Files.lines(classLoadLog)) {
             return lines.filter(line -> line.matches(".* (org\\.glassfish|jakarta)\\..*")).toList();
         }
     }

@@ -30,7 +30,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** The Java client and etcdctl name the cause of a failed connection, to etcd and to Quorate. */
+/**
+ * Tests that the Java client and etcdctl report the cause of a failed connection, whether the
+ * server is etcd or Quorate.
+ */
 @Timeout(300)
 final class ConnectionErrorsIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -64,7 +67,7 @@ final class ConnectionErrorsIT {
                 .addFlags("--client-cert-auth", "--trusted-ca-file", certificates.ca())
                 .start();
         ClientTlsConfig validTls = mutualTls("good", "good");
-        try (Client client = client(httpsUrl, validTls)) {
+        try (Client client = connect(httpsUrl, validTls)) {
             client.kv().put("k", "v");
         }
 
@@ -77,7 +80,7 @@ final class ConnectionErrorsIT {
         assertFails(Reason.UNKNOWN_AUTHORITY, "signed by unknown authority", httpsUrl, wrongCa);
         assertFails(
                 Reason.HOST_NAME_MISMATCH, "not 127.0.0.2", "https://127.0.0.2" + port, validTls);
-        // The server's alert races with the client's next write.
+        // Repeated, because the server's TLS alert races with the client's next write.
         for (int i = 0; i < 10; i++) {
             assertFails(
                     Reason.CLIENT_CERTIFICATE_MISSING,
@@ -124,9 +127,12 @@ final class ConnectionErrorsIT {
     }
 
     private static void installServerCertificate(String name, Path directory) throws Exception {
-        var replace = StandardCopyOption.REPLACE_EXISTING;
-        Files.copy(Path.of(certificates.certificate(name)), directory.resolve("cert"), replace);
-        Files.copy(Path.of(certificates.key(name)), directory.resolve("key"), replace);
+        var replaceExisting = StandardCopyOption.REPLACE_EXISTING;
+        Files.copy(
+                Path.of(certificates.certificate(name)),
+                directory.resolve("cert"),
+                replaceExisting);
+        Files.copy(Path.of(certificates.key(name)), directory.resolve("key"), replaceExisting);
     }
 
     private static ClientTlsConfig mutualTls(String certificate, String key) {
@@ -136,7 +142,7 @@ final class ConnectionErrorsIT {
                 Path.of(certificates.key(key)));
     }
 
-    private static Client client(String endpoint, ClientTlsConfig tls) {
+    private static Client connect(String endpoint, ClientTlsConfig tls) {
         return Client.connect(
                 ClientConfig.of(endpoint)
                         .withTls(tls)
@@ -145,13 +151,14 @@ final class ConnectionErrorsIT {
     }
 
     private static void assertFails(
-            Reason reason, String cause, String endpoint, ClientTlsConfig tls) {
-        try (Client client = client(endpoint, tls)) {
+            Reason reason, String expectedText, String endpoint, ClientTlsConfig tls) {
+        try (Client client = connect(endpoint, tls)) {
             var thrown = assertThrows(StatusRuntimeException.class, () -> client.kv().get("k"));
             String message = thrown.getMessage();
             var failure = assertInstanceOf(ConnectionException.class, thrown.getCause(), message);
             assertEquals(reason, failure.reason(), message);
-            assertTrue(message.contains(cause) && message.endsWith(reason.nextStep()), message);
+            assertTrue(
+                    message.contains(expectedText) && message.endsWith(reason.nextStep()), message);
         }
     }
 }

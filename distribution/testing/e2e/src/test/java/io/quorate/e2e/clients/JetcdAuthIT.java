@@ -96,11 +96,13 @@ final class JetcdAuthIT {
         scenario.recordResponse("enable", auth.authEnable(), _ -> "done");
         scenario.recordResponse(
                 "put without credentials", scenario.client().getKVClient().put(A, A), _ -> "done");
-        try (Client root = client(scenario, ROOT, PASSWORD);
-                Client ann = client(scenario, ANN, PASSWORD);
-                Client wrongPassword = client(scenario, ANN, bytes("wrong"))) {
+        try (Client root = connectAs(scenario, ROOT, PASSWORD);
+                Client ann = connectAs(scenario, ANN, PASSWORD);
+                Client wrongPasswordClient = connectAs(scenario, ANN, bytes("wrong"))) {
             scenario.recordResponse(
-                    "get with wrong password", wrongPassword.getKVClient().get(A), _ -> "done");
+                    "get with wrong password",
+                    wrongPasswordClient.getKVClient().get(A),
+                    _ -> "done");
             scenario.recordResponse("root puts", root.getKVClient().put(C, C), _ -> "done");
             accessKeys(scenario, ann.getKVClient());
             scenario.recordResponse(
@@ -138,32 +140,33 @@ final class JetcdAuthIT {
         scenario.recordResponse("roles", auth.roleList(), AuthRoleListResponse::getRoles);
     }
 
-    private static void accessKeys(JetcdScenario scenario, KV ann) {
-        scenario.recordResponse("ann reads a", ann.get(A), response -> response.getCount());
-        scenario.recordResponse("ann puts a", ann.put(A, A), _ -> "done");
-        scenario.recordResponse("ann puts c", ann.put(C, A), _ -> "done");
-        scenario.recordResponse("ann reads c", ann.get(C), response -> response.getCount());
+    private static void accessKeys(JetcdScenario scenario, KV annKv) {
+        scenario.recordResponse("ann reads a", annKv.get(A), response -> response.getCount());
+        scenario.recordResponse("ann puts a", annKv.put(A, A), _ -> "done");
+        scenario.recordResponse("ann puts c", annKv.put(C, A), _ -> "done");
+        scenario.recordResponse("ann reads c", annKv.get(C), response -> response.getCount());
     }
 
-    private static void revokePermissions(JetcdScenario scenario, Auth root, KV ann) {
+    private static void revokePermissions(JetcdScenario scenario, Auth rootAuth, KV annKv) {
         scenario.recordResponse(
                 "revoke missing permission",
-                root.roleRevokePermission(READER, bytes("b"), C),
+                rootAuth.roleRevokePermission(READER, bytes("b"), C),
                 _ -> "done");
         scenario.recordResponse(
-                "revoke read permission", root.roleRevokePermission(READER, A, C), _ -> "done");
-        scenario.recordResponse("ann reads a", ann.get(A), response -> response.getCount());
-        scenario.recordResponse("ann puts c", ann.put(C, A), _ -> "done");
-        scenario.recordResponse("revoke reader", root.userRevokeRole(ANN, READER), _ -> "done");
-        scenario.recordResponse("ann puts c", ann.put(C, A), _ -> "done");
-        scenario.recordResponse("new password", root.userChangePassword(ANN, A), _ -> "done");
-        scenario.recordResponse("delete role", root.roleDelete(READER), _ -> "done");
-        scenario.recordResponse("delete user", root.userDelete(ANN), _ -> "done");
-        scenario.recordResponse("users", root.userList(), AuthUserListResponse::getUsers);
-        scenario.recordResponse("roles", root.roleList(), AuthRoleListResponse::getRoles);
+                "revoke read permission", rootAuth.roleRevokePermission(READER, A, C), _ -> "done");
+        scenario.recordResponse("ann reads a", annKv.get(A), response -> response.getCount());
+        scenario.recordResponse("ann puts c", annKv.put(C, A), _ -> "done");
+        scenario.recordResponse("revoke reader", rootAuth.userRevokeRole(ANN, READER), _ -> "done");
+        scenario.recordResponse("ann puts c", annKv.put(C, A), _ -> "done");
+        scenario.recordResponse("new password", rootAuth.userChangePassword(ANN, A), _ -> "done");
+        scenario.recordResponse("delete role", rootAuth.roleDelete(READER), _ -> "done");
+        scenario.recordResponse("delete user", rootAuth.userDelete(ANN), _ -> "done");
+        scenario.recordResponse("users", rootAuth.userList(), AuthUserListResponse::getUsers);
+        scenario.recordResponse("roles", rootAuth.roleList(), AuthRoleListResponse::getRoles);
     }
 
-    private static Client client(JetcdScenario scenario, ByteSequence user, ByteSequence password) {
+    private static Client connectAs(
+            JetcdScenario scenario, ByteSequence user, ByteSequence password) {
         return Client.builder().endpoints(scenario.uri()).user(user).password(password).build();
     }
 

@@ -59,19 +59,19 @@ public final class JetcdConcurrencyIT {
     }
 
     public static void runLockScenario(JetcdScenario scenario) {
-        Lock locks = scenario.client().getLockClient();
-        long first = scenario.grantLease();
-        long second = scenario.grantLease();
-        long third = scenario.grantLease();
-        long fourth = scenario.grantLease();
-        recordLock(scenario, "first locks", locks.lock(NAME, first), first);
-        recordLock(scenario, "first again", locks.lock(NAME, first), first);
-        CompletableFuture<LockResponse> secondLock = locks.lock(NAME, second);
-        await(scenario.firstEvent(key(second), EventType.PUT));
-        CompletableFuture<LockResponse> thirdLock = locks.lock(NAME, third);
-        await(scenario.firstEvent(key(third), EventType.PUT));
-        CompletableFuture<LockResponse> fourthLock = locks.lock(NAME, fourth);
-        await(scenario.firstEvent(key(fourth), EventType.PUT));
+        Lock lockClient = scenario.client().getLockClient();
+        long firstLease = scenario.grantLease();
+        long secondLease = scenario.grantLease();
+        long thirdLease = scenario.grantLease();
+        long fourthLease = scenario.grantLease();
+        recordLock(scenario, "first locks", lockClient.lock(NAME, firstLease), firstLease);
+        recordLock(scenario, "first again", lockClient.lock(NAME, firstLease), firstLease);
+        CompletableFuture<LockResponse> secondLock = lockClient.lock(NAME, secondLease);
+        await(scenario.firstEvent(ownerKey(secondLease), EventType.PUT));
+        CompletableFuture<LockResponse> thirdLock = lockClient.lock(NAME, thirdLease);
+        await(scenario.firstEvent(ownerKey(thirdLease), EventType.PUT));
+        CompletableFuture<LockResponse> fourthLock = lockClient.lock(NAME, fourthLease);
+        await(scenario.firstEvent(ownerKey(fourthLease), EventType.PUT));
         scenario.recordLine(
                 "held: "
                         + secondLock.isDone()
@@ -79,30 +79,37 @@ public final class JetcdConcurrencyIT {
                         + thirdLock.isDone()
                         + " "
                         + fourthLock.isDone());
-        scenario.recordResponse("first unlocks", locks.unlock(key(first)), _ -> "done");
-        recordLock(scenario, "second acquires", secondLock, second);
-        await(scenario.client().getLeaseClient().revoke(fourth));
+        scenario.recordResponse(
+                "first unlocks", lockClient.unlock(ownerKey(firstLease)), _ -> "done");
+        recordLock(scenario, "second acquires", secondLock, secondLease);
+        await(scenario.client().getLeaseClient().revoke(fourthLease));
         scenario.recordLine("held: " + thirdLock.isDone());
-        await(scenario.client().getLeaseClient().revoke(second));
-        recordLock(scenario, "third acquires", thirdLock, third);
-        scenario.recordResponse("unlock unknown", locks.unlock(key(first)), _ -> "done");
-        scenario.recordResponse("third unlocks", locks.unlock(key(third)), _ -> "done");
+        await(scenario.client().getLeaseClient().revoke(secondLease));
+        recordLock(scenario, "third acquires", thirdLock, thirdLease);
+        scenario.recordResponse(
+                "unlock unknown", lockClient.unlock(ownerKey(firstLease)), _ -> "done");
+        scenario.recordResponse(
+                "third unlocks", lockClient.unlock(ownerKey(thirdLease)), _ -> "done");
         // A waiter whose lease is revoked fails when it reaches the front of the queue, and never
         // gets the lock.
-        recordLock(scenario, "fourth with revoked lease", fourthLock, fourth);
-        recordLock(scenario, "lock with no such lease", locks.lock(NAME, first + 1), first + 1);
+        recordLock(scenario, "fourth with revoked lease", fourthLock, fourthLease);
+        recordLock(
+                scenario,
+                "lock with no such lease",
+                lockClient.lock(NAME, firstLease + 1),
+                firstLease + 1);
         scenario.recordResponse(
                 "lock without lease",
-                locks.lock(bytes("other"), 0),
+                lockClient.lock(bytes("other"), 0),
                 response -> response.getKey().toString().replaceAll("/[0-9a-f]{8,16}$", "/LEASE"));
     }
 
     private static void recordLock(
-            JetcdScenario scenario, String label, Future<LockResponse> call, long lease) {
+            JetcdScenario scenario, String label, Future<LockResponse> responseFuture, long lease) {
         scenario.recordResponse(
                 label,
-                call,
-                response -> response.getKey().toString().replace(suffix(lease), "/OWN"));
+                responseFuture,
+                response -> response.getKey().toString().replace(keySuffix(lease), "/OWN"));
     }
 
     @Test
@@ -139,55 +146,61 @@ public final class JetcdConcurrencyIT {
     }
 
     public static void runElectionScenario(JetcdScenario scenario) {
-        Election elections = scenario.client().getElectionClient();
+        Election electionClient = scenario.client().getElectionClient();
         Observer observer = new Observer();
-        long first = scenario.grantLease();
-        long second = scenario.grantLease();
-        long third = scenario.grantLease();
-        recordLeader(scenario, "no leader yet", elections);
-        elections.observe(NAME, observer);
-        LeaderKey leader = await(elections.campaign(NAME, first, bytes("v1"))).getLeader();
-        scenario.recordLine("first leads: " + format(leader, first));
-        recordLeader(scenario, "leader", elections);
+        long firstLease = scenario.grantLease();
+        long secondLease = scenario.grantLease();
+        long thirdLease = scenario.grantLease();
+        recordLeader(scenario, "no leader yet", electionClient);
+        electionClient.observe(NAME, observer);
+        LeaderKey leader =
+                await(electionClient.campaign(NAME, firstLease, bytes("v1"))).getLeader();
+        scenario.recordLine("first leads: " + format(leader, firstLease));
+        recordLeader(scenario, "leader", electionClient);
         scenario.recordLine("observed: " + observer.next());
         CompletableFuture<CampaignResponse> secondCampaign =
-                elections.campaign(NAME, second, bytes("v2"));
-        await(scenario.firstEvent(key(second), EventType.PUT));
+                electionClient.campaign(NAME, secondLease, bytes("v2"));
+        await(scenario.firstEvent(ownerKey(secondLease), EventType.PUT));
         CompletableFuture<CampaignResponse> thirdCampaign =
-                elections.campaign(NAME, third, bytes("v3"));
-        await(scenario.firstEvent(key(third), EventType.PUT));
+                electionClient.campaign(NAME, thirdLease, bytes("v3"));
+        await(scenario.firstEvent(ownerKey(thirdLease), EventType.PUT));
         scenario.recordLine("elected: " + secondCampaign.isDone() + " " + thirdCampaign.isDone());
         scenario.recordResponse(
-                "first proclaims", elections.proclaim(leader, bytes("v1a")), _ -> "done");
+                "first proclaims", electionClient.proclaim(leader, bytes("v1a")), _ -> "done");
         scenario.recordLine("observed: " + observer.next());
-        scenario.recordResponse("first resigns", elections.resign(leader), _ -> "done");
+        scenario.recordResponse("first resigns", electionClient.resign(leader), _ -> "done");
         scenario.recordResponse(
-                "second leads", secondCampaign, response -> format(response.getLeader(), second));
-        scenario.recordLine("observed: " + observer.next());
-        scenario.recordResponse(
-                "first proclaims", elections.proclaim(leader, bytes("v1b")), _ -> "done");
-        scenario.recordResponse("first resigns again", elections.resign(leader), _ -> "done");
-        recordLeader(scenario, "leader", elections);
-        await(scenario.client().getLeaseClient().revoke(second));
-        scenario.recordResponse(
-                "third leads", thirdCampaign, response -> format(response.getLeader(), third));
+                "second leads",
+                secondCampaign,
+                response -> format(response.getLeader(), secondLease));
         scenario.recordLine("observed: " + observer.next());
         scenario.recordResponse(
-                "third resigns", elections.resign(await(thirdCampaign).getLeader()), _ -> "done");
-        recordLeader(scenario, "no leader left", elections);
+                "first proclaims", electionClient.proclaim(leader, bytes("v1b")), _ -> "done");
+        scenario.recordResponse("first resigns again", electionClient.resign(leader), _ -> "done");
+        recordLeader(scenario, "leader", electionClient);
+        await(scenario.client().getLeaseClient().revoke(secondLease));
+        scenario.recordResponse(
+                "third leads", thirdCampaign, response -> format(response.getLeader(), thirdLease));
+        scenario.recordLine("observed: " + observer.next());
+        scenario.recordResponse(
+                "third resigns",
+                electionClient.resign(await(thirdCampaign).getLeader()),
+                _ -> "done");
+        recordLeader(scenario, "no leader left", electionClient);
         scenario.recordLine("observed nothing else: " + observer.notifications.isEmpty());
     }
 
-    private static void recordLeader(JetcdScenario scenario, String label, Election elections) {
+    private static void recordLeader(
+            JetcdScenario scenario, String label, Election electionClient) {
         scenario.recordResponse(
-                label, elections.leader(NAME), response -> format(response.getKv()));
+                label, electionClient.leader(NAME), response -> format(response.getKv()));
     }
 
     private static String format(LeaderKey leader, long lease) {
         return "%s %s, revision %d, own lease %s"
                 .formatted(
                         leader.getName(),
-                        leader.getKey().toString().replace(suffix(lease), "/OWN"),
+                        leader.getKey().toString().replace(keySuffix(lease), "/OWN"),
                         leader.getRevision(),
                         leader.getLease() == lease);
     }
@@ -197,12 +210,12 @@ public final class JetcdConcurrencyIT {
                 .formatted(kv.getValue(), kv.getCreateRevision(), kv.getModRevision());
     }
 
-    private static ByteSequence key(long lease) {
-        return bytes(NAME + suffix(lease));
+    private static ByteSequence ownerKey(long lease) {
+        return bytes(NAME + keySuffix(lease));
     }
 
     /** Returns the suffix of the key that a holder or waiter with this lease has. */
-    private static String suffix(long lease) {
+    private static String keySuffix(long lease) {
         return "/" + Long.toHexString(lease);
     }
 

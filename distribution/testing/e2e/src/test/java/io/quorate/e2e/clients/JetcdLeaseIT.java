@@ -65,37 +65,41 @@ public final class JetcdLeaseIT {
     }
 
     public static void runGrantAndRevokeScenario(JetcdScenario scenario) {
-        Lease leases = scenario.client().getLeaseClient();
+        Lease leaseClient = scenario.client().getLeaseClient();
         KV kv = scenario.client().getKVClient();
-        scenario.recordResponse("grant 60", leases.grant(60), LeaseGrantResponse::getTTL);
-        scenario.recordResponse("grant 0", leases.grant(0), LeaseGrantResponse::getTTL);
+        scenario.recordResponse("grant 60", leaseClient.grant(60), LeaseGrantResponse::getTTL);
+        scenario.recordResponse("grant 0", leaseClient.grant(0), LeaseGrantResponse::getTTL);
         scenario.recordResponse(
-                "grant too long", leases.grant(9_000_000_001L), LeaseGrantResponse::getTTL);
+                "grant too long", leaseClient.grant(9_000_000_001L), LeaseGrantResponse::getTTL);
         long lease = scenario.grantLease();
         PutOption withLease = PutOption.builder().withLeaseId(lease).build();
         await(kv.put(B, bytes("1"), withLease));
         await(kv.put(A, bytes("1"), withLease));
         scenario.recordResponse(
-                "TTL with keys", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
+                "TTL with keys", leaseClient.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
         scenario.recordResponse(
                 "TTL without keys",
-                leases.timeToLive(lease, LeaseOption.DEFAULT),
+                leaseClient.timeToLive(lease, LeaseOption.DEFAULT),
                 JetcdLeaseIT::format);
         scenario.recordResponse(
-                "keep alive", leases.keepAliveOnce(lease), LeaseKeepAliveResponse::getTTL);
+                "keep alive", leaseClient.keepAliveOnce(lease), LeaseKeepAliveResponse::getTTL);
         await(kv.put(B, bytes("2")));
         scenario.recordResponse(
-                "after detaching b", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
+                "after detaching b",
+                leaseClient.timeToLive(lease, WITH_KEYS),
+                JetcdLeaseIT::format);
         scenario.recordResponse(
-                "revoke", leases.revoke(lease), response -> response.getHeader().getRevision());
+                "revoke",
+                leaseClient.revoke(lease),
+                response -> response.getHeader().getRevision());
         scenario.recordResponse("a", kv.get(A), response -> response.getCount());
         scenario.recordResponse("b", kv.get(B), response -> response.getCount());
         scenario.recordResponse(
-                "time to live", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
+                "time to live", leaseClient.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
         scenario.recordResponse(
-                "keep alive", leases.keepAliveOnce(lease), LeaseKeepAliveResponse::getTTL);
-        scenario.recordResponse("revoke again", leases.revoke(lease), _ -> "done");
-        scenario.recordResponse("revoke unknown", leases.revoke(UNKNOWN_LEASE), _ -> "done");
+                "keep alive", leaseClient.keepAliveOnce(lease), LeaseKeepAliveResponse::getTTL);
+        scenario.recordResponse("revoke again", leaseClient.revoke(lease), _ -> "done");
+        scenario.recordResponse("revoke unknown", leaseClient.revoke(UNKNOWN_LEASE), _ -> "done");
     }
 
     @Test
@@ -112,39 +116,39 @@ public final class JetcdLeaseIT {
                 left: DELETE 3
                 time to live: gone of 0, keys []
                 """,
-                JetcdLeaseIT::keepAliveThenExpire);
+                JetcdLeaseIT::runExpiryScenario);
     }
 
     /**
      * jetcd renews three times per TTL, so the fifth response arrives after the original TTL has
      * passed.
      */
-    private static void keepAliveThenExpire(JetcdScenario scenario) throws Exception {
-        Lease leases = scenario.client().getLeaseClient();
+    private static void runExpiryScenario(JetcdScenario scenario) throws Exception {
+        Lease leaseClient = scenario.client().getLeaseClient();
         KV kv = scenario.client().getKVClient();
-        long lease = await(leases.grant(10)).getID();
+        long lease = await(leaseClient.grant(10)).getID();
         await(kv.put(A, bytes("1"), PutOption.builder().withLeaseId(lease).build()));
-        CompletableFuture<WatchEvent> deleted = scenario.firstEvent(A, EventType.DELETE);
+        CompletableFuture<WatchEvent> deleteEvent = scenario.firstEvent(A, EventType.DELETE);
         CountDownLatch renewals = new CountDownLatch(5);
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
         CloseableClient keepAlive =
-                leases.keepAlive(
+                leaseClient.keepAlive(
                         lease,
                         Observers.<LeaseKeepAliveResponse>builder()
                                 .onNext(_ -> renewals.countDown())
                                 .onError(failure::complete)
                                 .build());
         scenario.recordLine("five renewals: " + renewals.await(60, TimeUnit.SECONDS));
-        scenario.recordLine("deleted: " + deleted.isDone() + ", failed: " + failure.isDone());
+        scenario.recordLine("deleted: " + deleteEvent.isDone() + ", failed: " + failure.isDone());
         scenario.recordResponse("kept", kv.get(A), response -> response.getCount());
         keepAlive.close();
         scenario.recordResponse(
-                "left", deleted, event -> event.getEventType() + " " + revision(event));
+                "left", deleteEvent, event -> event.getEventType() + " " + modRevision(event));
         scenario.recordResponse(
-                "time to live", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
+                "time to live", leaseClient.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::format);
     }
 
-    private static long revision(WatchEvent event) {
+    private static long modRevision(WatchEvent event) {
         return event.getKeyValue().getModRevision();
     }
 

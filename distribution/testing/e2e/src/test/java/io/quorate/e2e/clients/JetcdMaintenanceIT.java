@@ -63,10 +63,10 @@ final class JetcdMaintenanceIT {
                 move leader to itself: done
                 move leader to unknown member failed: etcdserver: bad leader transferee
                 """,
-                JetcdMaintenanceIT::runMaintenance);
+                JetcdMaintenanceIT::runMaintenanceScenario);
     }
 
-    private static void runMaintenance(JetcdScenario scenario) throws Exception {
+    private static void runMaintenanceScenario(JetcdScenario scenario) throws Exception {
         Maintenance maintenance = scenario.client().getMaintenanceClient();
         KV kv = scenario.client().getKVClient();
         for (String value : List.of("1", "2", "3")) await(kv.put(A, bytes(value)));
@@ -87,10 +87,12 @@ final class JetcdMaintenanceIT {
                 "defragment", maintenance.defragmentMember(scenario.uri()), _ -> "done");
         scenario.recordResponse(
                 "a", kv.get(A), response -> response.getKvs().getFirst().getValue());
-        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        ByteArrayOutputStream snapshotBytes = new ByteArrayOutputStream();
         scenario.recordResponse(
-                "snapshot", maintenance.snapshot(file), size -> size == file.size());
-        scenario.recordLine("snapshot is " + describeSnapshot(file.toByteArray()));
+                "snapshot",
+                maintenance.snapshot(snapshotBytes),
+                size -> size == snapshotBytes.size());
+        scenario.recordLine("snapshot is " + describeSnapshot(snapshotBytes.toByteArray()));
         long memberId = await(maintenance.statusMember(scenario.uri())).getHeader().getMemberId();
         scenario.recordResponse(
                 "move leader to itself", maintenance.moveLeader(memberId), _ -> "done");
@@ -118,13 +120,19 @@ final class JetcdMaintenanceIT {
                 .formatted(hash.getHash(), hash.getCompacted(), hash.getHeader().getRevision());
     }
 
-    /** Checks that the snapshot is a multiple of 512 bytes followed by its SHA-256 hash. */
-    private static String describeSnapshot(byte[] file) throws Exception {
-        int databaseBytes = file.length - HASH_BYTES;
+    /**
+     * Describes whether the snapshot consists of a multiple of 512 bytes followed by their SHA-256
+     * hash.
+     */
+    private static String describeSnapshot(byte[] snapshotBytes) throws Exception {
+        int databaseBytes = snapshotBytes.length - HASH_BYTES;
         byte[] hash =
-                MessageDigest.getInstance("SHA-256").digest(Arrays.copyOf(file, databaseBytes));
+                MessageDigest.getInstance("SHA-256")
+                        .digest(Arrays.copyOf(snapshotBytes, databaseBytes));
         boolean hashMatches =
-                Arrays.equals(hash, Arrays.copyOfRange(file, databaseBytes, file.length));
+                Arrays.equals(
+                        hash,
+                        Arrays.copyOfRange(snapshotBytes, databaseBytes, snapshotBytes.length));
         return "of whole pages %s, of the right hash %s"
                 .formatted(databaseBytes % 512 == 0, hashMatches);
     }
@@ -159,7 +167,7 @@ final class JetcdMaintenanceIT {
         Maintenance maintenance = scenario.client().getMaintenanceClient();
         KV kv = scenario.client().getKVClient();
         scenario.recordResponse("alarms", maintenance.listAlarms(), JetcdMaintenanceIT::format);
-        scenario.recordLine("filled: " + fill(kv));
+        scenario.recordLine("filled: " + putUntilRejected(kv));
         // If the last put exceeded the quota only at apply time, the alarm is raised after its
         // response.
         io.quorate.e2e.framework.Cluster.await(
@@ -193,7 +201,7 @@ final class JetcdMaintenanceIT {
     }
 
     /** Puts until a put is rejected, and returns the error message. */
-    private static String fill(KV kv) throws Exception {
+    private static String putUntilRejected(KV kv) throws Exception {
         ByteSequence value = ByteSequence.from(new byte[200_000]);
         for (int i = 0; i < 1000; i++) {
             try {
@@ -249,8 +257,8 @@ final class JetcdMaintenanceIT {
                 "add a bad URL",
                 cluster.addMember(List.of(URI.create("http://127.0.0.1:1/path")), true),
                 response -> format(response.getMember()));
-        Member added = await(cluster.addMember(List.of(learnerUrl), true)).getMember();
-        scenario.recordLine("added: " + format(added));
+        Member addedMember = await(cluster.addMember(List.of(learnerUrl), true)).getMember();
+        scenario.recordLine("added: " + format(addedMember));
         recordMemberList(scenario, cluster);
         scenario.recordResponse(
                 "add a taken URL",
@@ -260,14 +268,17 @@ final class JetcdMaintenanceIT {
                 "add a second",
                 cluster.addMember(List.of(updatedUrl), true),
                 response -> format(response.getMember()));
-        scenario.recordResponse("promote", cluster.promoteMember(added.getId()), _ -> "done");
+        scenario.recordResponse("promote", cluster.promoteMember(addedMember.getId()), _ -> "done");
         scenario.recordResponse(
                 "promote unknown member", cluster.promoteMember(UNKNOWN_MEMBER_ID), _ -> "done");
         scenario.recordResponse(
-                "update", cluster.updateMember(added.getId(), List.of(updatedUrl)), _ -> "done");
+                "update",
+                cluster.updateMember(addedMember.getId(), List.of(updatedUrl)),
+                _ -> "done");
         recordMemberList(scenario, cluster);
-        scenario.recordResponse("remove", cluster.removeMember(added.getId()), _ -> "done");
-        scenario.recordResponse("remove again", cluster.removeMember(added.getId()), _ -> "done");
+        scenario.recordResponse("remove", cluster.removeMember(addedMember.getId()), _ -> "done");
+        scenario.recordResponse(
+                "remove again", cluster.removeMember(addedMember.getId()), _ -> "done");
         recordMemberList(scenario, cluster);
     }
 

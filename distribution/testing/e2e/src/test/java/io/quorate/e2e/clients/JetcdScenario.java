@@ -29,7 +29,7 @@ import java.util.function.Function;
  * <p>Not thread-safe.
  */
 public final class JetcdScenario {
-    /** The calls of a scenario. */
+    /** The requests that a scenario sends. */
     public interface Steps {
         void run(JetcdScenario scenario) throws Exception;
     }
@@ -103,31 +103,40 @@ public final class JetcdScenario {
     }
 
     /** Waits for a response, and records it or the error message. */
-    <T> void recordResponse(String label, Future<T> call, Function<T, Object> format) {
+    <T> void recordResponse(String label, Future<T> responseFuture, Function<T, Object> formatter) {
         try {
-            lines.add(label + ": " + format.apply(call.get(TIMEOUT_SECONDS, TimeUnit.SECONDS)));
+            lines.add(
+                    label
+                            + ": "
+                            + formatter.apply(
+                                    responseFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS)));
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
-            String text = cause.getMessage();
+            String message = cause.getMessage();
             lines.add(
-                    label + " failed: " + (text == null ? cause.getClass().getSimpleName() : text));
+                    label
+                            + " failed: "
+                            + (message == null ? cause.getClass().getSimpleName() : message));
         } catch (InterruptedException | TimeoutException e) {
             throw new AssertionError(label, e);
         }
     }
 
-    /** Waits for a call that must succeed. */
-    public static <T> T await(Future<T> call) {
+    /** Waits for the result of a request, and fails the test if the request fails or times out. */
+    public static <T> T await(Future<T> responseFuture) {
         try {
-            return call.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            return responseFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException | TimeoutException | ExecutionException e) {
             throw new AssertionError(e);
         }
     }
 
-    /** Returns a future for the first past or future event of this type on a key. */
-    CompletableFuture<WatchEvent> firstEvent(ByteSequence key, WatchEvent.EventType kind) {
-        CompletableFuture<WatchEvent> first = new CompletableFuture<>();
+    /**
+     * Returns a future for the first event of this type on a key, including events that have
+     * already occurred.
+     */
+    CompletableFuture<WatchEvent> firstEvent(ByteSequence key, WatchEvent.EventType eventType) {
+        CompletableFuture<WatchEvent> eventFuture = new CompletableFuture<>();
         Watch.Watcher watcher =
                 client.getWatchClient()
                         .watch(
@@ -137,11 +146,11 @@ public final class JetcdScenario {
                                         response ->
                                                 response.getEvents().stream()
                                                         .filter(event ->
-                                                                event.getEventType() == kind)
-                                                        .forEach(first::complete),
-                                        first::completeExceptionally));
-        first.whenComplete((_, _) -> watcher.close());
-        return first;
+                                                                event.getEventType() == eventType)
+                                                        .forEach(eventFuture::complete),
+                                        eventFuture::completeExceptionally));
+        eventFuture.whenComplete((_, _) -> watcher.close());
+        return eventFuture;
     }
 
     /** Grants a lease of 60 seconds and returns its ID. */
@@ -149,7 +158,7 @@ public final class JetcdScenario {
         return await(client.getLeaseClient().grant(TIMEOUT_SECONDS)).getID();
     }
 
-    public static ByteSequence bytes(String text) {
-        return ByteSequence.from(text, StandardCharsets.UTF_8);
+    public static ByteSequence bytes(String message) {
+        return ByteSequence.from(message, StandardCharsets.UTF_8);
     }
 }

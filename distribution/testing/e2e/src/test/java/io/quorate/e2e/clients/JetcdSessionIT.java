@@ -37,8 +37,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Runs jetcd with every option of its KV and Txn requests against Quorate and etcd, and compares
- * everything that it exposes except the cluster ID, member ID and Raft term.
+ * Sends KV and Txn requests with every jetcd option to Quorate and etcd, and compares all response
+ * fields except the cluster ID, member ID and Raft term.
  */
 public final class JetcdSessionIT {
     private static final ByteSequence A = bytes("a");
@@ -59,34 +59,34 @@ public final class JetcdSessionIT {
     void kvAndTxnResponsesMatchEtcd() {
         Member quorate = members.start("ours", Binaries.quorate());
         Member etcd = members.start("real", Binaries.etcd37());
-        assertEquals(String.join("\n", session(etcd)), String.join("\n", session(quorate)));
+        assertEquals(String.join("\n", runSession(etcd)), String.join("\n", runSession(quorate)));
     }
 
-    private static List<String> session(Member member) {
+    private static List<String> runSession(Member member) {
         try (Client client = Client.builder().endpoints("http://" + member.endpoint()).build()) {
-            return session(client);
+            return runSession(client);
         }
     }
 
     /** Runs the session on a store at revision 1 and returns a line for each response. */
-    public static List<String> session(Client client) {
+    public static List<String> runSession(Client client) {
         ResponseRecorder recorder = new ResponseRecorder(client.getKVClient());
-        puts(recorder);
-        gets(recorder);
-        txns(recorder);
-        deletes(recorder);
-        compactions(recorder);
+        recordPuts(recorder);
+        recordGets(recorder);
+        recordTxns(recorder);
+        recordDeletes(recorder);
+        recordCompactions(recorder);
         return recorder.lines;
     }
 
-    private static void puts(ResponseRecorder recorder) {
+    private static void recordPuts(ResponseRecorder recorder) {
         recorder.record("put", kv -> kv.put(A, bytes("1")));
-        recorder.record("put prev", kv -> kv.put(A, bytes("2"), put().withPrevKV().build()));
+        recorder.record("put prev", kv -> kv.put(A, bytes("2"), putOptions().withPrevKV().build()));
         recorder.record("put empty", kv -> kv.put(B, ByteSequence.EMPTY));
         recorder.record("put bytes", kv -> kv.put(ZERO, ByteSequence.from(new byte[] {-1, 0, 1})));
         recorder.record(
                 "put unknown lease",
-                kv -> kv.put(C, bytes("1"), put().withLeaseId(UNKNOWN_LEASE).build()));
+                kv -> kv.put(C, bytes("1"), putOptions().withLeaseId(UNKNOWN_LEASE).build()));
         recorder.record("put no key", kv -> kv.put(ByteSequence.EMPTY, A));
         for (String key : List.of("p/1", "p/2", "p/3", "q")) {
             recorder.record("put " + key, kv -> kv.put(bytes(key), bytes("v" + key.length())));
@@ -96,31 +96,36 @@ public final class JetcdSessionIT {
         recorder.record("put large", kv -> kv.put(A, ByteSequence.from(new byte[1_700_000])));
     }
 
-    private static void gets(ResponseRecorder recorder) {
+    private static void recordGets(ResponseRecorder recorder) {
         recorder.record("get", kv -> kv.get(A));
         recorder.record("get missing", kv -> kv.get(bytes("missing")));
         recorder.record("get no key", kv -> kv.get(ByteSequence.EMPTY));
-        recorder.record("get range", kv -> kv.get(A, get().withRange(bytes("p/2")).build()));
-        recorder.record("get all", kv -> kv.get(ZERO, get().withRange(ZERO).build()));
-        recorder.record("get backwards", kv -> kv.get(B, get().withRange(A).build()));
-        recorder.record("get prefix", kv -> kv.get(bytes("p/"), get().isPrefix(true).build()));
+        recorder.record("get range", kv -> kv.get(A, getOptions().withRange(bytes("p/2")).build()));
+        recorder.record("get all", kv -> kv.get(ZERO, getOptions().withRange(ZERO).build()));
+        recorder.record("get backwards", kv -> kv.get(B, getOptions().withRange(A).build()));
         recorder.record(
-                "get limit", kv -> kv.get(bytes("p/"), get().isPrefix(true).withLimit(2).build()));
+                "get prefix", kv -> kv.get(bytes("p/"), getOptions().isPrefix(true).build()));
+        recorder.record(
+                "get limit",
+                kv -> kv.get(bytes("p/"), getOptions().isPrefix(true).withLimit(2).build()));
         for (long revision : new long[] {-1, 1, 2, 3, 8, 9, 10, 1000}) {
             recorder.record(
                     "get at " + revision,
-                    kv -> kv.get(A, get().withRevision(revision).withRange(ZERO).build()));
+                    kv -> kv.get(A, getOptions().withRevision(revision).withRange(ZERO).build()));
         }
         for (SortTarget target : SortTarget.values()) {
             // Versions and values have ties, whose order is unspecified.
-            boolean unique = target != SortTarget.VERSION && target != SortTarget.VALUE;
+            boolean hasUniqueSortValues =
+                    target != SortTarget.VERSION && target != SortTarget.VALUE;
             for (SortOrder order : SortOrder.values()) {
                 recorder.record(
                         "get sorted " + target + " " + order,
                         kv ->
                                 kv.get(
-                                        unique ? A : bytes("p/2"),
-                                        get().withRange(unique ? ZERO : bytes("p/3"))
+                                        hasUniqueSortValues ? A : bytes("p/2"),
+                                        getOptions()
+                                                .withRange(
+                                                        hasUniqueSortValues ? ZERO : bytes("p/3"))
                                                 .withSortField(target)
                                                 .withSortOrder(order)
                                                 .withLimit(3)
@@ -128,16 +133,20 @@ public final class JetcdSessionIT {
             }
         }
         recorder.record(
-                "get keys", kv -> kv.get(A, get().withRange(ZERO).withKeysOnly(true).build()));
+                "get keys",
+                kv -> kv.get(A, getOptions().withRange(ZERO).withKeysOnly(true).build()));
         recorder.record(
-                "get count", kv -> kv.get(A, get().withRange(ZERO).withCountOnly(true).build()));
-        recorder.record("get serializable", kv -> kv.get(A, get().withSerializable(true).build()));
+                "get count",
+                kv -> kv.get(A, getOptions().withRange(ZERO).withCountOnly(true).build()));
+        recorder.record(
+                "get serializable", kv -> kv.get(A, getOptions().withSerializable(true).build()));
         recorder.record(
                 "get by revisions",
                 kv ->
                         kv.get(
                                 A,
-                                get().withRange(ZERO)
+                                getOptions()
+                                        .withRange(ZERO)
                                         .withMinModRevision(4)
                                         .withMaxModRevision(8)
                                         .withMinCreateRevision(3)
@@ -145,7 +154,7 @@ public final class JetcdSessionIT {
                                         .build()));
     }
 
-    private static void txns(ResponseRecorder recorder) {
+    private static void recordTxns(ResponseRecorder recorder) {
         recorder.record("txn empty", kv -> kv.txn().commit());
         for (Cmp.Op op : Cmp.Op.values()) {
             for (CmpTarget<?> target :
@@ -162,7 +171,7 @@ public final class JetcdSessionIT {
             }
         }
         Op getA = Op.get(A, GetOption.DEFAULT);
-        Op putC = Op.put(C, bytes("c"), put().withPrevKV().build());
+        Op putC = Op.put(C, bytes("c"), putOptions().withPrevKV().build());
         Op deleteP = Op.delete(bytes("p/1"), DeleteOption.builder().withPrevKV(true).build());
         Cmp trueCompare = new Cmp(A, Cmp.Op.EQUAL, CmpTarget.value(bytes("2")));
         Cmp falseCompare = new Cmp(A, Cmp.Op.LESS, CmpTarget.version(1));
@@ -191,47 +200,56 @@ public final class JetcdSessionIT {
                                 .commit());
         recorder.record(
                 "txn in the future",
-                kv -> kv.txn().Then(putC, Op.get(A, get().withRevision(1000).build())).commit());
+                kv ->
+                        kv.txn()
+                                .Then(putC, Op.get(A, getOptions().withRevision(1000).build()))
+                                .commit());
         Op[] tooManyOps = new Op[129];
         java.util.Arrays.fill(tooManyOps, getA);
         recorder.record("txn of too many", kv -> kv.txn().Then(tooManyOps).commit());
-        recorder.record("after all", kv -> kv.get(A, get().withRange(ZERO).build()));
+        recorder.record("after all", kv -> kv.get(A, getOptions().withRange(ZERO).build()));
     }
 
-    private static void deletes(ResponseRecorder recorder) {
+    private static void recordDeletes(ResponseRecorder recorder) {
         recorder.record("delete missing", kv -> kv.delete(bytes("missing")));
         recorder.record("delete no key", kv -> kv.delete(ByteSequence.EMPTY));
         recorder.record("delete", kv -> kv.delete(B));
-        recorder.record("delete prev", kv -> kv.delete(C, delete().withPrevKV(true).build()));
+        recorder.record(
+                "delete prev", kv -> kv.delete(C, deleteOptions().withPrevKV(true).build()));
         recorder.record(
                 "delete prefix",
-                kv -> kv.delete(bytes("p/"), delete().isPrefix(true).withPrevKV(true).build()));
-        recorder.record("delete all", kv -> kv.delete(A, delete().withRange(ZERO).build()));
+                kv ->
+                        kv.delete(
+                                bytes("p/"),
+                                deleteOptions().isPrefix(true).withPrevKV(true).build()));
+        recorder.record("delete all", kv -> kv.delete(A, deleteOptions().withRange(ZERO).build()));
         recorder.record("put after", kv -> kv.put(A, bytes("new")));
-        recorder.record("get after", kv -> kv.get(A, get().withRange(ZERO).build()));
+        recorder.record("get after", kv -> kv.get(A, getOptions().withRange(ZERO).build()));
     }
 
-    private static void compactions(ResponseRecorder recorder) {
+    private static void recordCompactions(ResponseRecorder recorder) {
         for (long revision : new long[] {5, 5, 4, 1000, 6}) {
             recorder.record("compact " + revision, kv -> kv.compact(revision));
         }
-        CompactOption physical = CompactOption.builder().withCompactPhysical(true).build();
-        recorder.record("compact physical", kv -> kv.compact(7, physical));
-        recorder.record("get at 6", kv -> kv.get(A, get().withRevision(6).build()));
-        recorder.record("get at 7", kv -> kv.get(A, get().withRevision(7).build()));
+        CompactOption physicalCompaction =
+                CompactOption.builder().withCompactPhysical(true).build();
+        recorder.record("compact physical", kv -> kv.compact(7, physicalCompaction));
+        recorder.record("get at 6", kv -> kv.get(A, getOptions().withRevision(6).build()));
+        recorder.record("get at 7", kv -> kv.get(A, getOptions().withRevision(7).build()));
         recorder.record(
-                "txn at 6", kv -> kv.txn().Then(Op.get(A, get().withRevision(6).build())).commit());
+                "txn at 6",
+                kv -> kv.txn().Then(Op.get(A, getOptions().withRevision(6).build())).commit());
     }
 
-    private static GetOption.Builder get() {
+    private static GetOption.Builder getOptions() {
         return GetOption.builder();
     }
 
-    private static PutOption.Builder put() {
+    private static PutOption.Builder putOptions() {
         return PutOption.builder();
     }
 
-    private static DeleteOption.Builder delete() {
+    private static DeleteOption.Builder deleteOptions() {
         return DeleteOption.builder();
     }
 

@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Compares jetcd's watches and their options on Quorate and etcd. */
 public final class JetcdWatchIT {
-    private static final String END = "end";
+    private static final String END_MARKER = "end";
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -38,15 +38,15 @@ public final class JetcdWatchIT {
     @Tag("WA-14")
     @Tag("WA-15")
     void watchEventsMatchEtcd() throws Exception {
-        List<String> etcd = session(members.start("real", Binaries.etcd37()));
+        List<String> etcdEvents = runSession(members.start("real", Binaries.etcd37()));
         assertEquals(
-                String.join("\n", etcd),
-                String.join("\n", session(members.start("ours", Binaries.quorate()))));
+                String.join("\n", etcdEvents),
+                String.join("\n", runSession(members.start("ours", Binaries.quorate()))));
     }
 
-    private static List<String> session(Member member) throws Exception {
+    private static List<String> runSession(Member member) throws Exception {
         try (Client client = Client.builder().endpoints("http://" + member.endpoint()).build()) {
-            return session(client, client.getKVClient(), 0);
+            return runSession(client, client.getKVClient(), 0);
         }
     }
 
@@ -56,7 +56,7 @@ public final class JetcdWatchIT {
      * @param admin a client that is permitted to compact
      * @param baseRevision the number of revisions that earlier writes have used
      */
-    public static List<String> session(Client client, KV admin, long baseRevision)
+    public static List<String> runSession(Client client, KV admin, long baseRevision)
             throws Exception {
         KV kv = client.getKVClient();
         List<String> lines = new ArrayList<>();
@@ -65,15 +65,16 @@ public final class JetcdWatchIT {
         kv.delete(bytes("a")).get();
         put(kv, "b", "1");
         put(kv, "a", "3");
-        put(kv, "z", END);
+        put(kv, "z", END_MARKER);
         var options = WatchOption.builder().withRange(bytes("zz"));
-        lines.addAll(watch(client, options.withRevision(baseRevision + 1).build()));
+        lines.addAll(collectEvents(client, options.withRevision(baseRevision + 1).build()));
         lines.addAll(
-                watch(client, options.withRevision(baseRevision + 3).withPrevKV(true).build()));
-        lines.addAll(watch(client, options.withNoPut(false).withNoDelete(true).build()));
+                collectEvents(
+                        client, options.withRevision(baseRevision + 3).withPrevKV(true).build()));
+        lines.addAll(collectEvents(client, options.withNoPut(false).withNoDelete(true).build()));
         admin.compact(baseRevision + 4).get();
-        lines.addAll(watch(client, options.withRevision(baseRevision + 4).build()));
-        lines.addAll(watch(client, options.withRevision(baseRevision + 2).build()));
+        lines.addAll(collectEvents(client, options.withRevision(baseRevision + 4).build()));
+        lines.addAll(collectEvents(client, options.withRevision(baseRevision + 2).build()));
         return lines;
     }
 
@@ -82,7 +83,7 @@ public final class JetcdWatchIT {
     }
 
     /** Collects events until the end marker arrives or the watch fails. */
-    private static List<String> watch(Client client, WatchOption option) throws Exception {
+    private static List<String> collectEvents(Client client, WatchOption option) throws Exception {
         BlockingQueue<String> receivedLines = new LinkedBlockingQueue<>();
         List<String> lines = new ArrayList<>();
         try (Watch.Watcher _ =
@@ -97,7 +98,9 @@ public final class JetcdWatchIT {
             do {
                 line = receivedLines.poll(60, TimeUnit.SECONDS);
                 lines.add(line);
-            } while (line != null && !line.contains("=" + END) && !line.startsWith("failed"));
+            } while (line != null
+                    && !line.contains("=" + END_MARKER)
+                    && !line.startsWith("failed"));
         }
         return lines;
     }

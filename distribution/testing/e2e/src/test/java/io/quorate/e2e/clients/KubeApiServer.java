@@ -26,11 +26,11 @@ import java.util.UUID;
 
 /** A kube-apiserver process and a client for it. Thread-safe. */
 final class KubeApiServer implements AutoCloseable {
-    static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
+    static final String CONFIG_MAPS_PATH = "/api/v1/namespaces/default/configmaps";
 
     private final String token = UUID.randomUUID().toString();
     private final int port = Member.freePort();
-    private final Path log;
+    private final Path logFile;
     private final Process process;
     private final HttpClient http;
 
@@ -40,38 +40,41 @@ final class KubeApiServer implements AutoCloseable {
      * @param retried whether an earlier attempt failed, in which case it may still have been
      *     applied
      */
-    record Reply(int status, String body, boolean retried) {
+    record Response(int status, String body, boolean retried) {
         Object json() {
             return JsonReader.parse(body);
         }
     }
 
-    /** A ConfigMap of the workload, which counts its own updates. */
-    record Item(String name, int count, String version) {
-        static Item of(Object json) {
-            return new Item(
-                    (String) get(json, "metadata", "name"),
-                    Integer.parseInt((String) get(json, "data", "count")),
-                    (String) get(json, "metadata", "resourceVersion"));
+    /**
+     * A ConfigMap of the workload. Its {@code count} is the number of times that it has been
+     * updated.
+     */
+    record ConfigMap(String name, int count, String resourceVersion) {
+        static ConfigMap of(Object json) {
+            return new ConfigMap(
+                    (String) valueAt(json, "metadata", "name"),
+                    Integer.parseInt((String) valueAt(json, "data", "count")),
+                    (String) valueAt(json, "metadata", "resourceVersion"));
         }
     }
 
-    /** The items at one resource version, by name. */
-    record Listing(Map<String, Item> items, String version) {}
+    /** The ConfigMaps at one resource version, by name. */
+    record ConfigMapList(Map<String, ConfigMap> items, String resourceVersion) {}
 
     /**
      * Starts the process.
      *
      * @param certificates must have issued a certificate named "apiserver"
      */
-    KubeApiServer(Path program, Path directory, Certificates certificates, String endpoints)
+    KubeApiServer(Path executable, Path directory, Certificates certificates, String endpoints)
             throws Exception {
-        Path tokens =
+        Path tokenFile =
                 Files.writeString(
                         directory.resolve("tokens.csv"), token + ",load,1,system:masters\n");
         String certificate = certificates.certificate("apiserver");
         String key = certificates.key("apiserver");
-        log = directory.resolve("log");
+        logFile = directory.resolve("log");
         http =
                 HttpClient.newBuilder()
                         .sslContext(certificates.trustingContext())
@@ -79,7 +82,7 @@ final class KubeApiServer implements AutoCloseable {
                         .build();
         process =
                 new ProcessBuilder(
-                                program.toString(),
+                                executable.toString(),
                                 "--etcd-servers=" + endpoints,
                                 "--etcd-cafile=" + certificates.ca(),
                                 "--etcd-certfile=" + certificate,
@@ -91,18 +94,18 @@ final class KubeApiServer implements AutoCloseable {
                                 "--secure-port=" + port,
                                 "--tls-cert-file=" + certificate,
                                 "--tls-private-key-file=" + key,
-                                "--token-auth-file=" + tokens,
+                                "--token-auth-file=" + tokenFile,
                                 "--service-account-issuer=https://localhost",
                                 "--service-account-key-file=" + certificate,
                                 "--service-account-signing-key-file=" + key,
                                 "--service-cluster-ip-range=10.0.0.0/24")
                         .redirectErrorStream(true)
-                        .redirectOutput(log.toFile())
+                        .redirectOutput(logFile.toFile())
                         .start();
     }
 
     /** Returns the value at a path in parsed JSON, or null if the last field is missing. */
-    static Object get(Object json, String... path) {
+    static Object valueAt(Object json, String... path) {
         Object node = json;
         for (String name : path) node = ((Map<?, ?>) node).get(name);
         return node;
@@ -110,77 +113,80 @@ final class KubeApiServer implements AutoCloseable {
 
     void awaitReady() {
         for (String path : List.of("/readyz", "/api/v1/namespaces/default")) {
-            Cluster.await(() -> call("GET", path, "").status() == 200, () -> "; see " + log);
+            Cluster.await(
+                    () -> sendWithRetry("GET", path, "").status() == 200, () -> "; see " + logFile);
         }
     }
 
     /** Sends a request, retrying on connection errors and on status 429 or above. */
-    Reply call(String method, String path, String body) {
-        HttpRequest request = request(path).method(method, BodyPublishers.ofString(body)).build();
-        List<Reply> replies = new ArrayList<>();
+    Response sendWithRetry(String method, String path, String body) {
+        HttpRequest request =
+                newRequest(path).method(method, BodyPublishers.ofString(body)).build();
+        List<Response> responses = new ArrayList<>();
         Cluster.await(
                 () -> {
-                    assertTrue(process.isAlive(), "the API server exited; see " + log);
-                    replies.add(attempt(request, !replies.isEmpty()));
-                    return replies.getLast().status() < 429;
+                    assertTrue(process.isAlive(), "the API server exited; see " + logFile);
+                    responses.add(sendOnce(request, !responses.isEmpty()));
+                    return responses.getLast().status() < 429;
                 },
-                () -> ": " + request + " got " + replies.getLast() + "; see " + log);
-        return replies.getLast();
+                () -> ": " + request + " got " + responses.getLast() + "; see " + logFile);
+        return responses.getLast();
     }
 
-    private Reply attempt(HttpRequest request, boolean retried) {
+    private Response sendOnce(HttpRequest request, boolean retried) {
         try {
-            HttpResponse<String> response = http.send(request, BodyHandlers.ofString());
-            return new Reply(response.statusCode(), response.body(), retried);
+            HttpResponse<String> httpResponse = http.send(request, BodyHandlers.ofString());
+            return new Response(httpResponse.statusCode(), httpResponse.body(), retried);
         } catch (IOException e) {
-            return new Reply(503, e.toString(), retried);
+            return new Response(503, e.toString(), retried);
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }
     }
 
     /** Lists with pagination, and restarts if a compaction expires the continue token. */
-    Listing list(String selector) {
-        Map<String, Item> items = new TreeMap<>();
+    ConfigMapList list(String selector) {
+        Map<String, ConfigMap> items = new TreeMap<>();
         String continueToken = "";
         while (true) {
-            Reply reply =
-                    call(
+            Response response =
+                    sendWithRetry(
                             "GET",
-                            CONFIG_MAPS
+                            CONFIG_MAPS_PATH
                                     + "?limit=20&labelSelector="
                                     + selector
                                     + "&continue="
                                     + continueToken,
                             "");
-            if (reply.status() == 410) return list(selector);
-            assertEquals(200, reply.status(), reply.body());
-            Object page = reply.json();
-            ((List<?>) get(page, "items"))
-                    .stream().map(Item::of).forEach(item -> items.put(item.name(), item));
-            continueToken = (String) get(page, "metadata", "continue");
+            if (response.status() == 410) return list(selector);
+            assertEquals(200, response.status(), response.body());
+            Object page = response.json();
+            ((List<?>) valueAt(page, "items"))
+                    .stream().map(ConfigMap::of).forEach(item -> items.put(item.name(), item));
+            continueToken = (String) valueAt(page, "metadata", "continue");
             if (continueToken == null) {
-                return new Listing(items, (String) get(page, "metadata", "resourceVersion"));
+                return new ConfigMapList(
+                        items, (String) valueAt(page, "metadata", "resourceVersion"));
             }
         }
     }
 
     /** Watches for one second and returns the events after a resource version. */
-    List<Object> watch(String selector, String version) {
-        Reply reply =
-                call(
+    List<Object> watch(String selector, String resourceVersion) {
+        Response response =
+                sendWithRetry(
                         "GET",
-                        CONFIG_MAPS
+                        CONFIG_MAPS_PATH
                                 + "?watch=1&timeoutSeconds=1&labelSelector="
                                 + selector
                                 + "&resourceVersion="
-                                + version,
+                                + resourceVersion,
                         "");
-        assertEquals(200, reply.status(), reply.body());
-        return reply.body().lines().map(JsonReader::parse).toList();
+        assertEquals(200, response.status(), response.body());
+        return response.body().lines().map(JsonReader::parse).toList();
     }
 
-    private HttpRequest.Builder request(String path) {
+    private HttpRequest.Builder newRequest(String path) {
         return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
                 .header("Authorization", "Bearer " + token)
                 .header("Content-Type", "application/json");

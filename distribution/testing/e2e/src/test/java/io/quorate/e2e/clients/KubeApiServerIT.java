@@ -1,11 +1,11 @@
 package io.quorate.e2e.clients;
 
-import static io.quorate.e2e.clients.KubeApiServer.CONFIG_MAPS;
+import static io.quorate.e2e.clients.KubeApiServer.CONFIG_MAPS_PATH;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.e2e.clients.KubeApiServer.Item;
+import io.quorate.e2e.clients.KubeApiServer.ConfigMap;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Cluster;
@@ -42,7 +42,7 @@ final class KubeApiServerIT {
     private static final int WRITES = Integer.getInteger("kube.writes", 40_000);
     private static final int KILLS = Integer.getInteger("kube.kills", 6);
     private static final long SEED = Long.getLong("kube.seed", new Random().nextLong());
-    private static final List<String> NAMES = List.of("a", "b", "c");
+    private static final List<String> MEMBER_NAMES = List.of("a", "b", "c");
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -53,36 +53,43 @@ final class KubeApiServerIT {
         certificates.issue("member");
         certificates.issueForJdk("apiserver");
 
-        List<String> quorate = run("ours", Binaries.quorate(), certificates);
+        List<String> quorateObjects = runAgainstStore("ours", Binaries.quorate(), certificates);
 
-        assertEquals(run("etcd", Binaries.etcd37(), certificates), quorate);
+        assertEquals(runAgainstStore("etcd", Binaries.etcd37(), certificates), quorateObjects);
     }
 
     /** Runs the workload and returns the objects that exist at the end. */
-    private List<String> run(String store, Path executable, Certificates certificates)
-            throws Exception {
+    private List<String> runAgainstStore(
+            String storeName, Path executable, Certificates certificates) throws Exception {
         Cluster cluster = startCluster(executable, certificates);
         String endpoints =
-                NAMES.stream()
+                MEMBER_NAMES.stream()
                         .map(name -> cluster.member(name).endpoint())
                         .collect(Collectors.joining(","));
-        Path program = Path.of(System.getProperty("kube.apiserver"));
+        Path apiServerExecutable = Path.of(System.getProperty("kube.apiserver"));
         long startNanos = System.nanoTime();
         try (var server =
                 new KubeApiServer(
-                        program, members.newDirectory("apiserver"), certificates, endpoints)) {
+                        apiServerExecutable,
+                        members.newDirectory("apiserver"),
+                        certificates,
+                        endpoints)) {
             server.awaitReady();
             System.out.printf(
-                    "%s: the API server is ready after %.1f s%n", store, secondsSince(startNanos));
-            Map<String, Item> acknowledgedItems = runWorkload(store, server, cluster);
+                    "%s: the API server is ready after %.1f s%n",
+                    storeName, secondsSince(startNanos));
+            Map<String, ConfigMap> acknowledgedItems = runWorkload(storeName, server, cluster);
 
             // A list may be served from the API server's cache, but a single object is read from
             // the store.
             assertEquals(acknowledgedItems, server.list(KubeWriter.LABEL).items());
-            for (Item item : acknowledgedItems.values()) {
+            for (ConfigMap item : acknowledgedItems.values()) {
                 assertEquals(
                         item,
-                        Item.of(server.call("GET", CONFIG_MAPS + "/" + item.name(), "").json()));
+                        ConfigMap.of(
+                                server.sendWithRetry(
+                                                "GET", CONFIG_MAPS_PATH + "/" + item.name(), "")
+                                        .json()));
             }
             assertTrue(cluster.etcdctl("get", "any", "--rev=2").stderr().contains("compacted"));
             cluster.awaitSameHash();
@@ -90,7 +97,7 @@ final class KubeApiServerIT {
                     .map(item -> item.name() + "=" + item.count())
                     .toList();
         } finally {
-            for (String name : NAMES) cluster.member(name).kill();
+            for (String name : MEMBER_NAMES) cluster.member(name).kill();
         }
     }
 
@@ -108,7 +115,7 @@ final class KubeApiServerIT {
                                 "--cacert=" + certificates.ca(),
                                 "--cert=" + certificates.certificate("apiserver"),
                                 "--key=" + certificates.key("apiserver"));
-        for (String name : NAMES) cluster.withMember(name, flags.toArray(String[]::new));
+        for (String name : MEMBER_NAMES) cluster.withMember(name, flags.toArray(String[]::new));
         return cluster.start();
     }
 
@@ -116,46 +123,46 @@ final class KubeApiServerIT {
      * Runs the writers, waits until the informer has the same view, and returns the acknowledged
      * objects.
      */
-    private static Map<String, Item> runWorkload(
-            String store, KubeApiServer server, Cluster cluster) throws Exception {
+    private static Map<String, ConfigMap> runWorkload(
+            String storeName, KubeApiServer server, Cluster cluster) throws Exception {
         List<KubeWriter> writers =
                 IntStream.range(0, WRITERS)
                         .mapToObj(i -> new KubeWriter(server, "w" + i, SEED + i))
                         .toList();
         KubeInformer informer = new KubeInformer(server);
-        int steps = WRITES / WRITERS / (KILLS + 1);
+        int writesPerWriter = WRITES / WRITERS / (KILLS + 1);
         long startNanos = System.nanoTime();
         for (int round = 0; round <= KILLS; round++) {
             runRound(
                     writers,
-                    steps,
+                    writesPerWriter,
                     informer,
                     round == 0 ? Optional.empty() : Optional.of(cluster.awaitLeader()));
         }
         double seconds = secondsSince(startNanos);
 
-        Map<String, Item> acknowledgedItems = new TreeMap<>();
+        Map<String, ConfigMap> acknowledgedItems = new TreeMap<>();
         for (KubeWriter writer : writers) acknowledgedItems.putAll(writer.acknowledgedItems);
         cluster.await(() -> {
             informer.poll();
             return informer.items.equals(acknowledgedItems);
         });
-        double[] millis =
+        double[] latenciesMillis =
                 writers.stream()
-                        .flatMap(writer -> writer.writeNanos.stream())
+                        .flatMap(writer -> writer.writeLatenciesNanos.stream())
                         .mapToDouble(nanos -> nanos / 1e6)
                         .sorted()
                         .toArray();
         System.out.printf(
                 "%s: %d writes and %d kills in %.1f s; median %.1f ms, p99 %.0f ms, longest %.0f"
                         + " ms; the watcher had %d events and %d lists%n",
-                store,
-                millis.length,
+                storeName,
+                latenciesMillis.length,
                 KILLS,
                 seconds,
-                millis[millis.length / 2],
-                millis[millis.length * 99 / 100],
-                millis[millis.length - 1],
+                latenciesMillis[latenciesMillis.length / 2],
+                latenciesMillis[latenciesMillis.length * 99 / 100],
+                latenciesMillis[latenciesMillis.length - 1],
                 informer.eventCount,
                 informer.listCount);
         return acknowledgedItems;
@@ -163,16 +170,19 @@ final class KubeApiServerIT {
 
     /** Runs one round. The victim is killed and restarted after a third of the writes. */
     private static void runRound(
-            List<KubeWriter> writers, int steps, KubeInformer informer, Optional<Member> victim)
+            List<KubeWriter> writers,
+            int writesPerWriter,
+            KubeInformer informer,
+            Optional<Member> victim)
             throws Exception {
-        CountDownLatch oneThirdDone = new CountDownLatch(writers.size() * steps / 3);
+        CountDownLatch oneThirdDone = new CountDownLatch(writers.size() * writesPerWriter / 3);
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             List<Future<?>> writerTasks = new ArrayList<>();
             for (KubeWriter writer : writers) {
                 writerTasks.add(
                         threads.submit(() -> {
-                            for (int i = 0; i < steps; i++) {
-                                writer.step();
+                            for (int i = 0; i < writesPerWriter; i++) {
+                                writer.writeRandomChange();
                                 oneThirdDone.countDown();
                             }
                         }));
@@ -189,7 +199,7 @@ final class KubeApiServerIT {
         }
     }
 
-    private static double secondsSince(long sinceNanos) {
-        return (System.nanoTime() - sinceNanos) / 1e9;
+    private static double secondsSince(long startNanos) {
+        return (System.nanoTime() - startNanos) / 1e9;
     }
 }

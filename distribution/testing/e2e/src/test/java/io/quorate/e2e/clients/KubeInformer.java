@@ -1,12 +1,12 @@
 package io.quorate.e2e.clients;
 
-import static io.quorate.e2e.clients.KubeApiServer.get;
+import static io.quorate.e2e.clients.KubeApiServer.valueAt;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.e2e.clients.KubeApiServer.Item;
-import io.quorate.e2e.clients.KubeApiServer.Listing;
+import io.quorate.e2e.clients.KubeApiServer.ConfigMap;
+import io.quorate.e2e.clients.KubeApiServer.ConfigMapList;
 
 import java.util.Map;
 
@@ -15,43 +15,43 @@ import java.util.Map;
  * must be the next change of its object. Not thread-safe.
  */
 final class KubeInformer {
-    Map<String, Item> items;
+    Map<String, ConfigMap> items;
     int eventCount;
     int listCount;
 
     private final KubeApiServer server;
-    private String version;
+    private String resourceVersion;
 
     KubeInformer(KubeApiServer server) {
         this.server = server;
-        list();
+        relist();
     }
 
-    private void list() {
-        Listing listing = server.list(KubeWriter.LABEL);
+    private void relist() {
+        ConfigMapList listing = server.list(KubeWriter.LABEL);
         items = listing.items();
-        version = listing.version();
+        resourceVersion = listing.resourceVersion();
         listCount++;
     }
 
     /** Applies one second's worth of watch events. */
     void poll() {
-        for (Object event : server.watch(KubeWriter.LABEL, version)) {
-            String type = (String) get(event, "type");
+        for (Object event : server.watch(KubeWriter.LABEL, resourceVersion)) {
+            String type = (String) valueAt(event, "type");
             // The API server has rebuilt its cache and requires clients to list again.
-            if (type.equals("ERROR")) list();
-            else apply(type, Item.of(get(event, "object")));
+            if (type.equals("ERROR")) relist();
+            else applyEvent(type, ConfigMap.of(valueAt(event, "object")));
         }
     }
 
-    private void apply(String type, Item item) {
+    private void applyEvent(String type, ConfigMap item) {
         assertTrue(
-                Long.parseLong(item.version()) > Long.parseLong(version),
-                item + " after " + version);
-        version = item.version();
+                Long.parseLong(item.resourceVersion()) > Long.parseLong(resourceVersion),
+                item + " after " + resourceVersion);
+        resourceVersion = item.resourceVersion();
         eventCount++;
         boolean deleted = type.equals("DELETED");
-        Item previous = deleted ? items.remove(item.name()) : items.put(item.name(), item);
+        ConfigMap previous = deleted ? items.remove(item.name()) : items.put(item.name(), item);
         String description = type + " " + item + " after " + previous;
         assertEquals(type.equals("ADDED"), previous == null, description);
         assertEquals(

@@ -25,7 +25,7 @@ import java.util.Map;
  * or if npm cannot install the package.
  */
 final class NodeClientIT {
-    private static final Path SCRIPTS = Path.of("src", "test", "node").toAbsolutePath();
+    private static final Path SCRIPT_DIRECTORY = Path.of("src", "test", "node").toAbsolutePath();
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -43,24 +43,26 @@ final class NodeClientIT {
     @Tag("MA-14")
     void nodeClientOutputMatchesEtcd() {
         Path directory = installClient();
-        String expected = session(directory, members.start("real", Binaries.etcd37()));
-        assertEquals(expected, session(directory, members.start("ours", Binaries.quorate())));
+        String expected = runSession(directory, members.start("real", Binaries.etcd37()));
+        assertEquals(expected, runSession(directory, members.start("ours", Binaries.quorate())));
     }
 
     /** Installs the script and its dependencies, and returns their directory. */
     private static Path installClient() {
-        requireTool("node");
-        requireTool("npm");
+        assumeToolInstalled("node");
+        assumeToolInstalled("npm");
         Path directory = Path.of("target", "node").toAbsolutePath();
         try {
             Files.createDirectories(directory);
             for (String name : List.of("package.json", "session.js")) {
-                Files.write(directory.resolve(name), Files.readAllBytes(SCRIPTS.resolve(name)));
+                Files.write(
+                        directory.resolve(name),
+                        Files.readAllBytes(SCRIPT_DIRECTORY.resolve(name)));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        Exec.Result install =
+        Exec.Result installResult =
                 Exec.run(
                         List.of(
                                 "npm",
@@ -76,11 +78,12 @@ final class NodeClientIT {
                         Map.of(),
                         "");
         Assumptions.assumeTrue(
-                install.exitCode() == 0, () -> "npm cannot install etcd3: " + install.stderr());
+                installResult.exitCode() == 0,
+                () -> "npm cannot install etcd3: " + installResult.stderr());
         return directory;
     }
 
-    private static void requireTool(String name) {
+    private static void assumeToolInstalled(String name) {
         boolean found;
         try {
             found = Exec.run(List.of(name, "--version"), Map.of(), "").exitCode() == 0;
@@ -90,7 +93,7 @@ final class NodeClientIT {
         Assumptions.assumeTrue(found, name + " is not on the PATH; install Node.js with npm");
     }
 
-    private static String session(Path directory, Member member) {
+    private static String runSession(Path directory, Member member) {
         Exec.Result result =
                 Exec.run(
                         List.of(

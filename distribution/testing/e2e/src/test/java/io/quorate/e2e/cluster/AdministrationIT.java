@@ -22,7 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Administrative commands under conditions that the sessions compared with etcd do not cover. */
+/** Tests administrative commands in cases that the comparisons with etcd do not cover. */
 final class AdministrationIT {
     @RegisterExtension final Members members = Members.perTest();
 
@@ -96,7 +96,7 @@ final class AdministrationIT {
         assertEquals(0, cluster.etcdctl("user", "add", "root", "--no-password").exitCode());
         assertEquals(0, cluster.etcdctl("auth", "enable").exitCode());
         Member learner = cluster.addLearner("c", tlsFlags);
-        String id =
+        String learnerId =
                 cluster.etcdctl("member", "list")
                         .stdout()
                         .lines()
@@ -105,11 +105,11 @@ final class AdministrationIT {
                         .orElseThrow()
                         .split(",")[0];
 
-        // One of the two members is a follower. Both must report the leader's check that the
-        // learner is in sync.
+        // One of the two members is a follower. Both must return the leader's error that the
+        // learner is not in sync.
         for (String name : List.of("a", "b")) {
             Exec.Result earlyPromotion =
-                    cluster.etcdctlAt(cluster.member(name), "member", "promote", id);
+                    cluster.etcdctlAt(cluster.member(name), "member", "promote", learnerId);
             assertTrue(
                     earlyPromotion.stderr().contains("in sync with leader"),
                     earlyPromotion::stderr);
@@ -119,7 +119,8 @@ final class AdministrationIT {
         boolean isLeader =
                 cluster.etcdctlAt(a, "endpoint", "status").stdout().contains(", true, false,");
         Member follower = isLeader ? cluster.member("b") : a;
-        cluster.await(() -> cluster.etcdctlAt(follower, "member", "promote", id).exitCode() == 0);
+        cluster.await(
+                () -> cluster.etcdctlAt(follower, "member", "promote", learnerId).exitCode() == 0);
 
         assertFalse(cluster.etcdctlAt(follower, "member", "list").stdout().contains("true"));
     }

@@ -64,17 +64,17 @@ final class ClusterIT {
                         .withMember("b")
                         .withMember("c")
                         .start();
-        Exec.Result table = cluster.etcdctl("member", "list", "-w", "table");
-        assertEquals(3, count("started", table.stdout()), table.stdout());
+        Exec.Result memberList = cluster.etcdctl("member", "list", "-w", "table");
+        assertEquals(3, countMatches("started", memberList.stdout()), memberList.stdout());
         // Members are queried sequentially, so an election in between can show no leader or two.
         cluster.await(() -> {
             Exec.Result status = cluster.etcdctl("endpoint", "status", "--cluster", "-w", "table");
             assertEquals(0, status.exitCode(), status::stderr);
-            return count("true", status.stdout()) == 1;
+            return countMatches("true", status.stdout()) == 1;
         });
         for (String name : new String[] {"a", "b", "c"}) {
-            Member entryPoint = cluster.member(name);
-            cluster.putAt(entryPoint, name, "value");
+            Member receivingMember = cluster.member(name);
+            cluster.putAt(receivingMember, name, "value");
             for (String reader : new String[] {"a", "b", "c"}) {
                 assertEquals("value", cluster.get(cluster.member(reader), name));
             }
@@ -95,7 +95,7 @@ final class ClusterIT {
         assertEquals("kill", cluster.get(killedLeader, "after"));
         cluster.awaitSameHash();
 
-        replaceMember(cluster, cluster.otherThan(cluster.awaitLeader()));
+        replaceMember(cluster, cluster.anyMemberExcept(cluster.awaitLeader()));
 
         // Disaster recovery: all members but one are lost permanently.
         Member lastSurvivor = cluster.member("d");
@@ -105,20 +105,23 @@ final class ClusterIT {
         lastSurvivor.kill();
         lastSurvivor.addFlags("--force-new-cluster").start();
         assertEquals(
-                1, count("started", cluster.etcdctlAt(lastSurvivor, "member", "list").stdout()));
+                1,
+                countMatches(
+                        "started", cluster.etcdctlAt(lastSurvivor, "member", "list").stdout()));
         assertEquals("kill", cluster.get(lastSurvivor, "after"));
         cluster.putAt(lastSurvivor, "alone", "value");
     }
 
     private static void replaceMember(Cluster cluster, Member victim) {
-        String id = cluster.id(victim);
+        String id = cluster.memberId(victim);
         // A member is not considered healthy for the first five seconds after it starts.
-        Exec.Result removed = cluster.etcdctlWithRetry("unhealthy cluster", "member", "remove", id);
+        Exec.Result removeResult =
+                cluster.etcdctlWithRetry("unhealthy cluster", "member", "remove", id);
         // etcdctl pads IDs to 16 characters with spaces, and one ID in 16 has a leading zero.
         assertEquals(
                 1,
-                count("Member +" + id + " removed from cluster", removed.stdout()),
-                removed::toString);
+                countMatches("Member +" + id + " removed from cluster", removeResult.stdout()),
+                removeResult::toString);
         assertEquals(0, victim.awaitExit(), victim::diagnostics);
         String removalMessage = "the member has been permanently removed from the cluster";
         assertTrue(victim.log().contains(removalMessage), victim::diagnostics);
@@ -126,12 +129,14 @@ final class ClusterIT {
         // When restarted on its old data, the removed member learns again that it was removed.
         victim.launch();
         assertEquals(0, victim.awaitExit(), victim::diagnostics);
-        assertEquals(2, count(removalMessage, victim.log()), victim::diagnostics);
-        Member newMember = cluster.add("d");
+        assertEquals(2, countMatches(removalMessage, victim.log()), victim::diagnostics);
+        Member newMember = cluster.addMember("d");
         newMember.start();
         assertEquals("kill", cluster.get(newMember, "after"));
         cluster.put("after", "kill");
-        assertEquals(3, count("started", cluster.etcdctlAt(newMember, "member", "list").stdout()));
+        assertEquals(
+                3,
+                countMatches("started", cluster.etcdctlAt(newMember, "member", "list").stdout()));
         for (String name : new String[] {"a", "b", "c"}) {
             if (cluster.member(name) == victim) cluster.excludeMember(name);
         }
@@ -154,23 +159,31 @@ final class ClusterIT {
         Cluster cluster =
                 new Cluster(members, Binaries.quorate())
                         .withMember("a", transportFlag)
-                        .withMember("b", transportFlag, logFlag("xodus"), stateFlag("xodus"))
-                        .withMember("c", transportFlag, logFlag("memory"), stateFlag("memory"))
+                        .withMember(
+                                "b",
+                                transportFlag,
+                                logStorageFlag("xodus"),
+                                stateStorageFlag("xodus"))
+                        .withMember(
+                                "c",
+                                transportFlag,
+                                logStorageFlag("memory"),
+                                stateStorageFlag("memory"))
                         .start();
         List<WatchClient> watches = new ArrayList<>();
-        List<Thread> watchers = new ArrayList<>();
+        List<Thread> watchThreads = new ArrayList<>();
         for (String name : List.of("a", "b", "c")) {
             Client client = Client.connect(ClientConfig.of(cluster.member(name).endpoint()));
             clients.add(client);
             watches.add(new WatchClient(client, LAST_KEY));
-            watchers.add(Thread.ofVirtual().start(watches.getLast()));
+            watchThreads.add(Thread.ofVirtual().start(watches.getLast()));
         }
         for (int i = 0; i < 20; i++) cluster.put("key" + i, "value" + i);
         cluster.awaitSameHash();
 
         // With a minority down, the cluster serves requests but must reject new members.
         Member b = cluster.member("b");
-        String disconnectMessage = "lost the connection to peer " + cluster.id(b);
+        String disconnectMessage = "lost the connection to peer " + cluster.memberId(b);
         b.kill();
         // Wait for a leader: as in etcd, a write forwarded to a dead leader times out.
         cluster.awaitLeader();
@@ -192,11 +205,12 @@ final class ClusterIT {
                 cluster.etcdctlAt(a, "put", "majority", "down", "--command-timeout=50s");
         assertNotEquals(0, write.exitCode());
         assertTrue(write.stderr().contains("etcdserver: request timed out"), write::stderr);
-        Exec.Result read = cluster.etcdctlAt(a, "get", "minority", "--command-timeout=3s");
-        assertNotEquals(0, read.exitCode());
-        Exec.Result stale =
+        Exec.Result linearizableRead =
+                cluster.etcdctlAt(a, "get", "minority", "--command-timeout=3s");
+        assertNotEquals(0, linearizableRead.exitCode());
+        Exec.Result serializableRead =
                 cluster.etcdctlAt(a, "get", "minority", "--consistency=s", "--print-value-only");
-        assertEquals("down", stale.stdout().strip());
+        assertEquals("down", serializableRead.stdout().strip());
 
         // The cluster recovers by itself. The pending write completes too, unless leadership
         // changed.
@@ -219,7 +233,7 @@ final class ClusterIT {
         cluster.put("x", "old");
         long pausedAtNanos = System.nanoTime();
         pausedLeader.pause();
-        Member survivor = cluster.otherThan(pausedLeader);
+        Member survivor = cluster.anyMemberExcept(pausedLeader);
         cluster.await(() ->
                 cluster.etcdctlAt(survivor, "put", "x", "new", "--command-timeout=10s").exitCode()
                         == 0);
@@ -235,7 +249,7 @@ final class ClusterIT {
 
         // All watches must have received the same events, regardless of storage plugin and faults.
         cluster.put(LAST_KEY, "");
-        for (Thread watcher : watchers) {
+        for (Thread watcher : watchThreads) {
             watcher.join(TimeUnit.SECONDS.toMillis(60));
             assertFalse(watcher.isAlive(), cluster::diagnostics);
         }
@@ -260,18 +274,19 @@ final class ClusterIT {
         String[] addLearnerArgs = {
             "member", "add", "d", "--peer-urls=http://127.0.0.1:1", "--learner"
         };
-        for (String down : List.of("b", "c")) {
-            String label = "Remote=\"" + cluster.id(cluster.member(down)) + "\"";
+        for (String victimName : List.of("b", "c")) {
+            String label = "Remote=\"" + cluster.memberId(cluster.member(victimName)) + "\"";
             cluster.await(() -> survivor.metric("etcd_network_active_peers", label) == 1);
-            cluster.member(down).kill();
+            cluster.member(victimName).kill();
             // Peers notice the failure with a short delay.
             cluster.await(() -> survivor.metric("etcd_network_active_peers", label) == 0);
             for (String[] args : List.of(addVoterArgs, addLearnerArgs)) {
-                Exec.Result added = cluster.etcdctlAt(survivor, args);
-                assertEquals(1, added.exitCode(), () -> added.stdout() + cluster.diagnostics());
+                Exec.Result addResult = cluster.etcdctlAt(survivor, args);
+                assertEquals(
+                        1, addResult.exitCode(), () -> addResult.stdout() + cluster.diagnostics());
                 assertTrue(
-                        added.stderr().endsWith("Error: etcdserver: unhealthy cluster\n"),
-                        added::stderr);
+                        addResult.stderr().endsWith("Error: etcdserver: unhealthy cluster\n"),
+                        addResult::stderr);
             }
         }
     }
@@ -290,10 +305,10 @@ final class ClusterIT {
                         .filter(member -> member != leader)
                         .toList();
         followers.forEach(Member::pause);
-        List<CompletableFuture<Exec.Result>> pending = new ArrayList<>();
+        List<CompletableFuture<Exec.Result>> pendingAdds = new ArrayList<>();
         for (int port = 1; port <= 2; port++) {
             String url = "--peer-urls=http://127.0.0.1:" + port;
-            pending.add(
+            pendingAdds.add(
                     CompletableFuture.supplyAsync(
                             () ->
                                     cluster.etcdctlAt(
@@ -306,19 +321,21 @@ final class ClusterIT {
                             task -> Thread.ofVirtual().start(task)));
         }
         cluster.await(() ->
-                leader.metric("grpc_server_started_total", "\"MemberAdd\"") == pending.size());
+                leader.metric("grpc_server_started_total", "\"MemberAdd\"") == pendingAdds.size());
         long start = System.nanoTime();
         cluster.await(() -> System.nanoTime() - start > TimeUnit.MILLISECONDS.toNanos(1000));
         followers.forEach(Member::resume);
-        List<Exec.Result> results = pending.stream().map(CompletableFuture::join).toList();
-        Exec.Result applied = results.get(results.get(0).exitCode() == 0 ? 0 : 1);
-        Exec.Result failed = results.get(results.get(0).exitCode() == 0 ? 1 : 0);
-        assertEquals(0, applied.exitCode(), () -> applied.stderr() + failed.stderr());
-        assertEquals(1, failed.exitCode(), failed::stdout);
+        List<Exec.Result> results = pendingAdds.stream().map(CompletableFuture::join).toList();
+        Exec.Result successfulAdd = results.get(results.get(0).exitCode() == 0 ? 0 : 1);
+        Exec.Result failedAdd = results.get(results.get(0).exitCode() == 0 ? 1 : 0);
+        assertEquals(
+                0, successfulAdd.exitCode(), () -> successfulAdd.stderr() + failedAdd.stderr());
+        assertEquals(1, failedAdd.exitCode(), failedAdd::stdout);
         // With etcd, the client's deadline may expire before the server reports its timeout.
-        boolean serverTimedOut = failed.stderr().endsWith("Error: etcdserver: request timed out\n");
-        boolean clientTimedOut = failed.stderr().endsWith("Error: context deadline exceeded\n");
-        assertTrue(serverTimedOut || clientTimedOut && server.equals("etcd"), failed::stderr);
+        boolean serverTimedOut =
+                failedAdd.stderr().endsWith("Error: etcdserver: request timed out\n");
+        boolean clientTimedOut = failedAdd.stderr().endsWith("Error: context deadline exceeded\n");
+        assertTrue(serverTimedOut || clientTimedOut && server.equals("etcd"), failedAdd::stderr);
         assertEquals(4, cluster.etcdctl("member", "list").stdout().lines().count());
     }
 
@@ -329,11 +346,11 @@ final class ClusterIT {
         return cluster.start();
     }
 
-    private static String logFlag(String plugin) {
+    private static String logStorageFlag(String plugin) {
         return "--storage-log=" + plugin;
     }
 
-    private static String stateFlag(String plugin) {
+    private static String stateStorageFlag(String plugin) {
         return "--storage-state=" + plugin;
     }
 
@@ -345,23 +362,23 @@ final class ClusterIT {
                         .withMember("b", "--transport=http2")
                         .withMember("c")
                         .configureInitialCluster();
-        Member mismatched = cluster.member("b");
+        Member mismatchedMember = cluster.member("b");
         CompletableFuture<String> mismatchLogged =
-                mismatched.whenLogged("with the same --transport");
+                mismatchedMember.whenLogged("with the same --transport");
         CompletableFuture<String> peerLogged =
                 cluster.member("a").whenLogged("with the same --transport");
-        CompletableFuture<String> first = cluster.member("a").whenReady();
-        CompletableFuture<String> second = cluster.member("c").whenReady();
+        CompletableFuture<String> aReady = cluster.member("a").whenReady();
+        CompletableFuture<String> cReady = cluster.member("c").whenReady();
         for (String name : new String[] {"a", "b", "c"}) cluster.member(name).launch();
-        cluster.member("a").await(first);
-        cluster.member("c").await(second);
-        mismatched.await(mismatchLogged);
+        cluster.member("a").await(aReady);
+        cluster.member("c").await(cReady);
+        mismatchedMember.await(mismatchLogged);
         cluster.member("a").await(peerLogged);
         cluster.putAt(cluster.member("a"), "key", "value");
         assertEquals("value", cluster.get(cluster.member("c"), "key"));
     }
 
-    private static int count(String pattern, String text) {
+    private static int countMatches(String pattern, String text) {
         return (int) Pattern.compile(pattern).matcher(text).results().count();
     }
 }

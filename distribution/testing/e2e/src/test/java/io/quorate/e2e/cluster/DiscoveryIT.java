@@ -29,8 +29,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A Quorate member and an etcd member use the same discovery service, hosted by either, and must
- * compute the same cluster ID from the peer URLs and the token.
+ * Tests that a Quorate member and an etcd member compute the same cluster ID from the peer URLs and
+ * the token, whether Quorate or etcd hosts the discovery service.
  */
 @Timeout(300)
 final class DiscoveryIT {
@@ -43,17 +43,17 @@ final class DiscoveryIT {
     @Tag("D3-01")
     @Tag("D3-03")
     void v3DiscoveryHostedByEtcd() {
-        discoverWithToken(members.start("service", Binaries.etcd37()));
+        verifyV3Discovery(members.start("service", Binaries.etcd37()));
     }
 
     @Test
     @Tag("D3-01")
     @Tag("D3-03")
     void v3DiscoveryHostedByQuorate() {
-        discoverWithToken(members.start("service", Binaries.quorate()));
+        verifyV3Discovery(members.start("service", Binaries.quorate()));
     }
 
-    private void discoverWithToken(Member service) {
+    private void verifyV3Discovery(Member service) {
         String endpoints = "--endpoints=" + service.endpoint();
         List<String> setClusterSize =
                 List.of(
@@ -76,16 +76,16 @@ final class DiscoveryIT {
     @Tag("SD-12")
     void v2DiscoveryHostedByEtcd() throws Exception {
         Member service = members.start("service", Binaries.etcd34(), "--enable-v2");
-        String token = "http://" + service.endpoint() + "/v2/keys/discovery/meeting";
+        String discoveryUrl = "http://" + service.endpoint() + "/v2/keys/discovery/meeting";
         HttpRequest setClusterSize =
-                HttpRequest.newBuilder(URI.create(token + "/_config/size"))
+                HttpRequest.newBuilder(URI.create(discoveryUrl + "/_config/size"))
                         .header("Content-Type", "application/x-www-form-urlencoded")
                         .PUT(BodyPublishers.ofString("value=2"))
                         .build();
         assertEquals(201, send(setClusterSize).statusCode());
         assertSameClusterId(
                 members.create("theirs", Binaries.etcd34(), "--logger=zap"),
-                "--discovery=" + token);
+                "--discovery=" + discoveryUrl);
     }
 
     /**
@@ -104,11 +104,13 @@ final class DiscoveryIT {
         assertTrue(script.toFile().setExecutable(true));
         Member service = members.start("service", script);
         URI newTokenUrl = URI.create("http://" + service.endpoint() + "/new?size=2");
-        String token = send(HttpRequest.newBuilder(newTokenUrl).build()).body();
-        assertTrue(token.matches("http://" + service.endpoint() + "/[0-9a-f]{32}"), token);
+        String discoveryUrl = send(HttpRequest.newBuilder(newTokenUrl).build()).body();
+        assertTrue(
+                discoveryUrl.matches("http://" + service.endpoint() + "/[0-9a-f]{32}"),
+                discoveryUrl);
         assertSameClusterId(
                 members.create("theirs", Binaries.etcd34(), "--logger=zap"),
-                "--discovery=" + token);
+                "--discovery=" + discoveryUrl);
     }
 
     private static java.net.http.HttpResponse<String> send(HttpRequest request)
@@ -121,9 +123,9 @@ final class DiscoveryIT {
     private void assertSameClusterId(Member etcdMember, String... flags) {
         List<Member> clusterMembers =
                 List.of(members.create("ours", Binaries.quorate()), etcdMember);
-        List<CompletableFuture<String>> started = new ArrayList<>();
+        List<CompletableFuture<String>> startLogLines = new ArrayList<>();
         for (Member member : clusterMembers) {
-            started.add(
+            startLogLines.add(
                     member.asClusterMember()
                             .addFlags("--name=" + member.name())
                             .addFlags(flags)
@@ -132,10 +134,10 @@ final class DiscoveryIT {
         }
         List<String> clusterIds = new ArrayList<>();
         for (int i = 0; i < clusterMembers.size(); i++) {
-            clusterMembers.get(i).await(started.get(i));
-            Matcher id = CLUSTER_ID.matcher(started.get(i).join());
-            assertTrue(id.find(), clusterMembers.get(i)::diagnostics);
-            clusterIds.add(id.group(1));
+            clusterMembers.get(i).await(startLogLines.get(i));
+            Matcher clusterIdMatcher = CLUSTER_ID.matcher(startLogLines.get(i).join());
+            assertTrue(clusterIdMatcher.find(), clusterMembers.get(i)::diagnostics);
+            clusterIds.add(clusterIdMatcher.group(1));
         }
         assertEquals(clusterIds.getFirst(), clusterIds.getLast());
     }

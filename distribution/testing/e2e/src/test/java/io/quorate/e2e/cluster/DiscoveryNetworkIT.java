@@ -39,12 +39,12 @@ final class DiscoveryNetworkIT {
     private final List<Member> infraMembers = new ArrayList<>();
     private final List<Host> hosts = new ArrayList<>();
     private NamespaceNetwork network;
-    private Host client;
+    private Host clientHost;
 
     @BeforeEach
     void createNetwork() throws IOException {
         network = new NamespaceNetwork(members.newDirectory("network"));
-        client = network.addHost("10.0.1.1");
+        clientHost = network.addHost("10.0.1.1");
         for (int i = 0; i < 4; i++) {
             String address = "10.0.1.1" + i;
             hosts.add(network.addHost(address));
@@ -83,7 +83,7 @@ final class DiscoveryNetworkIT {
                 127.0.0.1 localhost
                 """);
         String hostsOption = "-Djdk.net.hosts.file=" + hostsFile;
-        String list =
+        String initialCluster =
                 "infra0=http://infra0:2380,infra1=http://infra1:2380,infra2=http://infra2:2380";
         for (int i = 0; i < 3; i++) {
             infraMembers
@@ -91,7 +91,7 @@ final class DiscoveryNetworkIT {
                     .addFlags("--initial-advertise-peer-urls", scheme + "://infra" + i + ":2380")
                     .addFlags("--listen-peer-urls", scheme + "://10.0.1.1" + i + ":2380")
                     .addFlags("--peer-auto-tls=" + scheme.equals("https"))
-                    .withEnv("ETCD_INITIAL_CLUSTER", list.replace("http", scheme))
+                    .withEnv("ETCD_INITIAL_CLUSTER", initialCluster.replace("http", scheme))
                     .withEnv("ETCD_INITIAL_CLUSTER_STATE", "new")
                     .withEnv("QUORATE_JAVA_OPTS", hostsOption)
                     .launch();
@@ -99,7 +99,8 @@ final class DiscoveryNetworkIT {
         assertThreeMembersFormCluster();
         // A follower forwards the renewal to the leader over HTTP.
         String lease =
-                client.run(etcdctl("--endpoints=10.0.1.10:2379 lease grant 600")).split(" ")[1];
+                clientHost.run(etcdctlCommand("--endpoints=10.0.1.10:2379 lease grant 600"))
+                        .split(" ")[1];
         for (int i = 0; i < 3; i++) {
             awaitEtcdctlOutput(
                     i,
@@ -110,7 +111,7 @@ final class DiscoveryNetworkIT {
                 "ETCDCTL_API=2 QUORATE_JAVA_OPTS=" + hostsOption + " " + Binaries.quorateEtcdctl();
         assertEquals(
                 "",
-                client.run(
+                clientHost.run(
                         v2Etcdctl
                                 + " --timeout 1m --total-timeout 1m --endpoints http://infra0:2379"
                                 + " ls"));
@@ -122,7 +123,7 @@ final class DiscoveryNetworkIT {
     @Tag("SD-14")
     void v2DiscoveryWithBuiltInRegistry() throws IOException {
         Member service = startDiscoveryService(" discovery start");
-        String url = client.run(CURL + SERVICE_URL + "/new?size=3");
+        String url = clientHost.run(CURL + SERVICE_URL + "/new?size=3");
         infraMembers.forEach(member -> member.withEnv("ETCD_DISCOVERY", url));
         bootstrapDespiteServiceOutages(service);
     }
@@ -131,17 +132,19 @@ final class DiscoveryNetworkIT {
     @Tag("D3-03")
     void v3DiscoveryWithExistingCluster() throws IOException {
         Member service = startDiscoveryService("");
-        client.run(etcdctl("--endpoints=" + SERVICE_URL + " put /_etcd/registry/t/_config/size 3"));
+        clientHost.run(
+                etcdctlCommand(
+                        "--endpoints=" + SERVICE_URL + " put /_etcd/registry/t/_config/size 3"));
         for (Member member : infraMembers) {
             member.addFlags("--discovery-token=t", "--discovery-endpoints=" + SERVICE_URL);
         }
         bootstrapDespiteServiceOutages(service);
     }
 
-    private Member startDiscoveryService(String command) throws IOException {
+    private Member startDiscoveryService(String subcommand) throws IOException {
         return members.start(
                 "service",
-                network.addHost("10.0.1.2").wrapperScript(Binaries.quorate() + command),
+                network.addHost("10.0.1.2").wrapperScript(Binaries.quorate() + subcommand),
                 "--listen-client-urls=" + SERVICE_URL,
                 "--advertise-client-urls=" + SERVICE_URL);
     }
@@ -178,21 +181,21 @@ final class DiscoveryNetworkIT {
     @Tag("SD-19")
     void dnsSrvDiscovery() throws Exception {
         Process nameServer =
-                network.addHost(NamespaceNetwork.NAME_SERVER).start(ExampleZone.command());
+                network.addHost(NamespaceNetwork.NAME_SERVER).start(ExampleDnsServer.command());
         hosts.get(1).run("ip address add 10.0.1.111/24 dev eth0");
         infraMembers.forEach(member ->
                 member.addFlags(
-                        "--discovery-srv=example.com", "--discovery-setting=dns.patience=5m"));
+                        "--discovery-srv=example.com", "--discovery-setting=dns.retry-timeout=5m"));
         infraMembers.subList(0, 3).forEach(Member::launch);
         infraMembers.get(2).awaitLog("lookup infra2.example.com: no such host");
         infraMembers.get(0).awaitLog(READY_MESSAGE);
 
         nameServer.outputWriter().append('\n').flush();
         assertThreeMembersFormCluster();
-        String get = Binaries.quorateEtcdctl() + " --discovery-srv example.com get key";
+        String getCommand = Binaries.quorateEtcdctl() + " --discovery-srv example.com get key";
         Cluster.await(
-                () -> client.tryRun(get).stdout().equals("key\nvalue\n"),
-                () -> ": " + client.tryRun(get));
+                () -> clientHost.tryRun(getCommand).stdout().equals("key\nvalue\n"),
+                () -> ": " + clientHost.tryRun(getCommand));
         assertFourthMemberIsRejected("cannot find local etcd member");
     }
 
@@ -200,8 +203,9 @@ final class DiscoveryNetworkIT {
         infraMembers.subList(0, 3).forEach(member -> member.awaitLog(READY_MESSAGE));
         awaitEtcdctlOutput(0, "put key value", "OK");
         for (int i = 1; i < 3; i++) assertHasKey(i);
-        String list = client.run(CURL + "10.0.1.12:2379/v2/machines");
-        assertEquals("http://10.0.1.10:2379, http://10.0.1.11:2379, http://10.0.1.12:2379", list);
+        String clientUrls = clientHost.run(CURL + "10.0.1.12:2379/v2/machines");
+        assertEquals(
+                "http://10.0.1.10:2379, http://10.0.1.11:2379, http://10.0.1.12:2379", clientUrls);
     }
 
     private void assertFourthMemberIsRejected(String reason) {
@@ -211,19 +215,22 @@ final class DiscoveryNetworkIT {
         assertTrue(fourth.log().contains(reason), fourth::diagnostics);
     }
 
-    private void assertHasKey(int member) {
-        awaitEtcdctlOutput(member, "get key", "key\nvalue");
+    private void assertHasKey(int memberIndex) {
+        awaitEtcdctlOutput(memberIndex, "get key", "key\nvalue");
     }
 
-    /** Retries, because an election may be in progress. */
-    private void awaitEtcdctlOutput(int member, String args, String expected) {
-        String command = etcdctl("--endpoints=10.0.1.1" + member + ":2379 " + args);
+    /**
+     * Runs etcdctl against a member until it prints the expected output. Early attempts may fail
+     * during an election.
+     */
+    private void awaitEtcdctlOutput(int memberIndex, String args, String expected) {
+        String command = etcdctlCommand("--endpoints=10.0.1.1" + memberIndex + ":2379 " + args);
         Cluster.await(
-                () -> client.tryRun(command).stdout().strip().equals(expected),
-                () -> ": " + client.tryRun(command));
+                () -> clientHost.tryRun(command).stdout().strip().equals(expected),
+                () -> ": " + clientHost.tryRun(command));
     }
 
-    private static String etcdctl(String args) {
+    private static String etcdctlCommand(String args) {
         return "NO_PROXY='*' "
                 + Binaries.etcdctl37()
                 + " --dial-timeout=20s --command-timeout=20s "

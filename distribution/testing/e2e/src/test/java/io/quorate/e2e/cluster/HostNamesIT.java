@@ -40,7 +40,7 @@ final class HostNamesIT {
     private static synchronized Certificates sharedCertificates() throws Exception {
         if (sharedCertificates == null) {
             sharedCertificates = new Certificates(CLASS_MEMBERS.newDirectory("keys"));
-            sharedCertificates.issueForNames("member", "stack_etcd1", "stack_etcd2.example");
+            sharedCertificates.issueForDnsNames("member", "stack_etcd1", "stack_etcd2.example");
         }
         return sharedCertificates;
     }
@@ -102,56 +102,58 @@ final class HostNamesIT {
         assertEquals("OK\n", put.stdout(), put::stderr);
         // Like Go, curl sends the name in SNI and in the Host header.
         for (String version : List.of("--http1.1", "--http2")) {
-            List<String> curl = new ArrayList<>(List.of("curl", "-fsS", version, "--noproxy", "*"));
-            curl.addAll(
+            List<String> curlCommand =
+                    new ArrayList<>(List.of("curl", "-fsS", version, "--noproxy", "*"));
+            curlCommand.addAll(
                     List.of("--cacert", certificates.ca(), "--resolve", authority + ":127.0.0.1"));
             for (String path : List.of("/version", "/metrics", "/v2/members")) {
-                curl.add("https://" + authority + path);
+                curlCommand.add("https://" + authority + path);
             }
-            curl.add("--fail-early");
-            Exec.Result responses = Exec.run(curl, Map.of(), "");
+            curlCommand.add("--fail-early");
+            Exec.Result responses = Exec.run(curlCommand, Map.of(), "");
             assertEquals(0, responses.exitCode(), responses::stderr);
             assertTrue(responses.stdout().contains(urlOfB), responses::stdout);
         }
-        assertHttpClientsReach(List.of(a, b), environment);
+        assertLeaseRenewalAndV2WriteSucceed(List.of(a, b), environment);
     }
 
     /** One of the members is a follower, which forwards the renewal to the leader's peer URL. */
-    private static void assertHttpClientsReach(
-            List<Member> cluster, Map<String, String> environment) throws Exception {
-        post(cluster.getFirst(), "/v3/lease/grant", "{\"ID\":7,\"TTL\":600}");
-        for (Member member : cluster) {
-            String renewed = post(member, "/v3/lease/keepalive", "{\"ID\":7}");
-            assertTrue(renewed.contains("\"TTL\":\"600\""), renewed);
+    private static void assertLeaseRenewalAndV2WriteSucceed(
+            List<Member> clusterMembers, Map<String, String> environment) throws Exception {
+        post(clusterMembers.getFirst(), "/v3/lease/grant", "{\"ID\":7,\"TTL\":600}");
+        for (Member member : clusterMembers) {
+            String keepAliveResponse = post(member, "/v3/lease/keepalive", "{\"ID\":7}");
+            assertTrue(keepAliveResponse.contains("\"TTL\":\"600\""), keepAliveResponse);
         }
         Map<String, String> v2Environment = new HashMap<>(environment);
         v2Environment.put("ETCDCTL_API", "2");
-        List<String> set =
+        List<String> setCommand =
                 new ArrayList<>(List.of(Binaries.quorateEtcdctl().toString(), "--no-sync"));
-        set.add("--endpoints=https://stack_etcd1:" + cluster.getFirst().clientPort());
-        set.addAll(List.of("--timeout=60s", "--total-timeout=60s", "set", "k", "v"));
-        Exec.Result written = Exec.run(set, v2Environment, "");
-        assertEquals("v\n", written.stdout(), written::stderr);
+        setCommand.add("--endpoints=https://stack_etcd1:" + clusterMembers.getFirst().clientPort());
+        setCommand.addAll(List.of("--timeout=60s", "--total-timeout=60s", "set", "k", "v"));
+        Exec.Result setResult = Exec.run(setCommand, v2Environment, "");
+        assertEquals("v\n", setResult.stdout(), setResult::stderr);
     }
 
     private static String post(Member member, String path, String json) throws Exception {
         String authority = "stack_etcd1:" + member.clientPort();
-        List<String> curl = new ArrayList<>(List.of("curl", "-sS", "--noproxy", "*", "-d", json));
-        curl.addAll(
+        List<String> curlCommand =
+                new ArrayList<>(List.of("curl", "-sS", "--noproxy", "*", "-d", json));
+        curlCommand.addAll(
                 List.of(
                         "--cacert",
                         sharedCertificates().ca(),
                         "--resolve",
                         authority + ":127.0.0.1"));
-        curl.add("https://" + authority + path);
-        Exec.Result response = Exec.run(curl, Map.of(), "");
+        curlCommand.add("https://" + authority + path);
+        Exec.Result response = Exec.run(curlCommand, Map.of(), "");
         assertEquals(0, response.exitCode(), response::stderr);
         return response.stdout();
     }
 
     /**
-     * The gateway dials once per client connection, so a cached result would be noticed
-     * immediately.
+     * The gateway dials once per client connection, so a cached DNS result would send the second
+     * connection to the old address.
      */
     @Test
     void gatewayResolvesTheEndpointForEachConnection() throws Exception {
@@ -184,7 +186,7 @@ final class HostNamesIT {
     }
 
     @Test
-    void memberDialsTheNewAddressOfAPeerAtTheNextAttempt() throws Exception {
+    void memberDialsNewPeerAddressOnReconnect() throws Exception {
         Path hostsFile = members.newDirectory("dns").resolve("hosts");
         int port = Member.freePort();
         Files.writeString(hostsFile, "127.0.0.2 etcd_b\n");
@@ -195,23 +197,25 @@ final class HostNamesIT {
         try (ServerSocket oldAddressListener = listen("127.0.0.2", port);
                 ServerSocket newAddressListener = listen("127.0.0.3", port)) {
             a.launch();
-            try (var _ = awaitTransport(oldAddressListener)) {
+            try (var _ = acceptRaftConnection(oldAddressListener)) {
                 Files.writeString(hostsFile, "127.0.0.3 etcd_b\n");
             }
-            awaitTransport(newAddressListener).close();
+            acceptRaftConnection(newAddressListener).close();
 
             oldAddressListener.setSoTimeout(1);
             // One attempt may have timed out and been repeated while the file was written.
             assertThrows(
                     SocketTimeoutException.class,
                     () -> {
-                        for (int i = 0; i < 2; i++) awaitTransport(oldAddressListener).close();
+                        for (int i = 0; i < 2; i++) {
+                            acceptRaftConnection(oldAddressListener).close();
+                        }
                     });
         }
     }
 
     /** Accepts the next connection that is not an HTTP request for the peer's version. */
-    private static Socket awaitTransport(ServerSocket listener) throws IOException {
+    private static Socket acceptRaftConnection(ServerSocket listener) throws IOException {
         while (true) {
             Socket socket = listener.accept();
             if (socket.getInputStream().read() != 'G') return socket;

@@ -29,29 +29,31 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Leases with one key each, all renewed on one stream three times per TTL, as etcd's clients do. A
- * stream that fails with UNAVAILABLE is reopened; any other error, a response out of order and a
- * lost lease fail the test.
+ * A workload of leases with one key each, all renewed on one stream three times per TTL, as etcd's
+ * clients do. A stream that fails with UNAVAILABLE is reopened. Any other error, an out-of-order
+ * response or a lost lease fails the test.
  */
 final class LeaseLoad implements AutoCloseable {
     private static final long TTL_SECONDS = 10;
-    private static final int SLICES = 32;
-    private static final long SLICE_NANOS = TimeUnit.SECONDS.toNanos(TTL_SECONDS) / 3 / SLICES;
+    private static final int BATCHES_PER_ROUND = 32;
+    private static final long BATCH_INTERVAL_NANOS =
+            TimeUnit.SECONDS.toNanos(TTL_SECONDS) / 3 / BATCHES_PER_ROUND;
     private static final int CONCURRENT_GRANTS = 100;
 
     /** Lower IDs are reserved for other tests. */
-    private static final long FIRST_ID = 1_000_000;
+    private static final long FIRST_LEASE_ID = 1_000_000;
 
     private final Channel channel;
     private final AtomicLong renewalCount = new AtomicLong();
     private final CompletableFuture<Void> failure = new CompletableFuture<>();
-    private final Thread renewer = Thread.ofPlatform().daemon().unstarted(this::runRenewalLoop);
+    private final Thread renewalThread =
+            Thread.ofPlatform().daemon().unstarted(this::runRenewalLoop);
     private volatile int grantedCount;
     private volatile boolean closed;
 
     LeaseLoad(Channel channel) {
         this.channel = channel;
-        renewer.start();
+        renewalThread.start();
     }
 
     /** Grants leases up to the given total; the earlier ones are renewed meanwhile. */
@@ -62,7 +64,7 @@ final class LeaseLoad implements AutoCloseable {
                 for (int i = grantedCount;
                         i < Math.min(total, grantedCount + CONCURRENT_GRANTS);
                         i++) {
-                    long id = FIRST_ID + i;
+                    long id = FIRST_LEASE_ID + i;
                     grants.add(threads.submit(() -> grant(id, "kept/" + id)));
                 }
                 for (Future<?> grant : grants) grant.get();
@@ -83,16 +85,19 @@ final class LeaseLoad implements AutoCloseable {
     }
 
     /** Waits until as many renewals have succeeded as there are leases. */
-    void awaitRound() {
+    void awaitRenewalRound() {
         long target = renewalCount.get() + grantedCount;
         await(() -> renewalCount.get() >= target);
     }
 
-    /** Grants a lease that is not renewed, waits until it expires, and checks all the others. */
+    /**
+     * Grants a lease that is not renewed, waits until it expires, and asserts that all renewed
+     * leases are still alive.
+     */
     void assertAllOutliveTheirTtl() {
         grant(0, "idle/key");
         await(() -> {
-            LockSupport.parkNanos(SLICE_NANOS);
+            LockSupport.parkNanos(BATCH_INTERVAL_NANOS);
             return countKeysUnder("idle") == 0;
         });
         assertEquals(grantedCount, countKeysUnder("kept"), "leases that are alive");
@@ -116,12 +121,14 @@ final class LeaseLoad implements AutoCloseable {
 
     private void runRenewalLoop() {
         KeepAliveStream stream = new KeepAliveStream();
-        long due = System.nanoTime();
-        for (int slice = 0; !closed; slice = (slice + 1) % SLICES) {
+        long nextBatchNanos = System.nanoTime();
+        for (int batch = 0; !closed; batch = (batch + 1) % BATCHES_PER_ROUND) {
             if (stream.broken) stream = new KeepAliveStream();
-            for (int i = slice; i < grantedCount; i += SLICES) stream.send(FIRST_ID + i);
-            due += SLICE_NANOS;
-            LockSupport.parkNanos(due - System.nanoTime());
+            for (int i = batch; i < grantedCount; i += BATCHES_PER_ROUND) {
+                stream.send(FIRST_LEASE_ID + i);
+            }
+            nextBatchNanos += BATCH_INTERVAL_NANOS;
+            LockSupport.parkNanos(nextBatchNanos - System.nanoTime());
         }
         stream.requests.onCompleted();
     }
@@ -133,24 +140,25 @@ final class LeaseLoad implements AutoCloseable {
     }
 
     private final class KeepAliveStream implements StreamObserver<LeaseKeepAliveResponse> {
-        private final Queue<Long> pending = new ConcurrentLinkedQueue<>();
+        private final Queue<Long> pendingLeaseIds = new ConcurrentLinkedQueue<>();
         private final StreamObserver<LeaseKeepAliveRequest> requests =
                 LeaseGrpc.newStub(channel).leaseKeepAlive(this);
         private volatile boolean broken;
 
         void send(long id) {
-            pending.add(id);
+            pendingLeaseIds.add(id);
             requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
         }
 
         @Override
         public void onNext(LeaseKeepAliveResponse response) {
-            long expected = pending.remove();
-            if (response.getID() == expected && response.getTTL() == TTL_SECONDS) {
+            long expectedLeaseId = pendingLeaseIds.remove();
+            if (response.getID() == expectedLeaseId && response.getTTL() == TTL_SECONDS) {
                 renewalCount.incrementAndGet();
             } else {
                 failure.completeExceptionally(
-                        new AssertionError("the renewal of " + expected + " got " + response));
+                        new AssertionError(
+                                "the renewal of " + expectedLeaseId + " got " + response));
             }
         }
 

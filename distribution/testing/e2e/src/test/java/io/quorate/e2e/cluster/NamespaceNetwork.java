@@ -15,8 +15,8 @@ import java.util.Map;
 
 /**
  * An isolated network of hosts, built from Linux network namespaces on a bridge. Each host has its
- * own addresses and ports. A user namespace makes root unnecessary and leaves nothing behind. Not
- * thread-safe.
+ * own addresses and ports. The network lives in a user namespace, so it needs no root privileges
+ * and leaves no state on the machine. Not thread-safe.
  */
 final class NamespaceNetwork implements AutoCloseable {
     /** The name server in every host's {@code /etc/resolv.conf}. */
@@ -44,7 +44,8 @@ final class NamespaceNetwork implements AutoCloseable {
                         + " /etc/resolv.conf";
         Exec.Result probe =
                 Exec.run(
-                        shell(UNSHARE + " sh -ec '" + setUpCommands + "; ip link add type veth'"),
+                        shellCommand(
+                                UNSHARE + " sh -ec '" + setUpCommands + "; ip link add type veth'"),
                         Map.of(),
                         "");
         assumeTrue(
@@ -88,7 +89,7 @@ final class NamespaceNetwork implements AutoCloseable {
         }
 
         Exec.Result tryRun(String commands) {
-            return Exec.run(shell(nsenterPrefix + "sh -e"), Map.of(), commands);
+            return Exec.run(shellCommand(nsenterPrefix + "sh -e"), Map.of(), commands);
         }
 
         /** Starts a command on this host and waits for its first line, {@code ready}. */
@@ -110,7 +111,7 @@ final class NamespaceNetwork implements AutoCloseable {
 
     private Process start(String command) throws IOException {
         Process process =
-                new ProcessBuilder(shell(command))
+                new ProcessBuilder(shellCommand(command))
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
         processes.add(process);
@@ -118,7 +119,7 @@ final class NamespaceNetwork implements AutoCloseable {
         return process;
     }
 
-    private static List<String> shell(String command) {
+    private static List<String> shellCommand(String command) {
         return List.of("sh", "-c", EXTEND_PATH + "exec " + command);
     }
 

@@ -60,7 +60,8 @@ final class ProductionCluster implements AutoCloseable {
     /** Issues the certificates that a cluster needs; several clusters may share them. */
     static Certificates issueCertificates(Path directory) throws Exception {
         Certificates certificates = new Certificates(directory);
-        // The client certificate names no user, so that only the token grants permissions.
+        // The client certificate's Common Name matches no user, so that only the token grants
+        // permissions.
         for (String name : List.of("member", "root", "client")) certificates.issueForJdk(name);
         return certificates;
     }
@@ -72,14 +73,10 @@ final class ProductionCluster implements AutoCloseable {
      * @param flags additional flags for every member
      */
     ProductionCluster(
-            Members processes,
-            Path executable,
-            Certificates certificates,
-            int size,
-            String... flags)
+            Members members, Path executable, Certificates certificates, int size, String... flags)
             throws IOException {
         this.certificates = certificates;
-        this.cluster = new Cluster(processes, executable).withTls();
+        this.cluster = new Cluster(members, executable).withTls();
         for (int i = 1; i <= size; i++) {
             Member member = cluster.withMember("m" + i, flags).member("m" + i).withProductionJit();
             for (String prefix : List.of("--", "--peer-")) {
@@ -112,13 +109,16 @@ final class ProductionCluster implements AutoCloseable {
                     AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
         }
         ByteString zero = ByteString.copyFrom(new byte[1]);
-        var all =
+        var allKeysPermission =
                 Permission.newBuilder()
                         .setPermType(Permission.Type.READWRITE)
                         .setKey(zero)
                         .setRangeEnd(zero);
         auth.roleGrantPermission(
-                AuthRoleGrantPermissionRequest.newBuilder().setName(USER).setPerm(all).build());
+                AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName(USER)
+                        .setPerm(allKeysPermission)
+                        .build());
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
     }
 
@@ -128,21 +128,21 @@ final class ProductionCluster implements AutoCloseable {
     }
 
     /** Connects jetcd to the follower as the unprivileged user; the caller closes it. */
-    Client jetcd() throws IOException {
-        return jetcd("client")
+    Client connectJetcd() throws IOException {
+        return connectJetcd("client")
                 .user(JetcdScenario.bytes(USER))
                 .password(JetcdScenario.bytes(PASSWORD))
                 .build();
     }
 
     /** Connects jetcd to the follower as root, authenticated by certificate. */
-    Client jetcdAsRoot() throws IOException {
-        return jetcd("root").build();
+    Client connectJetcdAsRoot() throws IOException {
+        return connectJetcd("root").build();
     }
 
-    private ClientBuilder jetcd(String name) throws IOException {
-        File certificate = new File(certificates.certificate(name));
-        File key = new File(certificates.key(name));
+    private ClientBuilder connectJetcd(String certificateName) throws IOException {
+        File certificate = new File(certificates.certificate(certificateName));
+        File key = new File(certificates.key(certificateName));
         return Client.builder()
                 .endpoints(follower.endpoint())
                 .authority("localhost")
@@ -151,24 +151,25 @@ final class ProductionCluster implements AutoCloseable {
     }
 
     /** Connects grpc-java to the follower, with a token of the unprivileged user. */
-    Channel channel() throws IOException {
+    Channel openAuthenticatedChannel() throws IOException {
         Channel channel = connect(follower, "client");
-        var login = AuthenticateRequest.newBuilder().setName(USER).setPassword(PASSWORD).build();
+        var authenticateRequest =
+                AuthenticateRequest.newBuilder().setName(USER).setPassword(PASSWORD).build();
         Metadata headers = new Metadata();
         headers.put(
                 Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
-                AuthGrpc.newBlockingStub(channel).authenticate(login).getToken());
+                AuthGrpc.newBlockingStub(channel).authenticate(authenticateRequest).getToken());
         return ClientInterceptors.intercept(
                 channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
-    private ManagedChannel connect(Member member, String name) throws IOException {
+    private ManagedChannel connect(Member member, String certificateName) throws IOException {
         var credentials =
                 TlsChannelCredentials.newBuilder()
                         .trustManager(new File(certificates.ca()))
                         .keyManager(
-                                new File(certificates.certificate(name)),
-                                new File(certificates.key(name)))
+                                new File(certificates.certificate(certificateName)),
+                                new File(certificates.key(certificateName)))
                         .build();
         channels.add(
                 NettyChannelBuilder.forAddress("127.0.0.1", member.clientPort(), credentials)
@@ -187,23 +188,23 @@ final class ProductionCluster implements AutoCloseable {
 
     /** Transfers leadership to a member that is neither the leader nor the follower. */
     Member moveLeader() {
-        Member from = awaitLeader();
-        Member to =
+        Member oldLeader = awaitLeader();
+        Member newLeader =
                 activeMembers.stream()
-                        .filter(candidate -> candidate != from && candidate != follower)
+                        .filter(candidate -> candidate != oldLeader && candidate != follower)
                         .findFirst()
                         .orElseThrow();
         cluster.await(() -> {
             try {
-                long id = status(to).getHeader().getMemberId();
-                maintenance(awaitLeader())
+                long id = status(newLeader).getHeader().getMemberId();
+                maintenanceStub(awaitLeader())
                         .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
             } catch (StatusRuntimeException e) {
                 // An election intervened; retry.
             }
-            return awaitLeader() == to;
+            return awaitLeader() == newLeader;
         });
-        return to;
+        return newLeader;
     }
 
     /** Stops waiting for a member that the test has killed or paused. */
@@ -235,15 +236,15 @@ final class ProductionCluster implements AutoCloseable {
     }
 
     private StatusResponse status(Member member) {
-        return maintenance(member).status(StatusRequest.getDefaultInstance());
+        return maintenanceStub(member).status(StatusRequest.getDefaultInstance());
     }
 
-    private MaintenanceGrpc.MaintenanceBlockingStub maintenance(Member member) {
+    private MaintenanceGrpc.MaintenanceBlockingStub maintenanceStub(Member member) {
         return MaintenanceGrpc.newBlockingStub(rootChannels.get(member))
                 .withDeadlineAfter(30, TimeUnit.SECONDS);
     }
 
-    /** Closes the channels; {@link Members} ends the processes. */
+    /** Closes the channels; {@link Members} stops the processes. */
     @Override
     public void close() {
         channels.forEach(ManagedChannel::shutdownNow);

@@ -37,7 +37,7 @@ final class ProductionClusterIT {
     private static final int LEASES = Integer.getInteger("production.leases", 10_000);
 
     private static Certificates certificates;
-    private static Map<String, String> expected;
+    private static Map<String, String> etcdOutputBySuite;
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -51,41 +51,47 @@ final class ProductionClusterIT {
     @Tag("LE-09")
     @Tag("LE-11")
     void followerMatchesEtcdAndKeepsLeasesAcrossLeaderChanges(
-            String storage, String tokens, String fault) throws Exception {
-        if (expected == null) {
+            String storage, String tokenType, String fault) throws Exception {
+        if (etcdOutputBySuite == null) {
             try (var etcd = new ProductionCluster(members, Binaries.etcd37(), certificates, 1)) {
-                expected = runSuites(etcd);
+                etcdOutputBySuite = runSuites(etcd);
                 etcd.follower().kill();
             }
         }
-        String jwt =
+        String jwtOptions =
                 "jwt,sign-method=ES256,ttl=1h,pub-key=%s,priv-key=%s"
                         .formatted(certificates.certificate("member"), certificates.key("member"));
         String[] flags = {
             "--storage-log=" + storage,
             "--storage-state=" + storage,
-            "--auth-token=" + (tokens.equals("jwt") ? jwt : tokens)
+            "--auth-token=" + (tokenType.equals("jwt") ? jwtOptions : tokenType)
         };
         try (var cluster =
                 new ProductionCluster(members, Binaries.quorate(), certificates, 3, flags)) {
             cluster.ensureRemoteLeader();
             runSuites(cluster)
-                    .forEach((suite, lines) -> assertEquals(expected.get(suite), lines, suite));
+                    .forEach((suite, lines) ->
+                            assertEquals(etcdOutputBySuite.get(suite), lines, suite));
             assertLeasesSurviveLeaderChanges(cluster, fault);
         }
     }
 
-    /** Returns the output of each suite. They share a store, so their order fixes the revisions. */
+    /**
+     * Returns the output of each suite. The suites share a store, so the revisions in the output
+     * depend on their order.
+     */
     private static Map<String, String> runSuites(ProductionCluster cluster) throws Exception {
         Map<String, String> output = new LinkedHashMap<>();
         Member member = cluster.follower();
-        try (Client client = cluster.jetcd();
-                Client root = cluster.jetcdAsRoot()) {
-            output.put("kv", String.join("\n", JetcdSessionIT.session(client)));
-            long base = deleteAllKeys(client) - 1;
+        try (Client client = cluster.connectJetcd();
+                Client root = cluster.connectJetcdAsRoot()) {
+            output.put("kv", String.join("\n", JetcdSessionIT.runSession(client)));
+            long baseRevision = deleteAllKeys(client) - 1;
             output.put(
                     "watch",
-                    String.join("\n", JetcdWatchIT.session(client, root.getKVClient(), base)));
+                    String.join(
+                            "\n",
+                            JetcdWatchIT.runSession(client, root.getKVClient(), baseRevision)));
             output.put(
                     "lease",
                     JetcdScenario.run(
@@ -114,15 +120,15 @@ final class ProductionClusterIT {
     /** Deletes all keys and returns the revision. */
     private static long deleteAllKeys(Client client) {
         ByteSequence zero = ByteSequence.from(new byte[1]);
-        DeleteOption all = DeleteOption.builder().withRange(zero).build();
-        return JetcdScenario.await(client.getKVClient().delete(zero, all))
+        DeleteOption allKeys = DeleteOption.builder().withRange(zero).build();
+        return JetcdScenario.await(client.getKVClient().delete(zero, allKeys))
                 .getHeader()
                 .getRevision();
     }
 
     private static void assertLeasesSurviveLeaderChanges(ProductionCluster cluster, String fault)
             throws Exception {
-        try (var leases = new LeaseLoad(cluster.channel())) {
+        try (var leases = new LeaseLoad(cluster.openAuthenticatedChannel())) {
             cluster.ensureRemoteLeader();
             leases.grant(LEASES);
             // A new leader extends all leases, which would hide renewals that are too slow.
@@ -130,7 +136,7 @@ final class ProductionClusterIT {
 
             cluster.ensureRemoteLeader();
             cluster.moveLeader();
-            leases.awaitRound();
+            leases.awaitRenewalRound();
 
             Member leader = cluster.ensureRemoteLeader();
             if (fault.equals("kill")) leader.kill();
@@ -138,7 +144,7 @@ final class ProductionClusterIT {
             cluster.exclude(leader);
             cluster.ensureRemoteLeader();
             leases.assertAllOutliveTheirTtl();
-            leases.awaitRound();
+            leases.awaitRenewalRound();
         }
     }
 }

@@ -34,9 +34,9 @@ import java.util.regex.Pattern;
  */
 @Timeout(300)
 final class ReadmeClusterIT {
-    private static final Path README = Path.of("../../../docs/getting-started/local-cluster.md");
-    private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
-    private static final Pattern PORT = Pattern.compile("(127\\.0\\.0\\.1:)(\\d+)");
+    private static final Path GUIDE = Path.of("../../../docs/getting-started/local-cluster.md");
+    private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
+    private static final Pattern LOOPBACK_ADDRESS = Pattern.compile("(127\\.0\\.0\\.1:)(\\d+)");
 
     /** Matches the row of the status table for a member that is the leader and not a learner. */
     private static final String LEADER_ROW =
@@ -62,66 +62,68 @@ final class ReadmeClusterIT {
     @Tag("CL-09")
     void documentedCommandsFormClusterThatSurvivesLeaderKill() throws IOException {
         directory = members.newDirectory("readme");
-        List<String> blocks = blocks();
+        List<String> blocks = readShellBlocks();
         String[] startCommands = blocks.get(0).split("(?m)^(?=bin/etcd )");
         assertEquals(4, startCommands.length, blocks.get(0));
         for (int i = 1; i < startCommands.length; i++) {
-            start(startCommands[0] + "exec " + startCommands[i]);
+            startMember(startCommands[0] + "exec " + startCommands[i]);
         }
 
         String[] lines = blocks.get(1).strip().split("\n");
-        String endpoints = lines[0];
-        assertTrue(endpoints.startsWith("export ETCDCTL_ENDPOINTS="), endpoints);
-        await(() -> sh(endpoints, "etcdctl endpoint health").exitCode() == 0);
+        String exportEndpoints = lines[0];
+        assertTrue(exportEndpoints.startsWith("export ETCDCTL_ENDPOINTS="), exportEndpoints);
+        await(() -> runShell(exportEndpoints, "etcdctl endpoint health").exitCode() == 0);
         Map<String, String> outputs = new HashMap<>();
         for (int i = 1; i < lines.length; i++) {
             String line = lines[i];
             // Retry, because any command may hit an election on a slow machine.
             await(() -> {
-                Exec.Result result = sh(endpoints, line);
+                Exec.Result result = runShell(exportEndpoints, line);
                 outputs.put(line, result.stdout());
                 boolean hasOneLeader =
-                        !line.equals(STATUS_COMMAND) || count(LEADER_ROW, result.stdout()) == 1;
+                        !line.equals(STATUS_COMMAND)
+                                || countMatches(LEADER_ROW, result.stdout()) == 1;
                 return result.exitCode() == 0 && hasOneLeader;
             });
         }
-        assertEquals(3, count("\\bstarted\\b", outputs.get("etcdctl member list -w table")));
+        assertEquals(3, countMatches("\\bstarted\\b", outputs.get("etcdctl member list -w table")));
         String status = outputs.get(STATUS_COMMAND);
 
         // Reads and writes must continue after the leader is killed.
-        Matcher leader = Pattern.compile(LEADER_ROW).matcher(status);
-        assertTrue(leader.find(), status);
-        kill(Integer.parseInt(leader.group(1)));
-        await(() -> sh(endpoints, "etcdctl put greeting again").exitCode() == 0);
+        Matcher leaderRow = Pattern.compile(LEADER_ROW).matcher(status);
+        assertTrue(leaderRow.find(), status);
+        killMemberOnPort(Integer.parseInt(leaderRow.group(1)));
+        await(() -> runShell(exportEndpoints, "etcdctl put greeting again").exitCode() == 0);
         await(() ->
-                sh(endpoints, "etcdctl get greeting --print-value-only")
+                runShell(exportEndpoints, "etcdctl get greeting --print-value-only")
                         .stdout()
                         .strip()
                         .equals("again"));
     }
 
     /** Returns the section's code blocks, with free ports substituted. */
-    private List<String> blocks() throws IOException {
-        String text = Files.readString(README);
+    private List<String> readShellBlocks() throws IOException {
+        String text = Files.readString(GUIDE);
         int begin = text.indexOf("## Start the members");
         String section = text.substring(begin, text.indexOf("\n## ", begin));
         List<String> blocks = new ArrayList<>();
-        Matcher block = BLOCK.matcher(section);
+        Matcher block = SHELL_BLOCK.matcher(section);
         while (block.find()) {
             blocks.add(
-                    PORT.matcher(block.group(1))
-                            .replaceAll(match -> match.group(1) + port(match.group(2))));
+                    LOOPBACK_ADDRESS
+                            .matcher(block.group(1))
+                            .replaceAll(match -> match.group(1) + substitutePort(match.group(2))));
         }
         return blocks;
     }
 
-    private int port(String documentedPort) {
+    private int substitutePort(String documentedPort) {
         return ports.computeIfAbsent(documentedPort, unused -> Member.freePort());
     }
 
-    private void start(String script) throws IOException {
-        String resolved = script.replace("exec bin/etcd", "exec " + Binaries.quorate());
-        ProcessBuilder builder = new ProcessBuilder("sh", "-ec", resolved);
+    private void startMember(String script) throws IOException {
+        String resolvedScript = script.replace("exec bin/etcd", "exec " + Binaries.quorate());
+        ProcessBuilder builder = new ProcessBuilder("sh", "-ec", resolvedScript);
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.redirectErrorStream(true);
@@ -130,7 +132,7 @@ final class ReadmeClusterIT {
     }
 
     /** Kills the process that listens for clients on this port. */
-    private void kill(int port) {
+    private void killMemberOnPort(int port) {
         for (Process process : processes) {
             String command = process.info().commandLine().orElse("");
             if (command.contains("--listen-client-urls http://127.0.0.1:" + port)) {
@@ -141,7 +143,7 @@ final class ReadmeClusterIT {
         throw new AssertionError("no member listens on port " + port);
     }
 
-    private Exec.Result sh(String preamble, String command) {
+    private Exec.Result runShell(String preamble, String command) {
         Path etcdctl = Binaries.etcdctl37();
         String script =
                 "etcdctl() { " + etcdctl + " \"$@\"; }\n" + preamble + "\n" + command + "\n";
@@ -162,7 +164,7 @@ final class ReadmeClusterIT {
         }
     }
 
-    private static int count(String pattern, String text) {
+    private static int countMatches(String pattern, String text) {
         return (int) Pattern.compile(pattern).matcher(text).results().count();
     }
 }

@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 @Timeout(300)
 final class RestoredClusterIT {
     private static final String OLD_TOKEN = "checks";
-    private static final String MISMATCH = "cluster ID mismatch";
+    private static final String MISMATCH_MESSAGE = "cluster ID mismatch";
     private static final int KEYS = 30;
 
     /** A member without a leader starts an election within this time. */
@@ -71,26 +71,26 @@ final class RestoredClusterIT {
         Member a = cluster.member("a");
         Member b = cluster.member("b");
         Member survivor = cluster.member("c");
-        OldCluster old = saveSnapshot(cluster, survivor);
+        OldCluster oldCluster = saveSnapshot(cluster, survivor);
         a.kill();
         b.kill();
         if (isQuorate) {
-            restore(etcdutl, old, "other", List.of(a));
-            assertClustersIgnoreEachOther(cluster, survivor, old, List.of(a), 0);
+            restore(etcdutl, oldCluster, "other", List.of(a));
+            assertClustersIgnoreEachOther(cluster, survivor, oldCluster, List.of(a), 0);
             a.kill();
         }
         // With the old token, the restored members also get their old IDs.
-        List<Member> restored = List.of(a, b);
-        restore(etcdutl, old, OLD_TOKEN, restored);
-        assertClustersIgnoreEachOther(cluster, survivor, old, restored, 2);
+        List<Member> restoredMembers = List.of(a, b);
+        restore(etcdutl, oldCluster, OLD_TOKEN, restoredMembers);
+        assertClustersIgnoreEachOther(cluster, survivor, oldCluster, restoredMembers, 2);
 
-        configureAsJoining(survivor, restored);
+        configureAsJoining(survivor, restoredMembers);
         assertRejectedWithOldData(cluster, survivor, a);
         assertRejectedWithoutData(survivor);
 
-        restored.forEach(Member::kill);
-        launch(restored);
-        for (Member member : restored) {
+        restoredMembers.forEach(Member::kill);
+        launchAndAwaitReady(restoredMembers);
+        for (Member member : restoredMembers) {
             assertEquals(memberIds(cluster, a), memberIds(cluster, member));
             assertEquals("restart", cluster.get(member, "after"));
             assertEquals("", cluster.get(member, "late"));
@@ -99,18 +99,18 @@ final class RestoredClusterIT {
 
     private OldCluster saveSnapshot(Cluster cluster, Member survivor) {
         for (int i = 0; i < KEYS; i++) cluster.putAt(survivor, "key" + i, "value" + i);
-        OldCluster old =
+        OldCluster oldCluster =
                 new OldCluster(
                         memberIds(cluster, survivor),
                         statusField(cluster, survivor, "cluster_id"),
                         dumpKeys(cluster, survivor),
                         members.newDirectory("files").resolve("saved.db"));
-        Exec.Result saved =
-                cluster.etcdctlAt(survivor, "snapshot", "save", old.snapshot().toString());
-        assertEquals(0, saved.exitCode(), saved::stderr);
+        Exec.Result saveResult =
+                cluster.etcdctlAt(survivor, "snapshot", "save", oldCluster.snapshot().toString());
+        assertEquals(0, saveResult.exitCode(), saveResult::stderr);
         cluster.put("late", "lost");
         assertEquals("lost", cluster.get(survivor, "late"));
-        return old;
+        return oldCluster;
     }
 
     /**
@@ -119,25 +119,26 @@ final class RestoredClusterIT {
     private static void assertClustersIgnoreEachOther(
             Cluster cluster,
             Member survivor,
-            OldCluster old,
-            List<Member> restored,
+            OldCluster oldCluster,
+            List<Member> restoredMembers,
             int expectedReusedIds) {
-        Member first = restored.getFirst();
-        CompletableFuture<String> mismatchLogged = first.whenLogged(MISMATCH);
-        launch(restored);
-        first.await(mismatchLogged);
-        Cluster.await(() -> survivor.log().contains(MISMATCH), survivor::diagnostics);
+        Member restoredMember = restoredMembers.getFirst();
+        CompletableFuture<String> mismatchLogged = restoredMember.whenLogged(MISMATCH_MESSAGE);
+        launchAndAwaitReady(restoredMembers);
+        restoredMember.await(mismatchLogged);
+        Cluster.await(() -> survivor.log().contains(MISMATCH_MESSAGE), survivor::diagnostics);
 
-        assertNotEquals(old.clusterId(), statusField(cluster, first, "cluster_id"));
-        Set<String> ids = memberIds(cluster, first);
-        assertEquals(restored.size(), ids.size());
-        assertEquals(expectedReusedIds, ids.stream().filter(old.memberIds()::contains).count());
-        for (Member member : restored) {
+        assertNotEquals(oldCluster.clusterId(), statusField(cluster, restoredMember, "cluster_id"));
+        Set<String> ids = memberIds(cluster, restoredMember);
+        assertEquals(restoredMembers.size(), ids.size());
+        assertEquals(
+                expectedReusedIds, ids.stream().filter(oldCluster.memberIds()::contains).count());
+        for (Member member : restoredMembers) {
             assertEquals(ids, memberIds(cluster, member));
-            assertEquals(old.keyDump(), dumpKeys(cluster, member));
+            assertEquals(oldCluster.keyDump(), dumpKeys(cluster, member));
         }
-        // Polls, because a busy machine may occasionally cause an election of its own.
-        cluster.await(() -> isTermStableForElectionTimeout(cluster, first));
+        // Retry, because a busy machine may cause an election that is unrelated to the old member.
+        cluster.await(() -> isTermStableForElectionTimeout(cluster, restoredMember));
         assertTrue(survivor.isAlive(), survivor::diagnostics);
         Exec.Result putOnOldMember =
                 cluster.etcdctlAt(survivor, "put", "x", "zombie", "--command-timeout=1s");
@@ -147,30 +148,37 @@ final class RestoredClusterIT {
     }
 
     /** A disruptive member would raise the term within every election timeout. */
-    private static boolean isTermStableForElectionTimeout(Cluster cluster, Member first) {
-        String term = statusField(cluster, first, "raft_term");
+    private static boolean isTermStableForElectionTimeout(Cluster cluster, Member restoredMember) {
+        String term = statusField(cluster, restoredMember, "raft_term");
         long start = System.nanoTime();
         while (System.nanoTime() - start < TimeUnit.SECONDS.toNanos(ELECTION_SECONDS)) {
-            cluster.putAt(first, "after", "restore");
+            cluster.putAt(restoredMember, "after", "restore");
         }
-        return term.equals(statusField(cluster, first, "raft_term"));
+        return term.equals(statusField(cluster, restoredMember, "raft_term"));
     }
 
-    /** The data directory takes precedence over flags that name the new cluster. */
-    private static void assertRejectedWithOldData(Cluster cluster, Member survivor, Member first) {
+    /**
+     * Asserts that the old member cannot join with its old data, which takes precedence over the
+     * flags that name the new cluster.
+     */
+    private static void assertRejectedWithOldData(
+            Cluster cluster, Member survivor, Member restoredMember) {
         survivor.kill();
-        CompletableFuture<String> mismatchLogged = survivor.whenLogged(MISMATCH);
+        CompletableFuture<String> mismatchLogged = survivor.whenLogged(MISMATCH_MESSAGE);
         CompletableFuture<String> ready = survivor.whenReady();
         survivor.launch();
         survivor.await(mismatchLogged);
-        cluster.putAt(first, "after", "restart");
+        cluster.putAt(restoredMember, "after", "restart");
         assertFalse(ready.isDone(), survivor::diagnostics);
         survivor.kill();
     }
 
-    /** The member was never added to the new cluster. */
+    /**
+     * Asserts that the old member cannot join with an empty data directory, because it was never
+     * added to the new cluster.
+     */
     private static void assertRejectedWithoutData(Member survivor) throws IOException {
-        delete(survivor.dataDir());
+        deleteRecursively(survivor.dataDir());
         survivor.launch();
         assertEquals(1, survivor.awaitExit(), survivor::diagnostics);
         assertTrue(survivor.log().contains("error validating peerURLs"), survivor::diagnostics);
@@ -178,45 +186,56 @@ final class RestoredClusterIT {
     }
 
     /** Restores the snapshot into the data directories of the old members. */
-    private static void restore(Path etcdutl, OldCluster old, String token, List<Member> all)
+    private static void restore(
+            Path etcdutl, OldCluster oldCluster, String token, List<Member> clusterMembers)
             throws IOException {
-        for (Member member : all) {
-            delete(member.dataDir());
-            restore(etcdutl, old.snapshot(), member, initialClusterOf(all), token);
+        for (Member member : clusterMembers) {
+            deleteRecursively(member.dataDir());
+            restore(
+                    etcdutl,
+                    oldCluster.snapshot(),
+                    member,
+                    initialClusterOf(clusterMembers),
+                    token);
         }
     }
 
     private static void restore(
             Path etcdutl, Path snapshot, Member member, String initialCluster, String token) {
         member.addFlags("--initial-cluster", initialCluster, "--initial-cluster-token", token);
-        List<String> line = new ArrayList<>(List.of(etcdutl.toString(), "snapshot", "restore"));
-        line.addAll(List.of(snapshot.toString(), "--name", member.name()));
-        line.addAll(List.of("--data-dir", member.dataDir().toString()));
-        line.addAll(List.of("--initial-cluster", initialCluster, "--initial-cluster-token", token));
-        line.addAll(List.of("--initial-advertise-peer-urls", member.peerUrl()));
+        List<String> command = new ArrayList<>(List.of(etcdutl.toString(), "snapshot", "restore"));
+        command.addAll(List.of(snapshot.toString(), "--name", member.name()));
+        command.addAll(List.of("--data-dir", member.dataDir().toString()));
+        command.addAll(
+                List.of("--initial-cluster", initialCluster, "--initial-cluster-token", token));
+        command.addAll(List.of("--initial-advertise-peer-urls", member.peerUrl()));
         Map<String, String> environment = Map.of("JAVA_HOME", System.getProperty("java.home"));
-        Exec.Result result = Exec.run(line, environment, "");
+        Exec.Result result = Exec.run(command, environment, "");
         assertEquals(0, result.exitCode(), result::stderr);
     }
 
-    private static String initialClusterOf(List<Member> all) {
-        return all.stream()
+    private static String initialClusterOf(List<Member> clusterMembers) {
+        return clusterMembers.stream()
                 .map(member -> member.name() + "=" + member.peerUrl())
                 .collect(Collectors.joining(","));
     }
 
     /** Gives the old member the flags of a member that joins the new cluster. */
-    private static void configureAsJoining(Member survivor, List<Member> restored) {
-        List<Member> all = new ArrayList<>(restored);
-        all.add(survivor);
+    private static void configureAsJoining(Member survivor, List<Member> restoredMembers) {
+        List<Member> clusterMembers = new ArrayList<>(restoredMembers);
+        clusterMembers.add(survivor);
         survivor.addFlags(
-                "--initial-cluster", initialClusterOf(all), "--initial-cluster-state", "existing");
+                "--initial-cluster",
+                initialClusterOf(clusterMembers),
+                "--initial-cluster-state",
+                "existing");
     }
 
-    private static void launch(List<Member> restored) {
-        List<CompletableFuture<String>> ready = restored.stream().map(Member::whenReady).toList();
-        restored.forEach(Member::launch);
-        for (int i = 0; i < restored.size(); i++) restored.get(i).await(ready.get(i));
+    private static void launchAndAwaitReady(List<Member> restoredMembers) {
+        List<CompletableFuture<String>> ready =
+                restoredMembers.stream().map(Member::whenReady).toList();
+        restoredMembers.forEach(Member::launch);
+        for (int i = 0; i < restoredMembers.size(); i++) restoredMembers.get(i).await(ready.get(i));
     }
 
     /** Returns the member IDs as one member lists them. */
@@ -231,10 +250,10 @@ final class RestoredClusterIT {
 
     /** Returns all keys with their values, revisions and versions. */
     private static String dumpKeys(Cluster cluster, Member member) {
-        Exec.Result all = cluster.etcdctlAt(member, "get", "", "--prefix", "-w", "fields");
-        assertEquals(0, all.exitCode(), () -> all.stderr() + member.diagnostics());
-        assertTrue(all.stdout().contains("\"Count\" : " + KEYS), all::stdout);
-        return all.stdout().replaceAll("\"(ClusterID|MemberID|RaftTerm)\" : \\d+\n", "");
+        Exec.Result result = cluster.etcdctlAt(member, "get", "", "--prefix", "-w", "fields");
+        assertEquals(0, result.exitCode(), () -> result.stderr() + member.diagnostics());
+        assertTrue(result.stdout().contains("\"Count\" : " + KEYS), result::stdout);
+        return result.stdout().replaceAll("\"(ClusterID|MemberID|RaftTerm)\" : \\d+\n", "");
     }
 
     /** Reads a key from a member's local state, even without a leader. */
@@ -250,7 +269,7 @@ final class RestoredClusterIT {
         return matcher.group(1);
     }
 
-    private static void delete(Path directory) throws IOException {
+    private static void deleteRecursively(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) Files.delete(file);
         }

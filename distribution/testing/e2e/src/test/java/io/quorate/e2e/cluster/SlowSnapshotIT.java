@@ -57,7 +57,7 @@ final class SlowSnapshotIT {
     private static final int VALUES = (int) (((long) MEGABYTES << 20) / VALUE_BYTES);
     private static final int WRITERS = 8;
 
-    private static final Executor THREADS = task -> Thread.ofVirtual().start(task);
+    private static final Executor VIRTUAL_THREADS = task -> Thread.ofVirtual().start(task);
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -65,14 +65,14 @@ final class SlowSnapshotIT {
     private final AtomicBoolean stopped = new AtomicBoolean();
 
     /** A completed put. */
-    private record Put(long startNanos, long nanos) {}
+    private record PutTiming(long startNanos, long latencyNanos) {}
 
     @Test
     @Tag("T17")
     @Tag("T24")
     void slowSnapshotTransferDoesNotStallWrites() {
         List<String> storage = List.of(STORAGE, STORAGE, STORAGE);
-        Map<String, String> heap = Map.of("QUORATE_JAVA_OPTS", "-Xmx256m");
+        Map<String, String> heapLimitEnv = Map.of("QUORATE_JAVA_OPTS", "-Xmx256m");
         String[] flags = {
             "--quota-backend-bytes=8589934592",
             // Keeps CPU starvation by other processes from causing an election.
@@ -81,35 +81,36 @@ final class SlowSnapshotIT {
             "--snapshot-catchup-entries=10"
         };
         try (FaultInjectingCluster cluster =
-                new FaultInjectingCluster(members, TRANSPORT, storage, heap, flags)) {
-            FaultInjectingCluster.Node first = leader(cluster);
+                new FaultInjectingCluster(members, TRANSPORT, storage, heapLimitEnv, flags)) {
+            FaultInjectingCluster.Node initialLeader = awaitLeader(cluster);
             FaultInjectingCluster.Node follower =
-                    cluster.nodes().stream().filter(node -> node != first).findAny().get();
+                    cluster.nodes().stream().filter(node -> node != initialLeader).findAny().get();
             follower.kill();
             long start = System.nanoTime();
-            fill(first);
+            loadData(initialLeader);
             System.out.printf(
                     "slow snapshot: wrote %d MiB in 64 KiB values in %.1f s%n",
-                    MEGABYTES, seconds(System.nanoTime() - start));
-            // Look up the leader again; an election while filling is irrelevant to this test.
-            catchUp(cluster, leader(cluster), follower);
+                    MEGABYTES, toSeconds(System.nanoTime() - start));
+            // Look up the leader again, because an election may have occurred while the data was
+            // loaded.
+            verifyThrottledCatchUp(cluster, awaitLeader(cluster), follower);
         } finally {
             stopped.set(true);
             http.close();
         }
     }
 
-    private void catchUp(
+    private void verifyThrottledCatchUp(
             FaultInjectingCluster cluster,
             FaultInjectingCluster.Node leader,
             FaultInjectingCluster.Node follower) {
         cluster.throttle(follower, BYTES_PER_SECOND);
-        final StatusResponse before = status(leader);
+        final StatusResponse statusBefore = status(leader);
         final double leaderChangesBefore = metric(leader, "etcd_server_leader_changes_seen_total");
         final double snapshotsSentBefore = metric(leader, "etcd_network_snapshot_send_success");
-        List<Put> puts = Collections.synchronizedList(new ArrayList<>());
+        List<PutTiming> puts = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<Void> writer =
-                CompletableFuture.runAsync(() -> write(leader, puts), THREADS);
+                CompletableFuture.runAsync(() -> putUntilStopped(leader, puts), VIRTUAL_THREADS);
         await(60, () -> puts.size() > 100 || writer.isDone());
 
         follower.start();
@@ -127,19 +128,19 @@ final class SlowSnapshotIT {
         long transferEnd = System.nanoTime();
         stopped.set(true);
         writer.join();
-        double transferSeconds = seconds(transferEnd - transferStart);
+        double transferSeconds = toSeconds(transferEnd - transferStart);
         long bytes = cluster.bytesTransferred(leader, follower);
         System.out.printf(
                 "slow snapshot: %.1f MiB in %.1f s; peak RSS: leader %d MiB, follower %d MiB%n",
                 bytes / 1048576.0,
                 transferSeconds,
-                peakMemory.leader >> 20,
-                peakMemory.follower >> 20);
+                peakMemory.leaderBytes >> 20,
+                peakMemory.followerBytes >> 20);
         double longestBefore = maxLatencySeconds("before", puts, Long.MIN_VALUE, transferStart);
         double longestDuring = maxLatencySeconds("during", puts, transferStart, transferEnd);
 
-        assertEquals(before.getRaftTerm(), status(leader).getRaftTerm());
-        assertEquals(before.getLeader(), status(leader).getLeader());
+        assertEquals(statusBefore.getRaftTerm(), status(leader).getRaftTerm());
+        assertEquals(statusBefore.getLeader(), status(leader).getLeader());
         assertEquals(leaderChangesBefore, metric(leader, "etcd_server_leader_changes_seen_total"));
         assertEquals(0, metric(leader, "etcd_network_snapshot_send_failures"));
         assertTrue(
@@ -163,30 +164,32 @@ final class SlowSnapshotIT {
 
     /** The highest observed resident memory of the two processes. */
     private static final class PeakMemory {
-        private long leader;
-        private long follower;
+        private long leaderBytes;
+        private long followerBytes;
 
         void sample(
                 FaultInjectingCluster.Node leaderNode, FaultInjectingCluster.Node followerNode) {
-            leader = Math.max(leader, leaderNode.residentBytes());
-            follower = Math.max(follower, followerNode.residentBytes());
+            leaderBytes = Math.max(leaderBytes, leaderNode.residentBytes());
+            followerBytes = Math.max(followerBytes, followerNode.residentBytes());
         }
     }
 
     // ---- writers
 
-    private static void fill(FaultInjectingCluster.Node leader) {
+    private static void loadData(FaultInjectingCluster.Node leader) {
         List<CompletableFuture<Void>> writers = new ArrayList<>();
         try (Client client = clientWithoutTimeout(leader)) {
             for (int i = 0; i < WRITERS; i++) {
                 int writerIndex = i;
-                writers.add(CompletableFuture.runAsync(() -> fill(client, writerIndex), THREADS));
+                writers.add(
+                        CompletableFuture.runAsync(
+                                () -> loadData(client, writerIndex), VIRTUAL_THREADS));
             }
             writers.forEach(CompletableFuture::join);
         }
     }
 
-    private static void fill(Client client, int writerIndex) {
+    private static void loadData(Client client, int writerIndex) {
         Random random = new Random(writerIndex);
         for (int i = writerIndex; i < VALUES; i += WRITERS) {
             PutRequest put = putRequest("large/%08d".formatted(i), random, VALUE_BYTES);
@@ -206,14 +209,14 @@ final class SlowSnapshotIT {
     }
 
     /** Puts sequentially until stopped, and throws on the first failure. */
-    private void write(FaultInjectingCluster.Node leader, List<Put> puts) {
+    private void putUntilStopped(FaultInjectingCluster.Node leader, List<PutTiming> puts) {
         Random random = new Random(WRITERS);
         try (Client client = clientWithoutTimeout(leader)) {
             for (int i = 0; !stopped.get(); i++) {
                 PutRequest put = putRequest("during/" + i, random, 4 << 10);
                 long start = System.nanoTime();
                 client.kv().put(put);
-                puts.add(new Put(start, System.nanoTime() - start));
+                puts.add(new PutTiming(start, System.nanoTime() - start));
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
             }
         }
@@ -232,19 +235,22 @@ final class SlowSnapshotIT {
      * Returns the maximum latency in seconds of the puts that overlap the interval. There must be
      * at least one.
      */
-    private static double maxLatencySeconds(String phase, List<Put> puts, long from, long to) {
+    private static double maxLatencySeconds(
+            String phase, List<PutTiming> puts, long fromNanos, long toNanos) {
         long[] nanos =
                 puts.stream()
-                        .filter(put -> put.startNanos < to)
-                        .filter(put -> from == Long.MIN_VALUE || put.startNanos + put.nanos > from)
-                        .mapToLong(Put::nanos)
+                        .filter(put -> put.startNanos < toNanos)
+                        .filter(put ->
+                                fromNanos == Long.MIN_VALUE
+                                        || put.startNanos + put.latencyNanos > fromNanos)
+                        .mapToLong(PutTiming::latencyNanos)
                         .sorted()
                         .toArray();
         assertTrue(nanos.length > 0, "no put " + phase + " the transfer");
-        double longest = seconds(nanos[nanos.length - 1]);
+        double longest = toSeconds(nanos[nanos.length - 1]);
         System.out.printf(
                 "slow snapshot: %d puts %s the transfer, median %.1f ms, max %.1f ms%n",
-                nanos.length, phase, seconds(nanos[nanos.length / 2]) * 1000, longest * 1000);
+                nanos.length, phase, toSeconds(nanos[nanos.length / 2]) * 1000, longest * 1000);
         return longest;
     }
 
@@ -260,9 +266,9 @@ final class SlowSnapshotIT {
                                 .filter(status -> status.getHeader().getRevision() >= revision)
                                 .isPresent());
         HashKVResponse expected = hash(leader, revision);
-        HashKVResponse found = hash(follower, revision);
-        assertEquals(expected.getHash(), found.getHash());
-        assertEquals(expected.getCompactRevision(), found.getCompactRevision());
+        HashKVResponse actual = hash(follower, revision);
+        assertEquals(expected.getHash(), actual.getHash());
+        assertEquals(expected.getCompactRevision(), actual.getCompactRevision());
     }
 
     private static HashKVResponse hash(FaultInjectingCluster.Node node, long revision) {
@@ -282,7 +288,7 @@ final class SlowSnapshotIT {
         return Client.connect(ClientConfig.of(node.endpoint()));
     }
 
-    private static FaultInjectingCluster.Node leader(FaultInjectingCluster cluster) {
+    private static FaultInjectingCluster.Node awaitLeader(FaultInjectingCluster cluster) {
         List<FaultInjectingCluster.Node> found = new ArrayList<>();
         await(
                 60,
@@ -320,7 +326,7 @@ final class SlowSnapshotIT {
         }
     }
 
-    private static double seconds(long nanos) {
+    private static double toSeconds(long nanos) {
         return nanos / 1e9;
     }
 }

@@ -72,7 +72,7 @@ final class ApiFuzzIT {
     private static final int ROUNDS_PER_SNAPSHOT = 4;
     private static final int EXTRA_PASSES = 3;
     private static final int REQUESTS_WHILE_DOWN = 60;
-    private static final int REQUESTS_REPORTED = 10;
+    private static final int MAX_RECENT_EVENTS = 10;
 
     private static final Set<String> READ_ONLY_RPCS =
             Set.of(
@@ -97,7 +97,7 @@ final class ApiFuzzIT {
                     "Watch");
 
     /** Endpoints that render what the mutating requests stored. */
-    private static final List<String> READS =
+    private static final List<String> READ_ENDPOINTS =
             List.of(
                     "GET /metrics",
                     "GET /health",
@@ -147,11 +147,12 @@ final class ApiFuzzIT {
 
     @Test
     void everyMutatingRpcHasAGenerator() throws IOException {
-        Set<String> declared =
+        Set<String> declaredRpcs =
                 findInSources("api/proto/src/main/protobuf", "(?m)^\\s*rpc (\\w+)", false);
-        declared.removeAll(READ_ONLY_RPCS);
+        declaredRpcs.removeAll(READ_ONLY_RPCS);
 
-        assertEquals(declared, names(FuzzV3Requests.MUTATING.stream().map(Rpc::name)));
+        assertEquals(
+                declaredRpcs, toSortedSet(FuzzV3Requests.MUTATING_RPCS.stream().map(Rpc::name)));
     }
 
     @Test
@@ -160,21 +161,23 @@ final class ApiFuzzIT {
 
         assertEquals(
                 findInSources("engine/services/v2/src/main/java", handler, true),
-                names(Stream.of(Route.values()).map(route -> route.handler)));
+                toSortedSet(Stream.of(Route.values()).map(route -> route.handler)));
     }
 
-    private static Set<String> names(Stream<String> names) {
+    private static Set<String> toSortedSet(Stream<String> names) {
         return names.collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Returns the first group of every match in the files below a source directory. */
-    private static Set<String> findInSources(String directory, String regex, boolean qualified)
-            throws IOException {
+    private static Set<String> findInSources(
+            String directory, String regex, boolean prefixWithClassName) throws IOException {
         Set<String> found = new TreeSet<>();
         try (Stream<Path> files = Files.walk(SOURCES.resolve(directory))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 String prefix =
-                        qualified ? file.getFileName().toString().replace(".java", ".") : "";
+                        prefixWithClassName
+                                ? file.getFileName().toString().replace(".java", ".")
+                                : "";
                 Pattern.compile(regex)
                         .matcher(Files.readString(file))
                         .results()
@@ -188,8 +191,8 @@ final class ApiFuzzIT {
     void clusterSurvivesArbitraryRequestsAndKills() {
         System.out.printf("API fuzzer: -Dseed=%d -Dfuzz.seconds=%d%n", SEED, SECONDS);
         http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-        try (FuzzCluster started = new FuzzCluster(members)) {
-            cluster = started;
+        try (FuzzCluster startedCluster = new FuzzCluster(members)) {
+            cluster = startedCluster;
             fuzz();
         } catch (AssertionError e) {
             throw new AssertionError(
@@ -203,44 +206,53 @@ final class ApiFuzzIT {
     }
 
     private void fuzz() {
-        String root = "{\"user\":\"root\",\"password\":\"" + FuzzCluster.ROOT_PASSWORD + "\"}";
+        String rootUserJson =
+                "{\"user\":\"root\",\"password\":\"" + FuzzCluster.ROOT_PASSWORD + "\"}";
         Request addV2Root =
-                httpRequest("PUT", "/v2/auth/users/root", "application/json", utf8(root), TIMEOUT);
+                httpRequest(
+                        "PUT",
+                        "/v2/auth/users/root",
+                        "application/json",
+                        utf8(rootUserJson),
+                        TIMEOUT);
         Cluster.await(() -> addV2Root.sender.apply(anyMember()).isEmpty(), () -> ": no v2 root");
         List<Operation> operations = operations();
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         boolean lastRound = false;
         for (int round = 1; !lastRound; round++) {
             // Restarts take most of the time, so later rounds send more requests per kill.
             for (int pass = 0; round > 1 && pass < EXTRA_PASSES; pass++) {
                 Collections.shuffle(operations, random);
-                operations.forEach(this::run);
+                operations.forEach(this::sendRequest);
             }
             Collections.shuffle(operations, random);
             runRound(operations);
             cluster.reset();
-            cluster.requireEqualHashes();
-            requireReadable();
-            count("rounds");
-            lastRound = System.nanoTime() - end >= 0;
+            cluster.assertEqualHashes();
+            assertEndpointsReadable();
+            incrementCount("rounds");
+            lastRound = System.nanoTime() - deadlineNanos >= 0;
             if (lastRound || round % ROUNDS_PER_SNAPSHOT == 0) {
-                cluster.requireRestorableSnapshot(anyMember(), values.oneOf("file", "xodus"));
-                count("snapshots restored");
+                cluster.assertSnapshotRestores(anyMember(), values.oneOf("file", "xodus"));
+                incrementCount("snapshots restored");
             }
         }
-        cluster.requireAlive();
-        cluster.requireNoLoggedFaults();
+        cluster.assertMembersAlive();
+        cluster.assertNoUnhandledExceptions();
         for (String api : List.of("grpc", "json", "console", "v2")) {
             assertTrue(counts.containsKey(api + " accepted"), api + " accepted no request");
         }
-        Set<String> neverAccepted = names(operations.stream().map(Operation::name));
+        Set<String> neverAccepted = toSortedSet(operations.stream().map(Operation::name));
         neverAccepted.removeAll(acceptedOperations);
         System.out.println("API fuzzer: never accepted: " + neverAccepted);
     }
 
-    /** Invariant: nothing that was stored makes an endpoint fail on all members. */
-    private void requireReadable() {
-        for (String endpoint : READS) {
+    /**
+     * Asserts that each read endpoint succeeds on at least one member, whatever data has been
+     * stored.
+     */
+    private void assertEndpointsReadable() {
+        for (String endpoint : READ_ENDPOINTS) {
             Request request = readRequest(endpoint, Duration.ofSeconds(30));
             Cluster.await(
                     () -> cluster.running().stream().map(request.sender).anyMatch(String::isEmpty),
@@ -257,50 +269,52 @@ final class ApiFuzzIT {
     private void runRound(List<Operation> operations) {
         int killAt = operations.size() / 2 + values.nextInt(operations.size() / 2);
         for (int i = 0; i < operations.size(); i++) {
-            if (i == killAt) killDuring(operations.get(i), operations);
-            else run(operations.get(i));
+            if (i == killAt) killDuringRequest(operations.get(i), operations);
+            else sendRequest(operations.get(i));
         }
     }
 
     /** Sends a request, and reverts its effect if that would block the requests that follow. */
-    private void run(Operation operation) {
+    private void sendRequest(Operation operation) {
         Member recipient = anyMember();
         String error = generate(operation, recipient).sender.apply(recipient);
-        cluster.requireAlive();
-        count(operation.api + (error.isEmpty() ? " accepted" : " rejected"));
+        cluster.assertMembersAlive();
+        incrementCount(operation.api + (error.isEmpty() ? " accepted" : " rejected"));
         if (error.isEmpty()) acceptedOperations.add(operation.name);
-        cluster.logInIfNeeded(recipient, error);
-        // Three running members are a quorum of four or five voters.
+        cluster.reauthenticateIfNeeded(recipient, error);
+        // Keep at most one unstarted voter, so that the three running members remain a quorum even
+        // if another is added.
         if (operation.changesMembership) cluster.limitUnstartedMembers(1);
         if (error.contains("corrupt cluster") || error.contains("space exceeded")) {
             if (values.withPercentChance(30)) cluster.disarmAlarms();
         }
     }
 
-    private void killDuring(Operation inFlight, List<Operation> operations) {
+    private void killDuringRequest(Operation inFlightOperation, List<Operation> operations) {
         cluster.limitUnstartedMembers(0);
         List<Member> victims =
                 values.withPercentChance(25) ? cluster.running() : List.of(anyMember());
         Member recipient = anyMember();
-        Request request = generate(inFlight, recipient);
-        var sent =
+        Request request = generate(inFlightOperation, recipient);
+        var responseFuture =
                 CompletableFuture.supplyAsync(
                         () -> request.sender.apply(recipient), Thread::startVirtualThread);
         LockSupport.parkNanos(values.nextInt(5_000_000));
         for (Member victim : victims) {
             cluster.kill(victim);
             recordEvent("kill -9 " + victim.name());
-            count("kills");
+            incrementCount("kills");
         }
-        sent.join();
-        // Two members are no quorum if the request in flight added a voter.
-        if (victims.size() == 1 && !inFlight.changesMembership) {
+        responseFuture.join();
+        // Skip this if the request in flight may have added a voter, because the two remaining
+        // members would not be a quorum.
+        if (victims.size() == 1 && !inFlightOperation.changesMembership) {
             for (int i = 0; i < REQUESTS_WHILE_DOWN; i++) {
                 Operation operation = values.oneOf(operations);
-                if (!operation.changesMembership) run(operation);
+                if (!operation.changesMembership) sendRequest(operation);
             }
         }
-        cluster.restart();
+        cluster.restartKilledMembers();
         cluster.limitUnstartedMembers(1);
     }
 
@@ -311,11 +325,11 @@ final class ApiFuzzIT {
     }
 
     private void recordEvent(String event) {
-        if (recentEvents.size() == REQUESTS_REPORTED) recentEvents.removeFirst();
+        if (recentEvents.size() == MAX_RECENT_EVENTS) recentEvents.removeFirst();
         recentEvents.add(event.substring(0, Math.min(event.length(), 300)));
     }
 
-    private void count(String event) {
+    private void incrementCount(String event) {
         counts.merge(event, 1, Integer::sum);
     }
 
@@ -330,14 +344,14 @@ final class ApiFuzzIT {
         var v3 = new FuzzV3Requests(values, cluster);
         var v2 = new FuzzV2Requests(values, cluster);
         List<Operation> operations = new ArrayList<>();
-        for (Rpc rpc : FuzzV3Requests.MUTATING) {
-            Map<String, Supplier<Request>> apis = new TreeMap<>();
-            apis.put("grpc", () -> grpcRequest(rpc, v3.next(rpc)));
-            apis.put("json", () -> jsonRequest("/v3", rpc, v3.next(rpc)));
+        for (Rpc rpc : FuzzV3Requests.MUTATING_RPCS) {
+            Map<String, Supplier<Request>> generatorsByApi = new TreeMap<>();
+            generatorsByApi.put("grpc", () -> grpcRequest(rpc, v3.next(rpc)));
+            generatorsByApi.put("json", () -> jsonRequest("/v3", rpc, v3.next(rpc)));
             if (consoleServes(rpc)) {
-                apis.put("console", () -> jsonRequest("/console/v3", rpc, v3.next(rpc)));
+                generatorsByApi.put("console", () -> jsonRequest("/console/v3", rpc, v3.next(rpc)));
             }
-            apis.forEach((api, generator) ->
+            generatorsByApi.forEach((api, generator) ->
                     operations.addAll(
                             Collections.nCopies(
                                     rpc.weight(),
@@ -352,7 +366,7 @@ final class ApiFuzzIT {
                             new Operation(
                                     "v2", route.handler, route.changesMembership(), generator)));
         }
-        for (String read : READS) {
+        for (String read : READ_ENDPOINTS) {
             Request request = readRequest(read, TIMEOUT);
             operations.add(new Operation("read", read, false, () -> request));
         }
@@ -381,11 +395,11 @@ final class ApiFuzzIT {
                         .build();
         byte[] body = sometimesCorrupt(message.toByteArray(), rpc.changesMembership());
         return new Request(
-                rpc.name() + " " + FuzzV3Requests.json(message),
+                rpc.name() + " " + FuzzV3Requests.toJson(message),
                 recipient -> {
                     try {
                         cluster.call(
-                                recipient, method, body, rpc.blocks() ? LOCK_TIMEOUT : TIMEOUT);
+                                recipient, method, body, rpc.mayBlock() ? LOCK_TIMEOUT : TIMEOUT);
                         return "";
                     } catch (StatusRuntimeException e) {
                         return e.getMessage();
@@ -394,13 +408,14 @@ final class ApiFuzzIT {
     }
 
     private Request jsonRequest(String prefix, Rpc rpc, Message message) {
-        byte[] body = sometimesCorrupt(utf8(FuzzV3Requests.json(message)), rpc.changesMembership());
+        byte[] body =
+                sometimesCorrupt(utf8(FuzzV3Requests.toJson(message)), rpc.changesMembership());
         return httpRequest(
                 "POST",
                 prefix + rpc.path(),
                 "application/json",
                 body,
-                rpc.blocks() ? LOCK_TIMEOUT : TIMEOUT);
+                rpc.mayBlock() ? LOCK_TIMEOUT : TIMEOUT);
     }
 
     private Request v2Request(Route route, FuzzV2Requests.Request request) {
@@ -435,10 +450,10 @@ final class ApiFuzzIT {
                         request.header("Origin", origin).header("X-Quorate-Console", "1");
                     }
                     if (target.startsWith("/v2/")) {
-                        byte[] login = utf8("root:" + FuzzCluster.ROOT_PASSWORD);
+                        byte[] credentials = utf8("root:" + FuzzCluster.ROOT_PASSWORD);
                         request.header(
                                 "Authorization",
-                                "Basic " + Base64.getEncoder().encodeToString(login));
+                                "Basic " + Base64.getEncoder().encodeToString(credentials));
                     } else if (!cluster.token().isEmpty()) {
                         request.header("Authorization", cluster.token());
                     }
@@ -447,13 +462,16 @@ final class ApiFuzzIT {
     }
 
     private String send(HttpRequest request, Duration timeout) {
-        var pending = http.sendAsync(request, HttpResponse.BodyHandlers.ofString());
+        var responseFuture = http.sendAsync(request, HttpResponse.BodyHandlers.ofString());
         try {
             var response =
-                    pending.copy().orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS).join();
+                    responseFuture
+                            .copy()
+                            .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                            .join();
             return response.statusCode() < 300 ? "" : response.statusCode() + " " + response.body();
         } catch (CompletionException e) {
-            pending.cancel(true);
+            responseFuture.cancel(true);
             return e.toString();
         }
     }

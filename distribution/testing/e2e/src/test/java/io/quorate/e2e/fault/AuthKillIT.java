@@ -73,9 +73,9 @@ final class AuthKillIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private final AtomicLong writes = new AtomicLong();
-    private final AtomicLong rejections = new AtomicLong();
-    private final AtomicInteger changes = new AtomicInteger();
+    private final AtomicLong acknowledgedWrites = new AtomicLong();
+    private final AtomicLong rejectedWrites = new AtomicLong();
+    private final AtomicInteger authChanges = new AtomicInteger();
     private final List<Client> clients = new ArrayList<>();
     private volatile boolean stopped;
 
@@ -89,11 +89,11 @@ final class AuthKillIT {
         // Use the lowest bcrypt cost, because clients authenticate again after every change.
         try (FaultInjectingCluster cluster =
                 new FaultInjectingCluster(members, "tcp", storage, "--bcrypt-cost=4")) {
-            Client root = client(cluster, "root");
+            Client root = connectAs(cluster, "root");
             createUsersAndRole(root);
             List<Writer> writers = new ArrayList<>();
             List<Thread> threads = new ArrayList<>();
-            for (int i = 0; i < CLIENTS; i++) client(cluster, "u" + i % 2);
+            for (int i = 0; i < CLIENTS; i++) connectAs(cluster, "u" + i % 2);
             for (int i = 0; i < WRITERS; i++) {
                 Writer writer = new Writer("w/" + i, clients.get(1 + i % CLIENTS));
                 writers.add(writer);
@@ -102,15 +102,15 @@ final class AuthKillIT {
             threads.add(Thread.ofVirtual().start(() -> changeAuthRandomly(root)));
             long start = System.nanoTime();
             killMembersRandomly(cluster);
-            awaitCondition(() -> changes.get() > KILLS && rejections.get() > 0);
+            awaitCondition(() -> authChanges.get() > KILLS && rejectedWrites.get() > 0);
             stopped = true;
             for (Thread thread : threads) thread.join();
             System.out.printf(
                     "auth kill test: %d writes (%d/s), %d rejected, %d changes, %d kills%n",
-                    writes.get(),
-                    writes.get() * 1_000_000_000L / (System.nanoTime() - start),
-                    rejections.get(),
-                    changes.get(),
+                    acknowledgedWrites.get(),
+                    acknowledgedWrites.get() * 1_000_000_000L / (System.nanoTime() - start),
+                    rejectedWrites.get(),
+                    authChanges.get(),
                     KILLS);
             awaitCondition(
                     () -> call(root, AuthGrpc.getAuthDisableMethod(), disableRequest()).isOk());
@@ -136,15 +136,15 @@ final class AuthKillIT {
     }
 
     private void awaitWrites(int count) {
-        long target = writes.get() + count;
-        awaitCondition(() -> writes.get() >= target);
+        long target = acknowledgedWrites.get() + count;
+        awaitCondition(() -> acknowledgedWrites.get() >= target);
     }
 
     private static void awaitCondition(BooleanSupplier condition) {
         Cluster.await(condition, () -> "; seed " + SEED);
     }
 
-    private Client client(FaultInjectingCluster cluster, String user) {
+    private Client connectAs(FaultInjectingCluster cluster, String user) {
         String[] endpoints =
                 cluster.nodes().stream()
                         .map(FaultInjectingCluster.Node::endpoint)
@@ -168,14 +168,14 @@ final class AuthKillIT {
         return AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
     }
 
-    private static AuthRoleGrantPermissionRequest grantPermissionRequest(String end) {
+    private static AuthRoleGrantPermissionRequest grantPermissionRequest(String rangeEnd) {
         return AuthRoleGrantPermissionRequest.newBuilder()
                 .setName("r")
                 .setPerm(
                         Permission.newBuilder()
                                 .setPermType(Permission.Type.READWRITE)
                                 .setKey(ByteString.copyFromUtf8("w/"))
-                                .setRangeEnd(ByteString.copyFromUtf8(end)))
+                                .setRangeEnd(ByteString.copyFromUtf8(rangeEnd)))
                 .build();
     }
 
@@ -210,8 +210,10 @@ final class AuthKillIT {
     private void changeAuthRandomly(Client root) {
         Random random = new Random(SEED + 1);
         while (!stopped) {
-            long target = writes.get() + rejections.get() + RESPONSES_BETWEEN_CHANGES;
-            awaitCondition(() -> stopped || writes.get() + rejections.get() >= target);
+            long target =
+                    acknowledgedWrites.get() + rejectedWrites.get() + RESPONSES_BETWEEN_CHANGES;
+            awaitCondition(
+                    () -> stopped || acknowledgedWrites.get() + rejectedWrites.get() >= target);
             String user = "u" + random.nextInt(2);
             Status status =
                     switch (random.nextInt(9)) {
@@ -258,7 +260,7 @@ final class AuthKillIT {
                                                 .setPassword("password")
                                                 .build());
                     };
-            if (status.isOk()) changes.incrementAndGet();
+            if (status.isOk()) authChanges.incrementAndGet();
         }
     }
 
@@ -279,8 +281,8 @@ final class AuthKillIT {
     /** Writes increasing numbers to its own key. */
     private final class Writer implements Runnable {
         final String key;
-        final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
-        final Set<Long> rejected = ConcurrentHashMap.newKeySet();
+        final Set<Long> acknowledgedValues = ConcurrentHashMap.newKeySet();
+        final Set<Long> rejectedValues = ConcurrentHashMap.newKeySet();
         private final Client client;
 
         Writer(String key, Client client) {
@@ -295,15 +297,15 @@ final class AuthKillIT {
                 Status status = statusOf(() -> client.kv().put(key, value));
                 switch (status.getCode()) {
                     case OK -> {
-                        acknowledged.add(number);
-                        writes.incrementAndGet();
+                        acknowledgedValues.add(number);
+                        acknowledgedWrites.incrementAndGet();
                     }
                     case PERMISSION_DENIED,
                             UNAUTHENTICATED,
                             INVALID_ARGUMENT,
                             FAILED_PRECONDITION -> {
-                        rejected.add(number);
-                        rejections.incrementAndGet();
+                        rejectedValues.add(number);
+                        rejectedWrites.incrementAndGet();
                     }
                     // The outcome is unknown.
                     default -> {}
@@ -328,7 +330,7 @@ final class AuthKillIT {
                     String key = event.getKv().getKey().toStringUtf8();
                     sawLastKey |= key.equals(LAST_KEY);
                     if (key.equals(LAST_KEY)) continue;
-                    history.computeIfAbsent(key, first -> new ArrayList<>())
+                    history.computeIfAbsent(key, unused -> new ArrayList<>())
                             .add(Long.parseLong(event.getKv().getValue().toStringUtf8()));
                 }
             }
@@ -340,11 +342,12 @@ final class AuthKillIT {
                     values,
                     "writes must be applied in order and at most once");
             assertTrue(
-                    Set.copyOf(values).containsAll(writer.acknowledged),
+                    Set.copyOf(values).containsAll(writer.acknowledgedValues),
                     "an acknowledged write was lost");
             for (long value : values) {
                 assertFalse(
-                        writer.rejected.contains(value), "a rejected write was applied: " + value);
+                        writer.rejectedValues.contains(value),
+                        "a rejected write was applied: " + value);
             }
         }
     }

@@ -62,7 +62,7 @@ final class CorruptionIT {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("corruption test: -Dcorruptions=" + BIT_FLIPS + " -Dseed=" + seed);
         Random random = new Random(seed);
-        Member member = create("whole", plugin);
+        Member member = createMember("whole", plugin);
         member.start();
         HashKVResponse expected;
         try (EtcdClient client = new EtcdClient(member)) {
@@ -74,22 +74,22 @@ final class CorruptionIT {
             for (int i = 0; i < TRAILING_WRITES; i++) put(client, random);
         }
         member.kill();
-        Member intact = create("undamaged", plugin);
-        copy(member.dataDir(), intact.dataDir());
-        assertFalse(detectsCorruption(intact, expected), intact::diagnostics);
-        intact.kill();
-        int detected = 0;
+        Member intactMember = createMember("undamaged", plugin);
+        copyDirectory(member.dataDir(), intactMember.dataDir());
+        assertFalse(detectsCorruption(intactMember, expected), intactMember::diagnostics);
+        intactMember.kill();
+        int detectedCount = 0;
         for (int i = 0; i < BIT_FLIPS; i++) {
-            Member corrupted = create("damaged", plugin);
-            copy(member.dataDir(), corrupted.dataDir());
-            System.out.println("damaged: " + flipOneBit(corrupted.dataDir(), random));
-            if (detectsCorruption(corrupted, expected)) detected++;
-            corrupted.kill();
+            Member corruptedMember = createMember("damaged", plugin);
+            copyDirectory(member.dataDir(), corruptedMember.dataDir());
+            System.out.println("damaged: " + flipOneBit(corruptedMember.dataDir(), random));
+            if (detectsCorruption(corruptedMember, expected)) detectedCount++;
+            corruptedMember.kill();
         }
-        assertTrue(detected > 0, "no corruption was detected in any run");
+        assertTrue(detectedCount > 0, "no corruption was detected in any run");
     }
 
-    private Member create(String name, String plugin) {
+    private Member createMember(String name, String plugin) {
         return members.create(
                 name,
                 Binaries.quorate(),
@@ -139,7 +139,7 @@ final class CorruptionIT {
                 .hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
     }
 
-    private static void copy(Path from, Path to) throws IOException {
+    private static void copyDirectory(Path from, Path to) throws IOException {
         try (Stream<Path> files = Files.walk(from)) {
             for (Path file : files.toList()) Files.copy(file, to.resolve(from.relativize(file)));
         }

@@ -30,7 +30,7 @@ final class FirstStartKillIT {
     private static final int STRIDE = Integer.getInteger("firststart.stride", 0);
     private static final String STORAGE = System.getProperty("firststart.storage", "file");
     private static final int MAX_RANDOM_STEP = 60;
-    private static final Pattern ADDED = Pattern.compile("Member +([0-9a-f]+) added");
+    private static final Pattern MEMBER_ADDED = Pattern.compile("Member +([0-9a-f]+) added");
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -45,7 +45,7 @@ final class FirstStartKillIT {
         runAtKillSteps(
                 "bootstrap",
                 step -> {
-                    Member member = create();
+                    Member member = createMember();
                     boolean stepReached = killAndRestart(member, step);
                     etcdctl(member, "put", "key", "value");
                     member.kill();
@@ -61,7 +61,8 @@ final class FirstStartKillIT {
                 step -> {
                     etcdctl(service, "put", "/_etcd/registry/t" + step + "/_config/size", "1");
                     Member member =
-                            create().asClusterMember()
+                            createMember()
+                                    .asClusterMember()
                                     .addFlags(
                                             "--name=m1",
                                             "--discovery-token=t" + step,
@@ -81,41 +82,47 @@ final class FirstStartKillIT {
                         Binaries.quorate(),
                         "--snapshot-count=1",
                         "--snapshot-catchup-entries=1");
-        // Enough for a checkpoint, after which the log no longer begins at index 1.
+        // Write enough entries to trigger a checkpoint and log truncation, so that a new member
+        // needs a snapshot.
         for (int i = 0; i < 30; i++) etcdctl(leader, "put", "key", "value");
         runAtKillSteps(
                 "join by snapshot",
                 step -> {
-                    Member joiner = create().asClusterMember();
-                    Matcher added =
-                            ADDED.matcher(
+                    Member joiningMember = createMember().asClusterMember();
+                    Matcher addedMatcher =
+                            MEMBER_ADDED.matcher(
                                     etcdctl(
                                             leader,
                                             "member",
                                             "add",
                                             "m2",
                                             "--learner",
-                                            "--peer-urls=" + joiner.peerUrl()));
-                    assertTrue(added.find());
-                    joiner.addFlags(
+                                            "--peer-urls=" + joiningMember.peerUrl()));
+                    assertTrue(addedMatcher.find());
+                    joiningMember.addFlags(
                             "--name=m2",
                             "--initial-cluster-state=existing",
-                            "--initial-cluster=m1=" + leader.peerUrl() + ",m2=" + joiner.peerUrl());
-                    boolean stepReached = killAndRestart(joiner, step);
+                            "--initial-cluster=m1="
+                                    + leader.peerUrl()
+                                    + ",m2="
+                                    + joiningMember.peerUrl());
+                    boolean stepReached = killAndRestart(joiningMember, step);
                     assertTrue(
-                            joiner.log().contains("receiving database snapshot"),
-                            joiner::diagnostics);
-                    assertEquals("key\nvalue\n", etcdctl(joiner, "get", "key", "--consistency=s"));
-                    assertEquals(1, joiner.metric("etcd_server_is_learner"));
-                    joiner.kill();
-                    etcdctl(leader, "member", "remove", added.group(1));
+                            joiningMember.log().contains("receiving database snapshot"),
+                            joiningMember::diagnostics);
+                    assertEquals(
+                            "key\nvalue\n",
+                            etcdctl(joiningMember, "get", "key", "--consistency=s"));
+                    assertEquals(1, joiningMember.metric("etcd_server_is_learner"));
+                    joiningMember.kill();
+                    etcdctl(leader, "member", "remove", addedMatcher.group(1));
                     return stepReached;
                 });
     }
 
     @Test
     void forceNewClusterResumesAfterAKill() throws Exception {
-        Member member = create();
+        Member member = createMember();
         member.start();
         etcdctl(member, "put", "key", "value");
         member.addFlags("--force-new-cluster");
@@ -137,7 +144,7 @@ final class FirstStartKillIT {
                 });
     }
 
-    private Member create() {
+    private Member createMember() {
         return members.create(
                 "member",
                 Binaries.quorate(),

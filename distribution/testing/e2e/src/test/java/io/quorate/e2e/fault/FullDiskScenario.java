@@ -37,29 +37,30 @@ public final class FullDiskScenario {
     private FullDiskScenario() {}
 
     /** Runs the scenario. Returns false without running it if mounting is not permitted. */
-    public static boolean runScenario(Members members, Path executable, String log, String state) {
+    public static boolean runScenario(
+            Members members, Path executable, String logPlugin, String statePlugin) {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("full disk test: -Dseed=" + seed);
         Path directory = members.newDirectory("small");
-        if (!mount(directory)) return false;
+        if (!tryMountTmpfs(directory)) return false;
         try {
             Member member =
                     members.createIn(
                             directory,
                             "full",
                             executable,
-                            "--storage-log=" + log,
-                            "--storage-state=" + state);
+                            "--storage-log=" + logPlugin,
+                            "--storage-state=" + statePlugin);
             member.start();
             int acknowledgedPuts;
             try (EtcdClient client = new EtcdClient(member)) {
-                acknowledgedPuts = fill(client, member, seed);
+                acknowledgedPuts = putUntilDiskFull(client, member, seed);
                 assertTrue(acknowledgedPuts > 0, member::diagnostics);
                 assertKeysPresent(client, acknowledgedPuts, seed);
                 assertEquals(1, listOrClearAlarms(client, AlarmAction.GET), member::diagnostics);
                 assertTrue(isRejectedForSpace(client, seed), member::diagnostics);
 
-                run("mount", "-o", "remount,size=512m", directory.toString());
+                runCommand("mount", "-o", "remount,size=512m", directory.toString());
                 assertTrue(
                         isRejectedForSpace(client, seed),
                         "writes must be rejected until the alarm is cleared"
@@ -81,11 +82,11 @@ public final class FullDiskScenario {
             member.kill();
             return true;
         } finally {
-            run("umount", "-l", directory.toString());
+            runCommand("umount", "-l", directory.toString());
         }
     }
 
-    private static boolean mount(Path directory) {
+    private static boolean tryMountTmpfs(Path directory) {
         Exec.Result result =
                 Exec.run(
                         List.of("mount", "-t", "tmpfs", "-o", "size=96m", "tmpfs", "" + directory),
@@ -97,13 +98,13 @@ public final class FullDiskScenario {
         return result.exitCode() == 0;
     }
 
-    private static void run(String... command) {
+    private static void runCommand(String... command) {
         Exec.Result result = Exec.run(List.of(command), Map.of(), "");
         assertEquals(0, result.exitCode(), result.stderr());
     }
 
     /** Puts until the disk is full, and returns the number of acknowledged puts. */
-    private static int fill(EtcdClient client, Member member, long seed) {
+    private static int putUntilDiskFull(EtcdClient client, Member member, long seed) {
         for (int i = 0; i < MAX_PUTS; i++) {
             try {
                 put(client, i, seed);
@@ -132,15 +133,15 @@ public final class FullDiskScenario {
     private static int listOrClearAlarms(EtcdClient client, AlarmAction action) {
         AlarmRequest.Builder request =
                 AlarmRequest.newBuilder().setAction(AlarmAction.GET).setAlarm(AlarmType.NOSPACE);
-        List<AlarmMember> active =
+        List<AlarmMember> activeAlarms =
                 Futures.getUnchecked(client.maintenance.alarm(request.build())).getAlarmsList();
         if (action == AlarmAction.DEACTIVATE) {
-            for (AlarmMember alarm : active) {
+            for (AlarmMember alarm : activeAlarms) {
                 request.setAction(action).setMemberID(alarm.getMemberID());
                 Futures.getUnchecked(client.maintenance.alarm(request.build()));
             }
         }
-        return active.size();
+        return activeAlarms.size();
     }
 
     private static void assertKeysPresent(EtcdClient client, int acknowledgedPuts, long seed) {

@@ -61,7 +61,7 @@ final class FuzzCluster implements AutoCloseable {
     static final String ROOT_PASSWORD = "root-password";
 
     private static final Duration ADMIN_TIMEOUT = Duration.ofSeconds(10);
-    private static final Metadata.Key<String> TOKEN =
+    private static final Metadata.Key<String> TOKEN_HEADER =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     /** Log messages that show an unhandled exception in a member that keeps running. */
@@ -72,26 +72,26 @@ final class FuzzCluster implements AutoCloseable {
                     "StackOverflowError");
 
     /** A change of the peer URLs of a member. */
-    record Update(long id, List<String> peerUrls) {}
+    record PeerUrlUpdate(long id, List<String> peerUrls) {}
 
-    private final Members processes;
+    private final Members memberFactory;
     private final List<Member> allMembers;
     private final List<Member> running = new ArrayList<>();
     private final Map<Member, EtcdClient> clients = new ConcurrentHashMap<>();
     private final Map<Long, Member> membersById = new TreeMap<>();
     private List<io.quorate.api.proto.Member> unstartedMembers = List.of();
     private volatile String token = "";
-    private int roundRobin;
+    private int nextMemberIndex;
 
     /**
      * Starts the members. After a kill, the first member replays a long log; the other two keep a
      * short log and often need a snapshot.
      */
-    FuzzCluster(Members processes) {
-        this.processes = processes;
+    FuzzCluster(Members memberFactory) {
+        this.memberFactory = memberFactory;
         String[] shortLogFlags = {"--snapshot-count=2", "--snapshot-catchup-entries=5"};
         Cluster cluster =
-                new Cluster(processes, Binaries.quorate())
+                new Cluster(memberFactory, Binaries.quorate())
                         .withMember("a", "--storage-log=file", "--storage-state=file")
                         .withMember("b", "--storage-log=xodus", "--storage-state=xodus")
                         .withMember("c", "--storage-log=xodus", "--storage-state=file")
@@ -104,7 +104,7 @@ final class FuzzCluster implements AutoCloseable {
         for (Member member : allMembers) {
             member.addFlags("--bcrypt-cost=4", "--strict-reconfig-check=false", "--max-learners=3");
         }
-        restart();
+        restartKilledMembers();
         for (Member member : allMembers) {
             membersById.put(retry(member, this::status).getHeader().getMemberId(), member);
         }
@@ -135,7 +135,7 @@ final class FuzzCluster implements AutoCloseable {
     <ReqT, RespT> RespT call(
             Member target, MethodDescriptor<ReqT, RespT> method, ReqT request, Duration timeout) {
         Metadata headers = new Metadata();
-        if (!token.isEmpty()) headers.put(TOKEN, token);
+        if (!token.isEmpty()) headers.put(TOKEN_HEADER, token);
         Channel channel =
                 ClientInterceptors.intercept(
                         clients.get(target).channel,
@@ -150,7 +150,7 @@ final class FuzzCluster implements AutoCloseable {
     }
 
     /** Gets a new token if the error shows that the last one is missing or invalid. */
-    void logInIfNeeded(Member target, String error) {
+    void reauthenticateIfNeeded(Member target, String error) {
         if (!error.contains("invalid auth token") && !error.contains("user name is empty")) return;
         var root = AuthenticateRequest.newBuilder().setName("root").setPassword(ROOT_PASSWORD);
         try {
@@ -162,7 +162,7 @@ final class FuzzCluster implements AutoCloseable {
     }
 
     private <T> T retry(Function<Member, T> action) {
-        return retry(running.get(roundRobin++ % running.size()), action);
+        return retry(running.get(nextMemberIndex++ % running.size()), action);
     }
 
     /** Repeats an action until it returns a result instead of null or an error. */
@@ -171,12 +171,12 @@ final class FuzzCluster implements AutoCloseable {
         var error = new AtomicReference<>("");
         Cluster.await(
                 () -> {
-                    requireAlive();
+                    assertMembersAlive();
                     try {
                         result.set(action.apply(target));
                     } catch (StatusRuntimeException e) {
                         error.set(e.getMessage());
-                        logInIfNeeded(target, e.getMessage());
+                        reauthenticateIfNeeded(target, e.getMessage());
                     }
                     return result.get() != null;
                 },
@@ -205,29 +205,32 @@ final class FuzzCluster implements AutoCloseable {
     }
 
     /** Returns an update after which every running member still has its real URL. */
-    Update memberUpdate(FuzzValues values) {
+    PeerUrlUpdate memberUpdate(FuzzValues values) {
         List<String> urls = values.peerUrls();
         if (values.withPercentChance(70)) {
-            return new Update(values.number(unstartedMemberId(values)), urls);
+            return new PeerUrlUpdate(values.number(unstartedMemberId(values)), urls);
         }
         long id = runningMemberId(values);
         // Peers try the URLs in turn, so hundreds of unreachable URLs would isolate the member.
         List<String> peerUrlsToKeep = new ArrayList<>(urls.subList(0, Math.min(urls.size(), 2)));
         peerUrlsToKeep.add(membersById.get(id).peerUrl());
-        return new Update(id, peerUrlsToKeep);
+        return new PeerUrlUpdate(id, peerUrlsToKeep);
     }
 
-    /** Removes added members until at most this many voters and two learners are left. */
-    void limitUnstartedMembers(int voters) {
+    /**
+     * Removes added members until at most {@code maxVoters} unstarted voters and two unstarted
+     * learners remain.
+     */
+    void limitUnstartedMembers(int maxVoters) {
         retry(target -> {
             unstartedMembers =
-                    members(target).stream()
+                    listMembers(target).stream()
                             .filter(member -> !membersById.containsKey(member.getID()))
                             .toList();
             for (boolean learner : List.of(false, true)) {
                 var sameKind =
                         unstartedMembers.stream().filter(m -> m.getIsLearner() == learner).toList();
-                if (sameKind.size() <= (learner ? 2 : voters)) continue;
+                if (sameKind.size() <= (learner ? 2 : maxVoters)) continue;
                 var remove = MemberRemoveRequest.newBuilder().setID(sameKind.getFirst().getID());
                 adminCall(target, ClusterGrpc.getMemberRemoveMethod(), remove.build());
                 return null;
@@ -236,14 +239,14 @@ final class FuzzCluster implements AutoCloseable {
         });
     }
 
-    private List<io.quorate.api.proto.Member> members(Member target) {
+    private List<io.quorate.api.proto.Member> listMembers(Member target) {
         var list = MemberListRequest.newBuilder().setLinearizable(true).build();
         return adminCall(target, ClusterGrpc.getMemberListMethod(), list).getMembersList();
     }
 
     // ---- recovery from valid requests
 
-    /** Disarms all alarms, which would reject the writes that follow. */
+    /** Disarms all alarms, because an active alarm would cause later writes to be rejected. */
     void disarmAlarms() {
         retry(target -> {
             var alarms =
@@ -263,7 +266,10 @@ final class FuzzCluster implements AutoCloseable {
         });
     }
 
-    /** Disables auth and alarms, and restores the peer URLs and the role of the user root. */
+    /**
+     * Disables auth, disarms all alarms, removes the unstarted voters, and restores the peer URLs
+     * and the role of the user root.
+     */
     void reset() {
         retry(target ->
                 adminCall(
@@ -284,42 +290,46 @@ final class FuzzCluster implements AutoCloseable {
 
     /** Sends SIGKILL to a member. */
     void kill(Member member) {
-        requireAlive();
+        assertMembersAlive();
         running.remove(member);
         member.kill();
     }
 
     /** Starts the members that are down. Invariant: each of them becomes ready. */
-    void restart() {
-        List<Member> down =
+    void restartKilledMembers() {
+        List<Member> stoppedMembers =
                 allMembers.stream().filter(member -> !running.contains(member)).toList();
-        List<CompletableFuture<String>> ready = down.stream().map(Member::whenReady).toList();
-        down.forEach(Member::launch);
-        for (int i = 0; i < down.size(); i++) {
-            down.get(i).await(ready.get(i));
-            connect(down.get(i));
+        List<CompletableFuture<String>> ready =
+                stoppedMembers.stream().map(Member::whenReady).toList();
+        stoppedMembers.forEach(Member::launch);
+        for (int i = 0; i < stoppedMembers.size(); i++) {
+            stoppedMembers.get(i).await(ready.get(i));
+            connect(stoppedMembers.get(i));
         }
         running.clear();
         running.addAll(allMembers);
     }
 
-    /** Opens a new channel, which has no reconnect backoff. */
+    /**
+     * Replaces the member's channel, so that requests do not wait for the old channel's reconnect
+     * backoff.
+     */
     private void connect(Member member) {
-        EtcdClient old = clients.put(member, new EtcdClient(member));
-        if (old != null) old.close();
+        EtcdClient oldClient = clients.put(member, new EtcdClient(member));
+        if (oldClient != null) oldClient.close();
     }
 
     // ---- invariants
 
     /** Invariant: no member exits unless it is killed. */
-    void requireAlive() {
+    void assertMembersAlive() {
         for (Member member : running) {
             assertTrue(member.isAlive(), () -> member.name() + " exited" + member.diagnostics());
         }
     }
 
     /** Invariant: all members have the same keys, v2 nodes, leases, members, users and roles. */
-    void requireEqualHashes() {
+    void assertEqualHashes() {
         List<List<Long>> hashes = new ArrayList<>();
         Cluster.await(
                 () -> {
@@ -331,10 +341,13 @@ final class FuzzCluster implements AutoCloseable {
     }
 
     private List<Long> hashes(Member target) {
-        var store =
+        var storeHash =
                 adminCall(
                         target, MaintenanceGrpc.getHashMethod(), HashRequest.getDefaultInstance());
-        return List.of(store.getHeader().getRevision(), (long) store.getHash(), keyHash(target, 0));
+        return List.of(
+                storeHash.getHeader().getRevision(),
+                (long) storeHash.getHash(),
+                keyHash(target, 0));
     }
 
     private long keyHash(Member target, long revision) {
@@ -343,35 +356,35 @@ final class FuzzCluster implements AutoCloseable {
     }
 
     /** Invariant: a snapshot of the member restores to the same keys, users and roles. */
-    void requireRestorableSnapshot(Member source, String storage) {
+    void assertSnapshotRestores(Member source, String storage) {
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("snapshot")).build();
         long revision =
                 retry(source, target -> adminCall(target, KVGrpc.getPutMethod(), put))
                         .getHeader()
                         .getRevision();
-        Member restored = processes.create("restored", Binaries.quorate());
-        Path file = restored.directory().resolve("snapshot.db");
-        run(
+        Member restoredMember = memberFactory.create("restored", Binaries.quorate());
+        Path file = restoredMember.directory().resolve("snapshot.db");
+        runCommand(
                 Binaries.etcdctl37(),
                 "--endpoints=" + source.endpoint(),
                 "--dial-timeout=30s",
                 "snapshot",
                 "save",
                 file.toString());
-        run(
+        runCommand(
                 Binaries.quorateEtcdutl(),
                 "snapshot",
                 "restore",
                 file.toString(),
                 "--name=m1",
-                "--data-dir=" + restored.dataDir(),
-                "--initial-cluster=m1=" + restored.peerUrl(),
-                "--initial-advertise-peer-urls=" + restored.peerUrl(),
+                "--data-dir=" + restoredMember.dataDir(),
+                "--initial-cluster=m1=" + restoredMember.peerUrl(),
+                "--initial-advertise-peer-urls=" + restoredMember.peerUrl(),
                 "--storage-log=" + storage,
                 "--storage-state=" + storage);
-        restored.addFlags("--storage-log=" + storage, "--storage-state=" + storage).start();
-        connect(restored);
-        Function<Member, List<?>> content =
+        restoredMember.addFlags("--storage-log=" + storage, "--storage-state=" + storage).start();
+        connect(restoredMember);
+        Function<Member, List<?>> readContents =
                 target ->
                         List.of(
                                 keyHash(target, revision),
@@ -385,12 +398,12 @@ final class FuzzCluster implements AutoCloseable {
                                                 AuthGrpc.getRoleListMethod(),
                                                 AuthRoleListRequest.getDefaultInstance())
                                         .getRolesList());
-        assertEquals(retry(source, content), retry(restored, content));
-        clients.remove(restored).close();
-        restored.kill();
+        assertEquals(retry(source, readContents), retry(restoredMember, readContents));
+        clients.remove(restoredMember).close();
+        restoredMember.kill();
     }
 
-    private static void run(Path program, String... arguments) {
+    private static void runCommand(Path program, String... arguments) {
         List<String> command = new ArrayList<>(List.of(arguments));
         command.addFirst(program.toString());
         Exec.Result result =
@@ -399,16 +412,16 @@ final class FuzzCluster implements AutoCloseable {
     }
 
     /** Invariant: no request ends in an unhandled exception. */
-    void requireNoLoggedFaults() {
+    void assertNoUnhandledExceptions() {
         for (Member member : allMembers) {
-            List<String> faults =
+            List<String> exceptionLines =
                     member.log()
                             .lines()
                             .filter(line ->
                                     UNHANDLED_EXCEPTION_MESSAGES.stream().anyMatch(line::contains))
                             .limit(5)
                             .toList();
-            assertEquals(List.of(), faults, member.name());
+            assertEquals(List.of(), exceptionLines, member.name());
         }
     }
 

@@ -56,13 +56,14 @@ final class FuzzV2Requests {
     Request next(Route route) {
         values.beginRequest();
         return switch (route) {
-            case PUT_KEY -> new Request("PUT", keyPath(), FORM, form());
-            case POST_KEY -> new Request("POST", keyPath(), FORM, form());
-            case DELETE_KEY -> new Request("DELETE", keyPath() + "?" + options(), FORM, "");
+            case PUT_KEY -> new Request("PUT", randomKeyPath(), FORM, randomFormBody());
+            case POST_KEY -> new Request("POST", randomKeyPath(), FORM, randomFormBody());
+            case DELETE_KEY ->
+                    new Request("DELETE", randomKeyPath() + "?" + randomOptions(), FORM, "");
             case ADD_MEMBER ->
                     new Request("POST", "/v2/members", JSON, memberJson(values.peerUrls()));
             case UPDATE_MEMBER -> {
-                FuzzCluster.Update update = cluster.memberUpdate(values);
+                FuzzCluster.PeerUrlUpdate update = cluster.memberUpdate(values);
                 yield new Request(
                         "PUT", memberPath(update.id()), JSON, memberJson(update.peerUrls()));
             }
@@ -72,16 +73,24 @@ final class FuzzV2Requests {
             }
             case ENABLE_AUTH -> new Request("PUT", "/v2/auth/enable", JSON, "");
             case DISABLE_AUTH -> new Request("DELETE", "/v2/auth/enable", JSON, "");
-            case PUT_USER -> putUserRequest(name("u1", "u2"));
+            case PUT_USER -> putUserRequest(randomName("u1", "u2"));
             case DELETE_USER ->
-                    new Request("DELETE", "/v2/auth/users/" + encode(name("u1", "u2")), JSON, "");
-            case PUT_ROLE -> putRoleRequest(name("r1", "r2", "guest"));
+                    new Request(
+                            "DELETE",
+                            "/v2/auth/users/" + urlEncode(randomName("u1", "u2")),
+                            JSON,
+                            "");
+            case PUT_ROLE -> putRoleRequest(randomName("r1", "r2", "guest"));
             case DELETE_ROLE ->
-                    new Request("DELETE", "/v2/auth/roles/" + encode(name("r1", "r2")), JSON, "");
+                    new Request(
+                            "DELETE",
+                            "/v2/auth/roles/" + urlEncode(randomName("r1", "r2")),
+                            JSON,
+                            "");
         };
     }
 
-    private String keyPath() {
+    private String randomKeyPath() {
         if (values.nextIsBorderline() && values.withPercentChance(30)) {
             return "/v2/keys"
                     + values.oneOf(
@@ -94,28 +103,30 @@ final class FuzzV2Requests {
                             "/a".repeat(1001),
                             "/deep".repeat(1000));
         }
-        return "/v2/keys/" + values.oneOf("", "", "d/", "d/e/") + encode(name("a", "b", "d"));
+        return "/v2/keys/"
+                + values.oneOf("", "", "d/", "d/e/")
+                + urlEncode(randomName("a", "b", "d"));
     }
 
     /**
      * Returns one of the valid names, or a borderline name that is truncated to 70,000 characters.
      */
-    private String name(String... valid) {
+    private String randomName(String... validNames) {
         if (values.nextIsBorderline() && values.withPercentChance(15)) {
             return "n/".repeat(15_000) + "n";
         }
-        String name = values.string(valid);
+        String name = values.string(validNames);
         return name.substring(0, Math.min(name.length(), 70_000));
     }
 
-    private String form() {
+    private String randomFormBody() {
         return (values.withPercentChance(75)
-                        ? "value=" + encode(values.string("1", "2")) + "&"
+                        ? "value=" + urlEncode(values.string("1", "2")) + "&"
                         : "")
-                + options();
+                + randomOptions();
     }
 
-    private String options() {
+    private String randomOptions() {
         StringJoiner options = new StringJoiner("&");
         for (String flag :
                 List.of("dir", "recursive", "prevExist", "refresh", "noValueOnSuccess")) {
@@ -126,17 +137,19 @@ final class FuzzV2Requests {
                             + (values.nextIsBorderline() ? "maybe" : values.withPercentChance(75)));
         }
         if (values.withPercentChance(35)) {
-            options.add("ttl=" + number(values.withPercentChance(50) ? 1 : 600));
+            options.add("ttl=" + randomNumber(values.withPercentChance(50) ? 1 : 600));
         }
-        if (values.withPercentChance(8)) options.add("prevIndex=" + number(values.nextInt(50)));
+        if (values.withPercentChance(8)) {
+            options.add("prevIndex=" + randomNumber(values.nextInt(50)));
+        }
         if (values.withPercentChance(10)) {
             options.add("prevValue=" + values.oneOf("1", "2", "", "%ff"));
         }
         return options.toString();
     }
 
-    private String number(long valid) {
-        long number = values.number(valid);
+    private String randomNumber(long validNumber) {
+        long number = values.number(validNumber);
         return values.withPercentChance(80) ? Long.toUnsignedString(number) : Long.toString(number);
     }
 
@@ -155,10 +168,10 @@ final class FuzzV2Requests {
                 "{\"user\":%s,\"password\":%s,\"%s\":[%s]}"
                         .formatted(
                                 quote(name),
-                                jsonString("secret"),
+                                randomJsonString("secret"),
                                 values.oneOf("roles", "roles", "grant", "revoke"),
-                                jsonString("r1", "r2"));
-        return new Request("PUT", "/v2/auth/users/" + encode(name), JSON, body);
+                                randomJsonString("r1", "r2"));
+        return new Request("PUT", "/v2/auth/users/" + urlEncode(name), JSON, body);
     }
 
     private Request putRoleRequest(String name) {
@@ -167,22 +180,22 @@ final class FuzzV2Requests {
                         .formatted(
                                 quote(name),
                                 values.oneOf("permissions", "grant", "revoke"),
-                                jsonString("/*", "/a", "/d/*"),
-                                jsonString("/*", "/b", "/\\"));
-        return new Request("PUT", "/v2/auth/roles/" + encode(name), JSON, body);
+                                randomJsonString("/*", "/a", "/d/*"),
+                                randomJsonString("/*", "/b", "/\\"));
+        return new Request("PUT", "/v2/auth/roles/" + urlEncode(name), JSON, body);
     }
 
-    private String jsonString(String... valid) {
+    private String randomJsonString(String... validStrings) {
         return values.nextIsBorderline() && values.withPercentChance(30)
                 ? values.oneOf("\"\\ud800\"", "null", "1", "[[]]")
-                : quote(values.string(valid));
+                : quote(values.string(validStrings));
     }
 
     private static String quote(String string) {
         return JsonWriter.goCompatible().value(string).toString();
     }
 
-    private static String encode(String string) {
+    private static String urlEncode(String string) {
         return URLEncoder.encode(string, StandardCharsets.UTF_8).replace("+", "%20");
     }
 }

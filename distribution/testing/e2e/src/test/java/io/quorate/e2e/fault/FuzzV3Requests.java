@@ -32,8 +32,8 @@ final class FuzzV3Requests {
     /**
      * A mutating RPC.
      *
-     * @param path of the JSON gateway, after {@code /v3}
-     * @param weight requests per round and API
+     * @param path the path on the JSON gateway, after {@code /v3}
+     * @param weight the number of requests per round and API
      */
     record Rpc(MethodDescriptor<?, ?> method, String path, int weight) {
         String name() {
@@ -45,12 +45,12 @@ final class FuzzV3Requests {
         }
 
         /** Returns whether a valid request may wait indefinitely. */
-        boolean blocks() {
+        boolean mayBlock() {
             return name().equals("Lock") || name().equals("Campaign");
         }
     }
 
-    static final List<Rpc> MUTATING =
+    static final List<Rpc> MUTATING_RPCS =
             List.of(
                     new Rpc(KVGrpc.getPutMethod(), "/kv/put", 12),
                     new Rpc(KVGrpc.getDeleteRangeMethod(), "/kv/deleterange", 3),
@@ -102,7 +102,7 @@ final class FuzzV3Requests {
     Message next(Rpc rpc) {
         values.beginRequest();
         if (rpc.name().equals("MemberUpdate")) {
-            FuzzCluster.Update update = cluster.memberUpdate(values);
+            FuzzCluster.PeerUrlUpdate update = cluster.memberUpdate(values);
             return MemberUpdateRequest.newBuilder()
                     .setID(update.id())
                     .addAllPeerURLs(update.peerUrls())
@@ -111,14 +111,14 @@ final class FuzzV3Requests {
         var marshaller =
                 (MethodDescriptor.PrototypeMarshaller<?>) rpc.method.getRequestMarshaller();
         Descriptor type = ((Message) marshaller.getMessagePrototype()).getDescriptorForType();
-        Message request = fill(type, rpc, 0);
+        Message request = randomMessage(type, rpc, 0);
         return rpc.name().equals("Txn") && values.nextIsBorderline() && values.withPercentChance(30)
-                ? nest(request)
+                ? nestDeeply(request)
                 : request;
     }
 
     /** Nests a transaction to depths around the limits of protobuf and of the operation count. */
-    private Message nest(Message inner) {
+    private Message nestDeeply(Message inner) {
         TxnRequest txn = TxnRequest.newBuilder().mergeFrom(inner).build();
         for (int depth = values.oneOf(List.of(20, 47, 48, 49, 50, 128, 300)); depth > 0; depth--) {
             txn =
@@ -129,13 +129,13 @@ final class FuzzV3Requests {
         return txn;
     }
 
-    private Message fill(Descriptor type, Rpc rpc, int depth) {
+    private Message randomMessage(Descriptor type, Rpc rpc, int depth) {
         DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
         if (depth > MAX_MESSAGE_DEPTH) return message.build();
         for (var oneof : type.getRealOneofs()) {
             if (values.nextIsBorderline() && values.withPercentChance(10)) continue;
             FieldDescriptor field = values.oneOf(oneof.getFields());
-            message.setField(field, value(field, rpc, depth));
+            message.setField(field, randomValue(field, rpc, depth));
         }
         for (FieldDescriptor field : type.getFields()) {
             if (field.getRealContainingOneof() != null) continue;
@@ -143,23 +143,23 @@ final class FuzzV3Requests {
                 message.setField(field, values.peerUrls());
             } else if (field.isRepeated()) {
                 for (int count = values.nextInt(3); count > 0; count--) {
-                    message.addRepeatedField(field, value(field, rpc, depth));
+                    message.addRepeatedField(field, randomValue(field, rpc, depth));
                 }
             } else if (!(values.nextIsBorderline() && values.withPercentChance(10))) {
-                message.setField(field, value(field, rpc, depth));
+                message.setField(field, randomValue(field, rpc, depth));
             }
         }
         return message.build();
     }
 
-    private Object value(FieldDescriptor field, Rpc rpc, int depth) {
+    private Object randomValue(FieldDescriptor field, Rpc rpc, int depth) {
         String name = field.getName().toLowerCase(Locale.ROOT);
         return switch (field.getJavaType()) {
-            case MESSAGE -> fill(field.getMessageType(), rpc, depth + 1);
+            case MESSAGE -> randomMessage(field.getMessageType(), rpc, depth + 1);
             case BOOLEAN -> values.withPercentChance(name.equals("islearner") ? 60 : 15);
-            case LONG -> number(name, rpc);
-            case STRING -> string(name, rpc);
-            case BYTE_STRING -> ByteString.copyFrom(bytes(name, rpc));
+            case LONG -> randomNumber(name, rpc);
+            case STRING -> randomString(name, rpc);
+            case BYTE_STRING -> ByteString.copyFrom(randomBytes(name, rpc));
             case ENUM ->
                     values.nextIsBorderline() && values.withPercentChance(20)
                             ? field.getEnumType()
@@ -170,7 +170,7 @@ final class FuzzV3Requests {
         };
     }
 
-    private long number(String name, Rpc rpc) {
+    private long randomNumber(String name, Rpc rpc) {
         if (rpc.changesMembership()) return values.number(cluster.unstartedMemberId(values));
         return values.number(
                 switch (name) {
@@ -190,18 +190,21 @@ final class FuzzV3Requests {
      * Returns a value for a string field. It never names the user root, whose password the fuzzer
      * depends on.
      */
-    private String string(String name, Rpc rpc) {
-        boolean role = name.equals("role") || rpc.name().startsWith("Role");
+    private String randomString(String name, Rpc rpc) {
+        boolean isRoleName = name.equals("role") || rpc.name().startsWith("Role");
         return switch (name) {
             case "version" -> values.string("3.6", "3.6.0", "3.5", "3.7", "3.99999999999");
             case "password" -> values.string("secret");
             case "hashedpassword" -> values.string("", "", "aGFzaA==");
-            default -> role ? values.string("r1", "r1", "r2", "root") : values.string("u1", "u2");
+            default ->
+                    isRoleName
+                            ? values.string("r1", "r1", "r2", "root")
+                            : values.string("u1", "u2");
         };
     }
 
-    private byte[] bytes(String name, Rpc rpc) {
-        if (rpc.blocks() && name.equals("name")) return values.bytes("lock" + values.nextInt(50));
+    private byte[] randomBytes(String name, Rpc rpc) {
+        if (rpc.mayBlock() && name.equals("name")) return values.bytes("lock" + values.nextInt(50));
         // Few distinct permissions, so that a revocation finds its grant.
         if (rpc.name().startsWith("Role")) return values.bytes(name.equals("key") ? "a" : "b");
         return switch (name) {
@@ -212,7 +215,7 @@ final class FuzzV3Requests {
     }
 
     /** Returns the message as the JSON gateway reads it. */
-    static String json(Message message) {
+    static String toJson(Message message) {
         JsonWriter json = JsonWriter.goCompatible();
         write(message, json);
         return json.toString();

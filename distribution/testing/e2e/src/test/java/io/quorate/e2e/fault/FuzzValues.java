@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Field values for {@link ApiFuzzIT}. Valid values come from small pools, so that requests hit what
- * earlier requests created. Not thread-safe.
+ * Generates field values for {@link ApiFuzzIT}. Valid values come from small pools, so that
+ * requests often refer to what earlier requests created. Not thread-safe.
  */
 final class FuzzValues {
     /** Sizes around the limits of the v2 tree, bbolt, 16-bit lengths and the request size. */
-    private static final List<Integer> SIZES =
+    private static final List<Integer> BORDERLINE_SIZES =
             List.of(999, 1001, 8190, 8193, 32_768, 32_769, 65_536, 1_100_000, 1_572_800);
 
     /** Loopback only: members dial the URLs that they accept. */
@@ -53,7 +53,7 @@ final class FuzzValues {
                     "unix:///" + "s".repeat(70_000));
 
     private final Random random;
-    private boolean borderline;
+    private boolean borderlineRequest;
 
     FuzzValues(Random random) {
         this.random = random;
@@ -61,16 +61,16 @@ final class FuzzValues {
 
     /** Starts a request, and decides whether some of its fields get borderline values. */
     void beginRequest() {
-        borderline = withPercentChance(45);
+        borderlineRequest = withPercentChance(45);
     }
 
     /** Returns whether the next field gets a borderline value. */
     boolean nextIsBorderline() {
-        return borderline && withPercentChance(50);
+        return borderlineRequest && withPercentChance(50);
     }
 
-    boolean withPercentChance(int chance) {
-        return random.nextInt(100) < chance;
+    boolean withPercentChance(int percent) {
+        return random.nextInt(100) < percent;
     }
 
     int nextInt(int bound) {
@@ -86,30 +86,30 @@ final class FuzzValues {
     }
 
     /** Returns one of the valid strings, or a borderline string. */
-    String string(String... valid) {
-        if (!nextIsBorderline()) return oneOf(valid);
-        if (withPercentChance(30)) return "x".repeat(oneOf(SIZES));
+    String string(String... validStrings) {
+        if (!nextIsBorderline()) return oneOf(validStrings);
+        if (withPercentChance(30)) return "x".repeat(oneOf(BORDERLINE_SIZES));
         return oneOf("", " ", "\0", "a/b", "..", "_h", "\"\\{0}%s\n", "é😀", "\uffff", "\u2028");
     }
 
     /** Returns one of the valid strings as bytes, or borderline bytes. */
-    byte[] bytes(String... valid) {
+    byte[] bytes(String... validStrings) {
         if (nextIsBorderline() && withPercentChance(20)) {
             return new byte[] {(byte) 0xff, (byte) 0xff};
         }
-        return string(valid).getBytes(StandardCharsets.UTF_8);
+        return string(validStrings).getBytes(StandardCharsets.UTF_8);
     }
 
     /** Returns the valid number, or one at which arithmetic on seconds or nanoseconds overflows. */
-    long number(long valid) {
-        if (!nextIsBorderline()) return valid;
+    long number(long validNumber) {
+        if (!nextIsBorderline()) return validNumber;
         return oneOf(
                 List.of(
                         0L,
                         1L,
                         -1L,
                         -2L,
-                        valid + 1,
+                        validNumber + 1,
                         1L << 31,
                         9_000_000_000L,
                         9_000_000_001L,
@@ -123,7 +123,7 @@ final class FuzzValues {
     List<String> peerUrls() {
         List<String> urls = new ArrayList<>();
         for (int count = nextIsBorderline() ? oneOf(List.of(0, 2, 300)) : 1; count > 0; count--) {
-            boolean borderlineUrl = borderline && count <= 2;
+            boolean borderlineUrl = borderlineRequest && count <= 2;
             urls.add(
                     borderlineUrl
                             ? oneOf(BORDERLINE_URLS)
@@ -137,8 +137,10 @@ final class FuzzValues {
         int kind = bytes.length == 0 ? 0 : nextInt(3);
         int length =
                 kind == 0 ? bytes.length + 1 : kind == 1 ? nextInt(bytes.length) : bytes.length;
-        byte[] corrupt = Arrays.copyOf(bytes, length);
-        if (kind != 1) corrupt[kind == 0 ? length - 1 : nextInt(length)] = (byte) nextInt(256);
-        return corrupt;
+        byte[] corruptedBytes = Arrays.copyOf(bytes, length);
+        if (kind != 1) {
+            corruptedBytes[kind == 0 ? length - 1 : nextInt(length)] = (byte) nextInt(256);
+        }
+        return corruptedBytes;
     }
 }

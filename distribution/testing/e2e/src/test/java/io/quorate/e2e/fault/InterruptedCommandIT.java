@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * process. {@code -Dinterrupt.step=N} replaces the chosen calls by every N-th call.
  */
 final class InterruptedCommandIT {
-    private static final int STEP = Integer.getInteger("interrupt.step", 0);
+    private static final int STRIDE = Integer.getInteger("interrupt.step", 0);
     private static final String INJECTED_MESSAGE = "injected fault at ";
     private static final String ROOT_USER_FLAG = "--user=root:secret";
     private static final String[] FAST_ELECTION_FLAGS = {
@@ -50,15 +50,18 @@ final class InterruptedCommandIT {
     private static Path sourceDataDir;
     private static Path snapshot;
 
-    private enum Kind {
+    private enum FaultKind {
         KILL,
         TERM,
         ENOSPC
     }
 
-    /** A fault before the n-th call that matches a pattern. */
-    private record Fault(Kind kind, String pattern, int count) {
-        Fault(Kind kind, String pattern) {
+    /**
+     * A fault that is injected before the {@code count}-th file system call that matches {@code
+     * pattern}.
+     */
+    private record Fault(FaultKind kind, String pattern, int count) {
+        Fault(FaultKind kind, String pattern) {
             this(kind, pattern, 1);
         }
 
@@ -85,17 +88,18 @@ final class InterruptedCommandIT {
         Assumptions.assumeTrue(
                 hasCompiler || System.getenv("CI") != null, "no cc; see src/test/sh/c-compiler.sh");
         faultLibrary = directory.resolve("file-faults.so");
-        Path code = Path.of("src/test/c/file-faults.c").toAbsolutePath();
+        Path sourceFile = Path.of("src/test/c/file-faults.c").toAbsolutePath();
         ReleaseArtifacts.sh(
-                directory, "cc -shared -fPIC -o \"$1\" \"$2\" -ldl", faultLibrary, code);
+                directory, "cc -shared -fPIC -o \"$1\" \"$2\" -ldl", faultLibrary, sourceFile);
         snapshot = directory.resolve("snapshot.db");
         Member member = MEMBERS.start("source", Binaries.quorate(), "--enable-v2");
-        String v2 = "ETCDCTL_API=2 \"$1\" --endpoints=http://$2 --total-timeout=60s set /old v2";
-        ReleaseArtifacts.sh(directory, v2, Binaries.etcdctl34(), member.endpoint());
-        runSuccessfully(etcdctl(member, "put", "key", "value"));
-        runSuccessfully(etcdctl(member, "user", "add", "root:secret"));
-        runSuccessfully(etcdctl(member, "auth", "enable"));
-        runSuccessfully(etcdctl(member, ROOT_USER_FLAG, "snapshot", "save", snapshot));
+        String v2SetCommand =
+                "ETCDCTL_API=2 \"$1\" --endpoints=http://$2 --total-timeout=60s set /old v2";
+        ReleaseArtifacts.sh(directory, v2SetCommand, Binaries.etcdctl34(), member.endpoint());
+        runSuccessfully(etcdctlCommand(member, "put", "key", "value"));
+        runSuccessfully(etcdctlCommand(member, "user", "add", "root:secret"));
+        runSuccessfully(etcdctlCommand(member, "auth", "enable"));
+        runSuccessfully(etcdctlCommand(member, ROOT_USER_FLAG, "snapshot", "save", snapshot));
         member.kill();
         sourceDataDir = member.dataDir();
     }
@@ -109,7 +113,7 @@ final class InterruptedCommandIT {
                     return verifyDataDirectoryCreation(
                             fault,
                             target.addFlags("--storage-state=xodus"),
-                            etcdutl(
+                            etcdutlCommand(
                                     "migrate",
                                     "--data-dir",
                                     sourceDataDir,
@@ -117,8 +121,8 @@ final class InterruptedCommandIT {
                                     target.dataDir(),
                                     "--storage-state=xodus"));
                 },
-                new Fault(Kind.TERM, "write */log/*.wal*"),
-                new Fault(Kind.ENOSPC, "write */state/*.xd"));
+                new Fault(FaultKind.TERM, "write */log/*.wal*"),
+                new Fault(FaultKind.ENOSPC, "write */state/*.xd"));
     }
 
     @Test
@@ -126,19 +130,19 @@ final class InterruptedCommandIT {
         runWithFaults(
                 fault -> {
                     Member target = createMember();
-                    String wal = "--wal-dir=" + target.directory().resolve("wal");
+                    String walDirFlag = "--wal-dir=" + target.directory().resolve("wal");
                     return verifyDataDirectoryCreation(
                             fault,
-                            target.addFlags(wal),
-                            etcdutl(
+                            target.addFlags(walDirFlag),
+                            etcdutlCommand(
                                     "snapshot",
                                     "restore",
                                     snapshot,
                                     "--data-dir",
                                     target.dataDir(),
-                                    wal));
+                                    walDirFlag));
                 },
-                new Fault(Kind.KILL, "write */state/*.table"));
+                new Fault(FaultKind.KILL, "write */state/*.table"));
     }
 
     @Test
@@ -149,14 +153,14 @@ final class InterruptedCommandIT {
                     return verifyDataDirectoryCreation(
                             fault,
                             target,
-                            etcdutl(
+                            etcdutlCommand(
                                     "backup",
                                     "--data-dir",
                                     sourceDataDir,
                                     "--backup-dir",
                                     target.dataDir()));
                 },
-                new Fault(Kind.KILL, "write */log/*.wal"));
+                new Fault(FaultKind.KILL, "write */log/*.wal"));
     }
 
     @Test
@@ -168,8 +172,9 @@ final class InterruptedCommandIT {
                     boolean faultInjected = false;
                     for (List<String> command :
                             List.of(
-                                    etcdutl("migrate", "--v2-keys", "--data-dir", copy.dataDir()),
-                                    etcdutl("defrag", "--data-dir", copy.dataDir()))) {
+                                    etcdutlCommand(
+                                            "migrate", "--v2-keys", "--data-dir", copy.dataDir()),
+                                    etcdutlCommand("defrag", "--data-dir", copy.dataDir()))) {
                         faultInjected |= wasFaultInjected(run(command, fault, copy.directory()));
                         runSuccessfully(command);
                     }
@@ -177,11 +182,11 @@ final class InterruptedCommandIT {
                     assertContainsSourceData(copy);
                     assertEquals(
                             "/old\nv2\n",
-                            runSuccessfully(etcdctl(copy, ROOT_USER_FLAG, "get", "/old")));
+                            runSuccessfully(etcdctlCommand(copy, ROOT_USER_FLAG, "get", "/old")));
                     copy.kill();
                     return faultInjected;
                 },
-                new Fault(Kind.KILL, "rename */MANIFEST"));
+                new Fault(FaultKind.KILL, "rename */MANIFEST"));
     }
 
     @Test
@@ -209,7 +214,7 @@ final class InterruptedCommandIT {
                     assertRestores(file);
                     return faultInjected;
                 },
-                new Fault(Kind.TERM, "write *.part"));
+                new Fault(FaultKind.TERM, "write *.part"));
         member.kill();
     }
 
@@ -221,21 +226,22 @@ final class InterruptedCommandIT {
         runWithFaults(
                 fault -> {
                     Path directory = MEMBERS.newDirectory("plugins");
-                    Path installed = directory.resolve("acme");
-                    List<String> install = plugins(directory, "install", jar);
+                    Path installedPlugin = directory.resolve("acme");
+                    List<String> install = pluginsCommand(directory, "install", jar);
                     boolean faultInjected = wasFaultInjected(run(install, fault, directory));
-                    if (Files.notExists(installed)) runSuccessfully(install);
-                    assertEquals("acme: OK\n", runSuccessfully(plugins(directory, "verify")));
-                    List<String> remove = plugins(directory, "remove", "acme");
+                    if (Files.notExists(installedPlugin)) runSuccessfully(install);
+                    assertEquals(
+                            "acme: OK\n", runSuccessfully(pluginsCommand(directory, "verify")));
+                    List<String> remove = pluginsCommand(directory, "remove", "acme");
                     faultInjected |= wasFaultInjected(run(remove, fault, directory));
-                    if (Files.exists(installed)) {
-                        runSuccessfully(plugins(directory, "verify"));
+                    if (Files.exists(installedPlugin)) {
+                        runSuccessfully(pluginsCommand(directory, "verify"));
                         runSuccessfully(remove);
                     }
-                    assertFalse(Files.exists(installed));
+                    assertFalse(Files.exists(installedPlugin));
                     return faultInjected;
                 },
-                new Fault(Kind.KILL, "rename *"));
+                new Fault(FaultKind.KILL, "rename *"));
     }
 
     @Test
@@ -252,7 +258,7 @@ final class InterruptedCommandIT {
                     member.kill();
                     return !started || member.log().contains(INJECTED_MESSAGE);
                 },
-                new Fault(Kind.KILL, "write */key.pem*"));
+                new Fault(FaultKind.KILL, "write */key.pem*"));
     }
 
     @Test
@@ -262,9 +268,14 @@ final class InterruptedCommandIT {
         runWithFaults(
                 fault -> {
                     Path outputDirectory = MEMBERS.newDirectory("dist");
-                    Path pack = Binaries.home().resolve("bin/quorate-pack");
+                    Path packager = Binaries.home().resolve("bin/quorate-pack");
                     List<String> command =
-                            command(pack, recipe, "--formats=tarball", "--into", outputDirectory);
+                            command(
+                                    packager,
+                                    recipe,
+                                    "--formats=tarball",
+                                    "--into",
+                                    outputDirectory);
                     boolean faultInjected = wasFaultInjected(run(command, fault, outputDirectory));
                     ReleaseArtifacts.sh(
                             outputDirectory,
@@ -280,20 +291,22 @@ final class InterruptedCommandIT {
                             fileNames(outputDirectory)::toString);
                     return faultInjected;
                 },
-                new Fault(Kind.KILL, "write */SHA256SUMS*"));
+                new Fault(FaultKind.KILL, "write */SHA256SUMS*"));
     }
 
     /**
      * Runs a scenario with each of the chosen faults. With {@code -Dinterrupt.step}, cycles through
      * all fault kinds at successive calls instead.
      */
-    private static void runWithFaults(Scenario scenario, Fault... chosen) throws IOException {
-        if (STEP == 0) {
-            for (Fault fault : chosen) assertTrue(scenario.run(fault), "never reached: " + fault);
+    private static void runWithFaults(Scenario scenario, Fault... faults) throws IOException {
+        if (STRIDE == 0) {
+            for (Fault fault : faults) assertTrue(scenario.run(fault), "never reached: " + fault);
             return;
         }
         for (int i = 0; ; i++) {
-            Fault fault = new Fault(Kind.values()[i % Kind.values().length], "*", 1 + i * STEP);
+            Fault fault =
+                    new Fault(
+                            FaultKind.values()[i % FaultKind.values().length], "*", 1 + i * STRIDE);
             System.out.println(fault);
             if (!scenario.run(fault)) return;
         }
@@ -319,10 +332,14 @@ final class InterruptedCommandIT {
     }
 
     private static void assertContainsSourceData(Member member) {
-        Exec.Result anonymous = Exec.run(etcdctl(member, "get", "key"), Map.of(), "");
-        assertTrue(anonymous.stderr().contains("user name is empty"), "auth is off: " + anonymous);
+        Exec.Result unauthenticatedGet =
+                Exec.run(etcdctlCommand(member, "get", "key"), Map.of(), "");
+        assertTrue(
+                unauthenticatedGet.stderr().contains("user name is empty"),
+                "auth is off: " + unauthenticatedGet);
         assertEquals(
-                "key\nvalue\n", runSuccessfully(etcdctl(member, ROOT_USER_FLAG, "get", "key")));
+                "key\nvalue\n",
+                runSuccessfully(etcdctlCommand(member, ROOT_USER_FLAG, "get", "key")));
     }
 
     private static void assertRestores(Path file) {
@@ -331,7 +348,10 @@ final class InterruptedCommandIT {
                 command(Binaries.etcdutl37(), "snapshot", "restore", file, "--data-dir", restored));
     }
 
-    /** Returns whether a member serves clients; otherwise it has exited with an error. */
+    /**
+     * Starts a member and returns true if it becomes ready. Otherwise asserts that it exited with
+     * an error.
+     */
     private static boolean tryStart(Member member) {
         CompletableFuture<String> ready = member.whenReady();
         member.launch();
@@ -349,8 +369,8 @@ final class InterruptedCommandIT {
                 .withEnv("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
     }
 
-    private static Exec.Result run(List<String> command, Fault fault, Path root) {
-        Map<String, String> environment = new HashMap<>(fault.environment(root));
+    private static Exec.Result run(List<String> command, Fault fault, Path faultRoot) {
+        Map<String, String> environment = new HashMap<>(fault.environment(faultRoot));
         environment.put("QUORATE_AOT", "off");
         Exec.Result result = Exec.run(command, environment, "");
         assertFalse(result.stderr().contains("\tat "), "a stack trace: " + result.stderr());
@@ -368,18 +388,18 @@ final class InterruptedCommandIT {
         return result.stdout();
     }
 
-    private static List<String> etcdctl(Member member, Object... args) {
+    private static List<String> etcdctlCommand(Member member, Object... args) {
         List<String> command = command(Binaries.etcdctl37(), args);
         command.add("--endpoints=" + member.endpoint());
         command.addAll(List.of("--dial-timeout=60s", "--command-timeout=60s"));
         return command;
     }
 
-    private static List<String> etcdutl(Object... args) {
+    private static List<String> etcdutlCommand(Object... args) {
         return command(Binaries.quorateEtcdutl(), args);
     }
 
-    private static List<String> plugins(Path directory, Object... args) {
+    private static List<String> pluginsCommand(Path directory, Object... args) {
         List<String> command = command(Binaries.quorate(), args);
         command.addAll(1, List.of("plugins", "--plugins-dir=" + directory));
         return command;

@@ -93,13 +93,13 @@ final class KillIT {
         writeAndKill(Math.max(2, KILLS / 4), "--storage-log=" + log, "--storage-state=" + state);
     }
 
-    private void writeAndKill(int kills, String... storage) throws Exception {
+    private void writeAndKill(int kills, String... storageFlags) throws Exception {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("kill test: -Dkills=" + kills + " -Dseed=" + seed);
         Random random = new Random(seed);
         // Checkpoint every 500 entries (20 times --snapshot-count), so that kills hit checkpoints
         // and log truncation.
-        List<String> flags = new ArrayList<>(List.of(storage));
+        List<String> flags = new ArrayList<>(List.of(storageFlags));
         flags.add(Member.LONG_TIMEOUT_FLAG);
         flags.add("--snapshot-count=25");
         flags.add("--snapshot-catchup-entries=100");
@@ -110,14 +110,15 @@ final class KillIT {
         long revision = 1;
         long compactRevision = 0;
         for (int kill = 0; kill < kills; kill++) {
-            if (kill > 0 && random.nextInt(4) == 0) killEarly(member, random);
+            if (kill > 0 && random.nextInt(4) == 0) killDuringStartup(member, random);
             member.start();
             try (EtcdClient client = new EtcdClient(member)) {
                 revision = verify(client, writers, revision);
                 verifyCompacted(client, compactRevision);
                 int writes = 1 + random.nextInt(MAX_WRITES);
-                long last = writeUntilKilled(client, member, writers, writes, revision, kill == 0);
-                compactRevision = Math.max(compactRevision, last);
+                long lastCompactRevision =
+                        writeUntilKilled(client, member, writers, writes, revision, kill == 0);
+                compactRevision = Math.max(compactRevision, lastCompactRevision);
             }
             for (Writer writer : writers) {
                 revision = Math.max(revision, writer.acknowledgedRevision);
@@ -134,12 +135,12 @@ final class KillIT {
 
     /** Stops the member and returns its exit code, with termination by SIGTERM mapped to 0. */
     private static int stopAndGetExitCode(Member member) {
-        int exit = member.stop();
-        return exit == 128 + 15 ? 0 : exit;
+        int exitCode = member.stop();
+        return exitCode == 128 + 15 ? 0 : exitCode;
     }
 
     /** Kills a member that may still be recovering. */
-    private static void killEarly(Member member, Random random) {
+    private static void killDuringStartup(Member member, Random random) {
         member.launch();
         member.exitsWithin(random.nextInt(MAX_EARLY_KILL_MILLIS), TimeUnit.MILLISECONDS);
         member.kill();
@@ -157,20 +158,22 @@ final class KillIT {
             long revision,
             boolean awaitCheckpoint)
             throws Exception {
-        Semaphore acknowledged = new Semaphore(0);
+        Semaphore acknowledgements = new Semaphore(0);
         List<CompletableFuture<Void>> completions = new ArrayList<>();
-        for (Writer writer : writers) completions.add(writer.run(client, acknowledged));
+        for (Writer writer : writers) {
+            completions.add(writer.startWriting(client, acknowledgements));
+        }
         completions.add(defragmentRepeatedly(client));
         long compactRevision = 0;
-        for (int done = 0; done < writes; ) {
-            int batch = Math.min(writes - done, WRITES_PER_COMPACTION);
-            boolean progressed = acknowledged.tryAcquire(batch, 180, TimeUnit.SECONDS);
+        for (int completedWrites = 0; completedWrites < writes; ) {
+            int batch = Math.min(writes - completedWrites, WRITES_PER_COMPACTION);
+            boolean progressed = acknowledgements.tryAcquire(batch, 180, TimeUnit.SECONDS);
             assertTrue(
                     progressed, () -> "writes are not being acknowledged" + member.diagnostics());
-            done += batch;
+            completedWrites += batch;
             if (batch < WRITES_PER_COMPACTION) continue;
             // Each counted write created a revision, so the store has reached at least this one.
-            compactRevision = revision + done;
+            compactRevision = revision + completedWrites;
             compact(client, compactRevision);
         }
         if (awaitCheckpoint) {
@@ -250,7 +253,7 @@ final class KillIT {
 
     /** Verifies the store against the writers' records and returns its revision. */
     private static long verify(EtcdClient client, List<Writer> writers, long revisionBefore) {
-        RangeResponse all =
+        RangeResponse response =
                 client.kvBlocking
                         .withDeadlineAfter(60, TimeUnit.SECONDS)
                         .withWaitForReady()
@@ -259,12 +262,12 @@ final class KillIT {
                                         .setKey(ByteString.copyFromUtf8(KEY_PREFIX))
                                         .setRangeEnd(ByteString.copyFromUtf8(KEY_PREFIX + "~"))
                                         .build());
-        long revision = all.getHeader().getRevision();
+        long revision = response.getHeader().getRevision();
         assertTrue(
                 revision >= revisionBefore,
                 () -> "the revision went back from " + revisionBefore + " to " + revision);
         Map<ByteString, KeyValue> byKey = new HashMap<>();
-        for (KeyValue kv : all.getKvsList()) byKey.put(kv.getKey(), kv);
+        for (KeyValue kv : response.getKvsList()) byKey.put(kv.getKey(), kv);
         long writes = 0;
         for (Writer writer : writers) {
             writes += writer.verify(byKey.getOrDefault(writer.key, KeyValue.getDefaultInstance()));
@@ -280,7 +283,7 @@ final class KillIT {
     private static final class Writer {
         private final ByteString key;
         private final boolean conditional;
-        private long acknowledged;
+        private long acknowledgedWrites;
         private long acknowledgedRevision;
         private boolean inFlight;
 
@@ -290,7 +293,7 @@ final class KillIT {
         }
 
         /** Writes until a request fails because the server was killed. */
-        CompletableFuture<Void> run(EtcdClient client, Semaphore acknowledgements) {
+        CompletableFuture<Void> startWriting(EtcdClient client, Semaphore acknowledgements) {
             CompletableFuture<Void> completion = new CompletableFuture<>();
             write(client, acknowledgements, completion);
             return completion;
@@ -314,7 +317,7 @@ final class KillIT {
                                                         + acknowledgedRevision));
                                 return;
                             }
-                            acknowledged++;
+                            acknowledgedWrites++;
                             acknowledgedRevision = revision;
                             acknowledgements.release();
                             write(client, acknowledgements, completion);
@@ -334,7 +337,8 @@ final class KillIT {
             PutRequest put =
                     PutRequest.newBuilder()
                             .setKey(key)
-                            .setValue(ByteString.copyFromUtf8(Long.toString(acknowledged + 1)))
+                            .setValue(
+                                    ByteString.copyFromUtf8(Long.toString(acknowledgedWrites + 1)))
                             .build();
             if (!conditional) {
                 return Futures.transform(
@@ -348,7 +352,7 @@ final class KillIT {
                                     Compare.newBuilder()
                                             .setKey(key)
                                             .setTarget(Compare.CompareTarget.VERSION)
-                                            .setVersion(acknowledged))
+                                            .setVersion(acknowledgedWrites))
                             .addSuccess(RequestOp.newBuilder().setRequestPut(put))
                             .build();
             return Futures.transform(client.kv.txn(txn), this::revisionOf, Runnable::run);
@@ -359,7 +363,7 @@ final class KillIT {
                 throw new AssertionError(
                         key.toStringUtf8()
                                 + " does not have the acknowledged version "
-                                + acknowledged);
+                                + acknowledgedWrites);
             }
             return response.getHeader().getRevision();
         }
@@ -370,24 +374,24 @@ final class KillIT {
          */
         long verify(KeyValue kv) {
             long version = kv.getVersion();
-            long maxVersion = acknowledged + (inFlight ? 1 : 0);
+            long maxVersion = acknowledgedWrites + (inFlight ? 1 : 0);
             assertTrue(
-                    version >= acknowledged && version <= maxVersion,
+                    version >= acknowledgedWrites && version <= maxVersion,
                     () ->
                             "%s has version %d; %d writes acknowledged, %d in flight"
                                     .formatted(
                                             key.toStringUtf8(),
                                             version,
-                                            acknowledged,
+                                            acknowledgedWrites,
                                             inFlight ? 1 : 0));
             if (version > 0) {
                 assertEquals(Long.toString(version), kv.getValue().toStringUtf8());
                 assertTrue(kv.getModRevision() >= acknowledgedRevision);
-                if (version == acknowledged) {
+                if (version == acknowledgedWrites) {
                     assertEquals(acknowledgedRevision, kv.getModRevision());
                 }
             }
-            acknowledged = version;
+            acknowledgedWrites = version;
             acknowledgedRevision = kv.getModRevision();
             inFlight = false;
             return version;

@@ -49,13 +49,13 @@ import java.util.function.Supplier;
 final class LinearizabilityIT {
     private static final int SECONDS = Integer.getInteger("history.seconds", 20);
     private static final long SEED = Long.getLong("seed", System.nanoTime());
-    private static final List<Fault> FAULTS = faults();
+    private static final List<Fault> FAULTS = configuredFaults();
     private static final int REGISTER_CLIENTS = 6;
     private static final int LIST_CLIENTS = 3;
     private static final long RECOVERY_SECONDS = 90;
 
     /** At most one in-memory member: killing two together would lose a majority's data. */
-    private static final List<String> STORAGES =
+    private static final List<String> STORAGE_COMBINATIONS =
             List.of(
                     "file,xodus,memory",
                     "file,file,file",
@@ -64,7 +64,7 @@ final class LinearizabilityIT {
                     "xodus,xodus,xodus");
 
     private static final String STORAGE =
-            System.getProperty("history.storage", pick(STORAGES, SEED));
+            System.getProperty("history.storage", pick(STORAGE_COMBINATIONS, SEED));
     private static final String TRANSPORT =
             System.getProperty("history.transport", pick(List.of("tcp", "http2"), SEED / 5));
     private static final String LAST_KEY = "z/end";
@@ -84,7 +84,7 @@ final class LinearizabilityIT {
         return choices.get((int) Math.floorMod(number, (long) choices.size()));
     }
 
-    private static List<Fault> faults() {
+    private static List<Fault> configuredFaults() {
         String names = System.getProperty("history.faults", "");
         if (names.isEmpty()) {
             return List.of(Fault.values());
@@ -101,7 +101,7 @@ final class LinearizabilityIT {
     private final List<WatchClient> watches = new ArrayList<>();
     private final List<Client> clients = new ArrayList<>();
     private final List<Thread> workers = new ArrayList<>();
-    private final List<Thread> watchers = new ArrayList<>();
+    private final List<Thread> watchThreads = new ArrayList<>();
     private final Map<Fault, Integer> faultCounts = new TreeMap<>();
 
     @Test
@@ -155,7 +155,7 @@ final class LinearizabilityIT {
             clients.add(client);
             WatchClient watch = new WatchClient(client, LAST_KEY);
             watches.add(watch);
-            watchers.add(Thread.ofVirtual().start(watch));
+            watchThreads.add(Thread.ofVirtual().start(watch));
         }
     }
 
@@ -169,8 +169,8 @@ final class LinearizabilityIT {
     }
 
     private void runUntilStopped(Runnable action) {
-        Random delays = new Random();
-        while (!sleepUnlessStopped(delays.nextInt(12))) {
+        Random delayRandom = new Random();
+        while (!sleepUnlessStopped(delayRandom.nextInt(12))) {
             action.run();
         }
     }
@@ -188,11 +188,11 @@ final class LinearizabilityIT {
 
     private void injectFaults(FaultInjectingCluster cluster) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-        int next = random.nextInt(FAULTS.size());
+        int faultIndex = random.nextInt(FAULTS.size());
         while (System.nanoTime() - deadline < 0) {
             sleepUnlessStopped(300 + random.nextInt(1500));
             replaceMissingMembers(cluster);
-            Fault fault = FAULTS.get(next++ % FAULTS.size());
+            Fault fault = FAULTS.get(faultIndex++ % FAULTS.size());
             faultCounts.merge(fault, 1, Integer::sum);
             inject(cluster, fault);
         }
@@ -220,9 +220,9 @@ final class LinearizabilityIT {
      */
     private void replaceMissingMembers(FaultInjectingCluster cluster) {
         for (FaultInjectingCluster.Node node : cluster.nodes()) {
-            boolean lost = !node.isAlive() && node.needsReplacement();
-            if (lost || !isMember(cluster, node).orElse(true)) {
-                cluster.replace(node);
+            boolean lostData = !node.isAlive() && node.needsReplacement();
+            if (lostData || !isMember(cluster, node).orElse(true)) {
+                cluster.tryReplace(node);
             }
         }
     }
@@ -233,18 +233,18 @@ final class LinearizabilityIT {
      */
     private static List<FaultInjectingCluster.Node> pickTwoRestartable(
             List<FaultInjectingCluster.Node> nodes, FaultInjectingCluster.Node randomNode) {
-        FaultInjectingCluster.Node spared =
+        FaultInjectingCluster.Node sparedNode =
                 nodes.stream()
                         .filter(FaultInjectingCluster.Node::needsReplacement)
                         .findFirst()
                         .orElse(randomNode);
-        return nodes.stream().filter(node -> node != spared).toList();
+        return nodes.stream().filter(node -> node != sparedNode).toList();
     }
 
     /**
-     * Returns whether a member can be killed. Killing a member without persistent data loses what
-     * it acknowledged. That is safe only while all members are up; otherwise a majority could lose
-     * committed entries.
+     * Returns whether a member can be killed safely. A member without persistent storage loses the
+     * entries that it acknowledged, so it may be killed only while all members are up; otherwise a
+     * majority could lose committed entries.
      */
     private boolean isSafeToKill(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
         return !victim.needsReplacement() || cluster.nodes().stream().allMatch(this::acceptsWrites);
@@ -264,7 +264,7 @@ final class LinearizabilityIT {
     /** Restarts a member on its data or, as an operator would, replaces it if it has none. */
     private void restartOrReplace(FaultInjectingCluster cluster, FaultInjectingCluster.Node node) {
         if (!node.needsReplacement()) node.start();
-        else cluster.replace(node);
+        else cluster.tryReplace(node);
     }
 
     private void pause(FaultInjectingCluster.Node victim) {
@@ -281,7 +281,7 @@ final class LinearizabilityIT {
 
     private void replace(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
         // The cluster correctly rejects the change while another member is down.
-        if (isSafeToKill(cluster, victim) && cluster.replace(victim)) {
+        if (isSafeToKill(cluster, victim) && cluster.tryReplace(victim)) {
             sleepUnlessStopped(3000);
         }
     }
@@ -302,7 +302,7 @@ final class LinearizabilityIT {
             worker.join();
         }
         for (RegisterClient client : registerClients) {
-            for (int i = 0; i < RegisterClient.KEYS; i++) {
+            for (int i = 0; i < RegisterClient.KEY_COUNT; i++) {
                 String key = RegisterClient.key(i);
                 retry(() -> client.read(key));
             }
@@ -310,7 +310,7 @@ final class LinearizabilityIT {
         try (Client client = cluster.client()) {
             retry(() -> client.kv().put(LAST_KEY, ""));
         }
-        for (Thread watcher : watchers) {
+        for (Thread watcher : watchThreads) {
             watcher.join(TimeUnit.SECONDS.toMillis(RECOVERY_SECONDS));
             assertFalse(watcher.isAlive(), "a watch did not receive the last key; seed " + SEED);
         }
@@ -340,7 +340,7 @@ final class LinearizabilityIT {
             if (!node.isAlive()) {
                 allRunning = false;
                 if (node.needsReplacement() || !isMember(cluster, node).orElse(true)) {
-                    cluster.replace(node);
+                    cluster.tryReplace(node);
                 } else {
                     node.start();
                     sleepUnlessStopped(1500);
@@ -405,23 +405,24 @@ final class LinearizabilityIT {
                 values.add(operation.output().value());
             }
         }
-        Operation<Input, Output> last = null;
+        Operation<Input, Output> lastRead = null;
         for (Operation<Input, Output> operation : history) {
-            boolean read =
+            boolean isCompletedRead =
                     operation.input() instanceof RegisterModel.Read && operation.hasKnownOutcome();
-            if (read && (last == null || operation.returnTime() > last.returnTime())) {
-                last = operation;
+            if (isCompletedRead
+                    && (lastRead == null || operation.returnTime() > lastRead.returnTime())) {
+                lastRead = operation;
             }
         }
-        Operation<Input, Output> target = Objects.requireNonNull(last);
+        Operation<Input, Output> target = Objects.requireNonNull(lastRead);
         values.remove(target.output().value());
         if (values.isEmpty()) {
             return;
         }
         // The final reads of all clients returned the same value, so any other value is stale.
-        List<Operation<Input, Output>> tampered = new ArrayList<>(history);
-        tampered.remove(target);
-        tampered.add(
+        List<Operation<Input, Output>> tamperedHistory = new ArrayList<>(history);
+        tamperedHistory.remove(target);
+        tamperedHistory.add(
                 new Operation<>(
                         target.client(),
                         target.input(),
@@ -429,7 +430,7 @@ final class LinearizabilityIT {
                         target.callTime(),
                         target.returnTime()));
         assertTrue(
-                LinearizabilityChecker.check(new RegisterModel(), tampered).isPresent(),
+                LinearizabilityChecker.check(new RegisterModel(), tamperedHistory).isPresent(),
                 "the checker missed an injected stale read");
     }
 
@@ -453,8 +454,10 @@ final class LinearizabilityIT {
                 elementToDrop = operation.output().reads().getFirst().getFirst();
             }
         }
-        String lost = Objects.requireNonNull(elementToDrop, "no read returned a non-empty list");
-        List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> tampered = new ArrayList<>();
+        String lostElement =
+                Objects.requireNonNull(elementToDrop, "no read returned a non-empty list");
+        List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> tamperedHistory =
+                new ArrayList<>();
         boolean acknowledged = false;
         for (Operation<ListAppendModel.Txn, ListAppendModel.Output> operation : history) {
             acknowledged |=
@@ -466,25 +469,28 @@ final class LinearizabilityIT {
                                                             ListAppendModel.Append(
                                                                     String k,
                                                                     String element)
-                                                    && element.equals(lost));
-            tampered.add(operation.hasKnownOutcome() ? withoutElement(lost, operation) : operation);
+                                                    && element.equals(lostElement));
+            tamperedHistory.add(
+                    operation.hasKnownOutcome()
+                            ? withoutElement(lostElement, operation)
+                            : operation);
         }
         // Losing an append with an unknown outcome is legal.
         if (acknowledged) {
             assertTrue(
                     LinearizabilityChecker.check(
-                                    ListAppendModel.forHistory(tampered),
-                                    ListAppendModel.prune(tampered))
+                                    ListAppendModel.forHistory(tamperedHistory),
+                                    ListAppendModel.prune(tamperedHistory))
                             .isPresent(),
                     "the checker missed an injected lost update");
         }
     }
 
     private static Operation<ListAppendModel.Txn, ListAppendModel.Output> withoutElement(
-            String lost, Operation<ListAppendModel.Txn, ListAppendModel.Output> operation) {
+            String lostElement, Operation<ListAppendModel.Txn, ListAppendModel.Output> operation) {
         List<List<String>> reads =
                 operation.output().reads().stream()
-                        .map(list -> list.stream().filter(e -> !e.equals(lost)).toList())
+                        .map(list -> list.stream().filter(e -> !e.equals(lostElement)).toList())
                         .toList();
         return new Operation<>(
                 operation.client(),

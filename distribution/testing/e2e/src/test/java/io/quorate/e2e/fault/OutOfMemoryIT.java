@@ -38,18 +38,18 @@ final class OutOfMemoryIT {
                 members.create("small", Binaries.quorate(), "--storage-state=memory")
                         .withEnv(JAVA_OPTS, "-Xms32m -Xmx64m");
         member.start();
-        List<String> acknowledged = new ArrayList<>();
+        List<String> acknowledgedKeys = new ArrayList<>();
         String value = "x".repeat(1_000_000);
         // Under memory pressure, one put may time out while the next succeeds.
         for (int i = 0; member.isAlive() && i < 200; i++) {
-            if (put(member, "key" + i, value).exitCode() == 0) acknowledged.add("key" + i);
+            if (put(member, "key" + i, value).exitCode() == 0) acknowledgedKeys.add("key" + i);
         }
         assertEquals(EXIT_OUT_OF_MEMORY, member.awaitExit(), member::diagnostics);
         assertTrue(member.log().contains("java.lang.OutOfMemoryError: Java heap space"));
-        assertTrue(acknowledged.size() > 3, acknowledged::toString);
+        assertTrue(acknowledgedKeys.size() > 3, acknowledgedKeys::toString);
         member.withEnv(JAVA_OPTS, "-Xmx1g").start();
         // The in-memory state is rebuilt from the Raft log.
-        for (String key : acknowledged) assertEquals(value, get(member, key));
+        for (String key : acknowledgedKeys) assertEquals(value, get(member, key));
     }
 
     @Test

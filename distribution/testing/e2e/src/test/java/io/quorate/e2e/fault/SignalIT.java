@@ -42,7 +42,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class SignalIT {
     private static final int WRITERS = 16;
-    private static final int WRITES_BEFORE_THE_SIGNAL = 500;
+    private static final int WRITES_BEFORE_SIGNAL = 500;
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -52,20 +52,20 @@ final class SignalIT {
     @Tag("PK-13")
     void signalUnderLoadShutsDownGracefullyWithoutDataLoss(String signal, int expectedExitCode)
             throws Exception {
-        if (signal.equals("INT")) assumeInterruptsReachChildren();
+        if (signal.equals("INT")) assumeSigintNotIgnored();
         Member member = members.start("signalled", Binaries.quorate(), Member.LONG_TIMEOUT_FLAG);
-        long[] acknowledged = new long[WRITERS];
+        long[] acknowledgedWrites = new long[WRITERS];
         try (EtcdClient client = new EtcdClient(member)) {
-            for (int i = 0; i < WRITERS; i++) verify(client, i, 0);
+            for (int i = 0; i < WRITERS; i++) assertAcknowledgedWritesPresent(client, i, 0);
             Semaphore acknowledgements = new Semaphore(0);
             List<CompletableFuture<Void>> completions = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) {
                 CompletableFuture<Void> completion = new CompletableFuture<>();
                 completions.add(completion);
-                write(client, i, acknowledged, acknowledgements, completion);
+                putUntilFailure(client, i, acknowledgedWrites, acknowledgements, completion);
             }
             assertTrue(
-                    acknowledgements.tryAcquire(WRITES_BEFORE_THE_SIGNAL, 120, TimeUnit.SECONDS),
+                    acknowledgements.tryAcquire(WRITES_BEFORE_SIGNAL, 120, TimeUnit.SECONDS),
                     member::diagnostics);
             Exec.Result killResult =
                     Exec.run(
@@ -81,7 +81,9 @@ final class SignalIT {
         assertGracefulShutdown(member);
         member.start();
         try (EtcdClient client = new EtcdClient(member)) {
-            for (int i = 0; i < WRITERS; i++) verify(client, i, acknowledged[i]);
+            for (int i = 0; i < WRITERS; i++) {
+                assertAcknowledgedWritesPresent(client, i, acknowledgedWrites[i]);
+            }
         }
     }
 
@@ -93,12 +95,12 @@ final class SignalIT {
     @Tag("EX-14")
     void processTerminatesBySignalAfterGracefulShutdown(@TempDir Path directory) throws Exception {
         Path wrapperScript = directory.resolve("parent");
-        String reportSignal =
+        String perlScript =
                 "system {$ARGV[0]} @ARGV; print \"ended by signal \", $? & 127, \"\\n\"";
         Files.writeString(
                 wrapperScript,
                 "#!/bin/sh\nexec perl -e '%s' %s \"$@\"\n"
-                        .formatted(reportSignal, Binaries.quorate()));
+                        .formatted(perlScript, Binaries.quorate()));
         Files.setPosixFilePermissions(wrapperScript, PosixFilePermissions.fromString("rwx------"));
         Member member = members.start("asked", wrapperScript, Member.LONG_TIMEOUT_FLAG);
         ProcessHandle.of(member.pid()).orElseThrow().children().forEach(ProcessHandle::destroy);
@@ -122,26 +124,27 @@ final class SignalIT {
         }
     }
 
-    private static void write(
+    private static void putUntilFailure(
             EtcdClient client,
             int writer,
-            long[] acknowledged,
+            long[] acknowledgedWrites,
             Semaphore acknowledgements,
             CompletableFuture<Void> completion) {
-        long next = acknowledged[writer] + 1;
+        long nextValue = acknowledgedWrites[writer] + 1;
         PutRequest put =
                 PutRequest.newBuilder()
                         .setKey(key(writer))
-                        .setValue(ByteString.copyFromUtf8(Long.toString(next)))
+                        .setValue(ByteString.copyFromUtf8(Long.toString(nextValue)))
                         .build();
         Futures.addCallback(
                 client.kv.put(put),
                 new FutureCallback<PutResponse>() {
                     @Override
                     public void onSuccess(PutResponse response) {
-                        acknowledged[writer] = next;
+                        acknowledgedWrites[writer] = nextValue;
                         acknowledgements.release();
-                        write(client, writer, acknowledged, acknowledgements, completion);
+                        putUntilFailure(
+                                client, writer, acknowledgedWrites, acknowledgements, completion);
                     }
 
                     @Override
@@ -156,7 +159,8 @@ final class SignalIT {
      * Only the write that was in flight at the signal may exist in addition to the acknowledged
      * ones.
      */
-    private static void verify(EtcdClient client, int writer, long acknowledged) {
+    private static void assertAcknowledgedWritesPresent(
+            EtcdClient client, int writer, long acknowledgedWrites) {
         RangeResponse response =
                 client.kvBlocking
                         .withDeadlineAfter(60, TimeUnit.SECONDS)
@@ -164,10 +168,10 @@ final class SignalIT {
                         .range(RangeRequest.newBuilder().setKey(key(writer)).build());
         long version = response.getCount() == 0 ? 0 : response.getKvs(0).getVersion();
         assertTrue(
-                version == acknowledged || version == acknowledged + 1,
+                version == acknowledgedWrites || version == acknowledgedWrites + 1,
                 () ->
                         "writer %d: %d acknowledged, %d found"
-                                .formatted(writer, acknowledged, version));
+                                .formatted(writer, acknowledgedWrites, version));
         if (version > 0) {
             assertEquals(Long.toString(version), response.getKvs(0).getValue().toStringUtf8());
         }
@@ -177,8 +181,11 @@ final class SignalIT {
         return ByteString.copyFromUtf8("writer-" + writer);
     }
 
-    /** A shell starts background jobs with SIGINT ignored, and their children inherit that. */
-    private static void assumeInterruptsReachChildren() throws IOException {
+    /**
+     * Skips the test if SIGINT is ignored. A shell starts background jobs with SIGINT ignored, and
+     * their children inherit that.
+     */
+    private static void assumeSigintNotIgnored() throws IOException {
         String ignoredSignalsMask =
                 Files.readAllLines(Path.of("/proc/self/status")).stream()
                         .filter(line -> line.startsWith("SigIgn:"))

@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Starts a member under the JDK's debugger interface and kills it with SIGKILL right before its Nth
- * directory creation, rename or fsync. Only methods of the JDK are named, so it works for any
- * storage plugin written in Java.
+ * Starts a member under the Java Debug Interface (JDI) and kills it with SIGKILL right before its
+ * Nth step: a directory creation, rename or fsync. Breakpoints are set only in JDK methods, so this
+ * works for any storage plugin written in Java.
  */
 final class StepKiller {
     private static final String JAVA_OPTS = "QUORATE_JAVA_OPTS";
@@ -29,7 +29,7 @@ final class StepKiller {
     private static final int POLL_MILLIS = 50;
 
     /** Method names by class name. */
-    private static final Map<String, List<String>> STEPS =
+    private static final Map<String, List<String>> BREAKPOINT_METHODS =
             Map.of(
                     "java.nio.file.Files", List.of("createDirectory", "move"),
                     "sun.nio.ch.FileChannelImpl", List.of("force"));
@@ -46,7 +46,7 @@ final class StepKiller {
         CompletableFuture<String> ready = member.whenReady();
         try {
             VirtualMachine jvm = launch(member);
-            for (String name : STEPS.keySet()) {
+            for (String name : BREAKPOINT_METHODS.keySet()) {
                 jvm.classesByName(name).forEach(type -> setBreakpoints(jvm, type));
                 ClassPrepareRequest request = jvm.eventRequestManager().createClassPrepareRequest();
                 request.addClassFilter(name);
@@ -96,8 +96,8 @@ final class StepKiller {
             EventSet events = jvm.eventQueue().remove(POLL_MILLIS);
             if (events == null) continue;
             for (Event event : events) {
-                if (event instanceof ClassPrepareEvent loaded) {
-                    setBreakpoints(jvm, loaded.referenceType());
+                if (event instanceof ClassPrepareEvent prepareEvent) {
+                    setBreakpoints(jvm, prepareEvent.referenceType());
                 } else if (event instanceof BreakpointEvent && ++stepCount == step) {
                     return true;
                 }
@@ -109,9 +109,9 @@ final class StepKiller {
     }
 
     private static void setBreakpoints(VirtualMachine jvm, ReferenceType type) {
-        for (String method : STEPS.get(type.name())) {
-            var entry = type.methodsByName(method).getFirst().location();
-            jvm.eventRequestManager().createBreakpointRequest(entry).enable();
+        for (String method : BREAKPOINT_METHODS.get(type.name())) {
+            var methodEntry = type.methodsByName(method).getFirst().location();
+            jvm.eventRequestManager().createBreakpointRequest(methodEntry).enable();
         }
     }
 }

@@ -16,7 +16,8 @@ import java.util.Optional;
  * skipped, or fails if {@code CI} is set, so that a comparison cannot silently stop running.
  */
 public final class Binaries {
-    private static final Path CACHE = Path.of(System.getProperty("user.home"), ".cache", "quorate");
+    private static final Path CACHE_DIRECTORY =
+            Path.of(System.getProperty("user.home"), ".cache", "quorate");
 
     private Binaries() {}
 
@@ -50,17 +51,19 @@ public final class Binaries {
 
     /** Returns the reference server, etcd 3.7. */
     public static Path etcd37() {
-        return findReferenceProgram("etcd 3.7", "real.etcd", "ETCD37", cached("etcd"));
+        return findReferenceProgram("etcd 3.7", "real.etcd", "ETCD37", cachedEtcd37Binary("etcd"));
     }
 
     /** Returns the etcdctl of etcd 3.7. */
     public static Path etcdctl37() {
-        return findReferenceProgram("etcdctl 3.7", "real.etcdctl", "ETCDCTL37", cached("etcdctl"));
+        return findReferenceProgram(
+                "etcdctl 3.7", "real.etcdctl", "ETCDCTL37", cachedEtcd37Binary("etcdctl"));
     }
 
     /** Returns the etcdutl of etcd 3.7. */
     public static Path etcdutl37() {
-        return findReferenceProgram("etcdutl 3.7", "real.etcdutl", "ETCDUTL37", cached("etcdutl"));
+        return findReferenceProgram(
+                "etcdutl 3.7", "real.etcdutl", "ETCDUTL37", cachedEtcd37Binary("etcdutl"));
     }
 
     /** Returns Quorate's etcdutl. */
@@ -101,7 +104,7 @@ public final class Binaries {
                 "h2spec",
                 "h2spec",
                 "H2SPEC",
-                CACHE.resolve("h2spec-2.2.1").resolve("h2spec"),
+                CACHE_DIRECTORY.resolve("h2spec-2.2.1").resolve("h2spec"),
                 "h2spec.sh");
     }
 
@@ -111,7 +114,7 @@ public final class Binaries {
                 "promtool",
                 "promtool",
                 "PROMTOOL",
-                CACHE.resolve("prometheus").resolve("promtool"),
+                CACHE_DIRECTORY.resolve("prometheus").resolve("promtool"),
                 "promtool.sh");
     }
 
@@ -121,7 +124,7 @@ public final class Binaries {
      */
     public static Path kubernetesStorage() {
         String override = System.getenv("KUBERNETES_STORAGE");
-        Path defaultPath = CACHE.resolve("kubernetes-0.37.4").resolve("storage");
+        Path defaultPath = CACHE_DIRECTORY.resolve("kubernetes-0.37.4").resolve("storage");
         Path program = override == null ? defaultPath : Path.of(override);
         Assumptions.assumeTrue(
                 Files.isExecutable(program),
@@ -129,21 +132,26 @@ public final class Binaries {
         return program;
     }
 
-    private static Path cached(String name) {
-        return CACHE.resolve("etcd-3.7.3").resolve(name);
+    private static Path cachedEtcd37Binary(String name) {
+        return CACHE_DIRECTORY.resolve("etcd-3.7.3").resolve(name);
     }
 
     private static Path findReferenceProgram(
-            String description, String property, String variable, Path defaultPath) {
-        return findReferenceProgram(description, property, variable, defaultPath, "real-etcd.sh");
+            String description, String property, String environmentVariable, Path defaultPath) {
+        return findReferenceProgram(
+                description, property, environmentVariable, defaultPath, "real-etcd.sh");
     }
 
     private static Path findReferenceProgram(
-            String description, String property, String variable, Path defaultPath, String script) {
-        Optional<Path> found =
+            String description,
+            String property,
+            String environmentVariable,
+            Path defaultPath,
+            String installScript) {
+        Optional<Path> executable =
                 List.of(
                                 Optional.ofNullable(System.getProperty(property)),
-                                Optional.ofNullable(System.getenv(variable)),
+                                Optional.ofNullable(System.getenv(environmentVariable)),
                                 Optional.of(defaultPath.toString()))
                         .stream()
                         .flatMap(Optional::stream)
@@ -151,15 +159,20 @@ public final class Binaries {
                         .findFirst()
                         .map(Path::of)
                         .filter(Files::isExecutable);
-        if (found.isEmpty()) {
+        if (executable.isEmpty()) {
             String message =
                     ("%s not found: checked -D%s=FILE, $%s and %s; install it with"
                                     + " distribution/testing/e2e/src/test/sh/%s")
-                            .formatted(description, property, variable, defaultPath, script);
+                            .formatted(
+                                    description,
+                                    property,
+                                    environmentVariable,
+                                    defaultPath,
+                                    installScript);
             if (System.getenv("CI") != null) throw new IllegalStateException(message);
             Assumptions.abort(message);
         }
-        return found.orElseThrow();
+        return executable.orElseThrow();
     }
 
     /** Returns the directory for test data, on a real disk under the build directory. */

@@ -50,26 +50,30 @@ public record CanonicalResponse(String code, String text) {
             EtcdClient client, ApiOperation operation) {
         return switch (operation) {
             case ApiOperation.Range(var request) ->
-                    unary(client.kv.range(request), response -> normalize(request, response));
-            case ApiOperation.RangeStream(var request) -> stream(client, request);
+                    normalizeUnary(
+                            client.kv.range(request), response -> normalize(request, response));
+            case ApiOperation.RangeStream(var request) -> sendRangeStream(client, request);
             case ApiOperation.Put(var request) ->
-                    unary(client.kv.put(request), CanonicalResponse::normalize);
+                    normalizeUnary(client.kv.put(request), CanonicalResponse::normalize);
             case ApiOperation.Delete(var request) ->
-                    unary(client.kv.deleteRange(request), CanonicalResponse::normalize);
+                    normalizeUnary(client.kv.deleteRange(request), CanonicalResponse::normalize);
             case ApiOperation.Txn(var request) ->
-                    unary(client.kv.txn(request), response -> normalize(request, response));
+                    normalizeUnary(
+                            client.kv.txn(request), response -> normalize(request, response));
             case ApiOperation.Compact(var request) ->
-                    unary(client.kv.compact(request), CanonicalResponse::normalize);
+                    normalizeUnary(client.kv.compact(request), CanonicalResponse::normalize);
             case ApiOperation.Grant(var request) ->
-                    unary(client.lease.leaseGrant(request), CanonicalResponse::normalize);
+                    normalizeUnary(client.lease.leaseGrant(request), CanonicalResponse::normalize);
             case ApiOperation.Revoke(var request) ->
-                    unary(client.lease.leaseRevoke(request), CanonicalResponse::normalize);
+                    normalizeUnary(client.lease.leaseRevoke(request), CanonicalResponse::normalize);
             case ApiOperation.TimeToLive(var request) ->
-                    unary(client.lease.leaseTimeToLive(request), CanonicalResponse::normalize);
+                    normalizeUnary(
+                            client.lease.leaseTimeToLive(request), CanonicalResponse::normalize);
             case ApiOperation.Leases(var request) ->
-                    unary(client.lease.leaseLeases(request), CanonicalResponse::normalize);
+                    normalizeUnary(client.lease.leaseLeases(request), CanonicalResponse::normalize);
             case ApiOperation.HashKv(var request) ->
-                    unary(client.maintenance.hashKV(request), CanonicalResponse::normalize);
+                    normalizeUnary(
+                            client.maintenance.hashKV(request), CanonicalResponse::normalize);
         };
     }
 
@@ -109,13 +113,14 @@ public record CanonicalResponse(String code, String text) {
                 fromGrpcLibrary ? "(rejected by gRPC)" : String.valueOf(status.getDescription()));
     }
 
-    private static <T extends Message> CompletableFuture<CanonicalResponse> unary(
-            ListenableFuture<T> call, java.util.function.Function<T, Message> normalized) {
+    private static <T extends Message> CompletableFuture<CanonicalResponse> normalizeUnary(
+            ListenableFuture<T> responseFuture,
+            java.util.function.Function<T, Message> normalizer) {
         CompletableFuture<CanonicalResponse> future = new CompletableFuture<>();
-        call.addListener(
+        responseFuture.addListener(
                 () -> {
                     try {
-                        future.complete(ok(normalized.apply(call.get())));
+                        future.complete(ok(normalizer.apply(responseFuture.get())));
                     } catch (ExecutionException e) {
                         future.complete(failed(e.getCause()));
                     } catch (InterruptedException | RuntimeException e) {
@@ -126,7 +131,7 @@ public record CanonicalResponse(String code, String text) {
         return future.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    private static CompletableFuture<CanonicalResponse> stream(
+    private static CompletableFuture<CanonicalResponse> sendRangeStream(
             EtcdClient client, RangeRequest request) {
         CompletableFuture<CanonicalResponse> future = new CompletableFuture<>();
         client.kvAsync.rangeStream(
@@ -215,11 +220,13 @@ public record CanonicalResponse(String code, String text) {
         // difference.
         for (int i = 0; i < Math.min(executedBranch.size(), response.getResponsesCount()); i++) {
             RequestOp op = executedBranch.get(i);
-            ResponseOp.Builder inner = normalized.getResponsesBuilder(i);
-            if (op.hasRequestRange() && inner.hasResponseRange()) {
-                inner.setResponseRange(normalize(op.getRequestRange(), inner.getResponseRange()));
-            } else if (op.hasRequestTxn() && inner.hasResponseTxn()) {
-                inner.setResponseTxn(normalize(op.getRequestTxn(), inner.getResponseTxn()));
+            ResponseOp.Builder opResponse = normalized.getResponsesBuilder(i);
+            if (op.hasRequestRange() && opResponse.hasResponseRange()) {
+                opResponse.setResponseRange(
+                        normalize(op.getRequestRange(), opResponse.getResponseRange()));
+            } else if (op.hasRequestTxn() && opResponse.hasResponseTxn()) {
+                opResponse.setResponseTxn(
+                        normalize(op.getRequestTxn(), opResponse.getResponseTxn()));
             }
         }
         return normalized.build();
@@ -282,9 +289,11 @@ public record CanonicalResponse(String code, String text) {
 
     /** Waits for the response, and fails the test if it does not arrive. */
     public static CanonicalResponse await(
-            CompletableFuture<CanonicalResponse> call, String server, ApiOperation operation) {
+            CompletableFuture<CanonicalResponse> responseFuture,
+            String server,
+            ApiOperation operation) {
         try {
-            return call.get();
+            return responseFuture.get();
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         } catch (ExecutionException e) {

@@ -39,32 +39,32 @@ import javax.net.ssl.TrustManagerFactory;
 
 /** A certificate authority for tests. It writes certificates and P-256 keys as PEM files. */
 public final class Certificates {
-    private static final String PASSWORD = "password";
+    private static final String TRUST_STORE_PASSWORD = "password";
     private static final X500Name ISSUER = new X500Name("CN=ca");
     private static final Duration VALIDITY = Duration.ofDays(2);
     private static final int ENCIPHERMENT = KeyUsage.keyEncipherment | KeyUsage.dataEncipherment;
-    private static final Map<String, KeyPurposeId> PURPOSES =
+    private static final Map<String, KeyPurposeId> EXTENDED_KEY_USAGES =
             Map.of(
                     "serverAuth",
                     KeyPurposeId.id_kp_serverAuth,
                     "clientAuth",
                     KeyPurposeId.id_kp_clientAuth);
-    private static final GeneralName[] LOOPBACK = {
+    private static final GeneralName[] LOOPBACK_NAMES = {
         new GeneralName(GeneralName.iPAddress, "127.0.0.1"), dnsName("localhost")
     };
 
     private final Path directory;
     private final Path trustStoreFile;
-    private final KeyPair issuerKeys = generateKeys();
+    private final KeyPair issuerKeyPair = generateKeyPair();
 
     public Certificates(Path directory) throws Exception {
         this.directory = directory;
         this.trustStoreFile = directory.resolve("trust.p12");
-        var builder = builder(ISSUER, issuerKeys, Instant.now());
+        var builder = certificateBuilder(ISSUER, issuerKeyPair, Instant.now());
         builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
         writePem(caFile(), "CERTIFICATE", signAndEncode(builder));
         try (OutputStream out = Files.newOutputStream(trustStoreFile)) {
-            trustStore().store(out, PASSWORD.toCharArray());
+            trustStore().store(out, TRUST_STORE_PASSWORD.toCharArray());
         }
     }
 
@@ -76,7 +76,7 @@ public final class Certificates {
     /** Returns JVM options that make a JVM trust this CA. */
     public String jvmOptions() {
         return "-Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=%s"
-                .formatted(trustStoreFile, PASSWORD);
+                .formatted(trustStoreFile, TRUST_STORE_PASSWORD);
     }
 
     private Path caFile() {
@@ -103,12 +103,17 @@ public final class Certificates {
      * Issues a certificate with the {@code digitalSignature} key usage, which JDK clients require.
      */
     public void issueForJdk(String name) throws Exception {
-        issue(name, "CN=" + name, "serverAuth,clientAuth", KeyUsage.digitalSignature, LOOPBACK);
+        issue(
+                name,
+                "CN=" + name,
+                "serverAuth,clientAuth",
+                KeyUsage.digitalSignature,
+                LOOPBACK_NAMES);
     }
 
     /** Issues a certificate with a custom subject and extended key usages. */
     public void issue(String name, String subject, String extendedKeyUsages) throws Exception {
-        issue(name, subject, extendedKeyUsages, ENCIPHERMENT, LOOPBACK);
+        issue(name, subject, extendedKeyUsages, ENCIPHERMENT, LOOPBACK_NAMES);
     }
 
     /** Issues a certificate that is valid only for this domain. */
@@ -122,7 +127,7 @@ public final class Certificates {
     }
 
     /** Issues a certificate for these DNS names, which need not be valid host names. */
-    public void issueForNames(String name, String... hosts) throws Exception {
+    public void issueForDnsNames(String name, String... hosts) throws Exception {
         GeneralName[] names =
                 Stream.of(hosts).map(Certificates::dnsName).toArray(GeneralName[]::new);
         writeCertificateAndKey(name, "CN=" + name, Instant.now(), names);
@@ -131,7 +136,7 @@ public final class Certificates {
     /** Issues a certificate for localhost that expired yesterday. */
     public void issueExpired(String name) throws Exception {
         writeCertificateAndKey(
-                name, "CN=" + name, Instant.now().minus(Duration.ofDays(3)), LOOPBACK);
+                name, "CN=" + name, Instant.now().minus(Duration.ofDays(3)), LOOPBACK_NAMES);
     }
 
     private void issue(
@@ -141,9 +146,9 @@ public final class Certificates {
             int keyUsages,
             GeneralName... hosts)
             throws Exception {
-        KeyPurposeId[] ids =
+        KeyPurposeId[] purposeIds =
                 Stream.of(extendedKeyUsages.split(","))
-                        .map(PURPOSES::get)
+                        .map(EXTENDED_KEY_USAGES::get)
                         .toArray(KeyPurposeId[]::new);
         writeCertificateAndKey(
                 name,
@@ -151,7 +156,8 @@ public final class Certificates {
                 Instant.now(),
                 hosts,
                 Extension.create(Extension.keyUsage, false, new KeyUsage(keyUsages)),
-                Extension.create(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(ids)));
+                Extension.create(
+                        Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposeIds)));
     }
 
     private void writeCertificateAndKey(
@@ -161,67 +167,72 @@ public final class Certificates {
             GeneralName[] hosts,
             Extension... extensions)
             throws Exception {
-        KeyPair keys = generateKeys();
-        var builder = builder(new X500Name(subject), keys, notBefore);
+        KeyPair keyPair = generateKeyPair();
+        var builder = certificateBuilder(new X500Name(subject), keyPair, notBefore);
         builder.addExtension(
                 Extension.authorityKeyIdentifier,
                 false,
-                new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(issuerKeys.getPublic()));
+                new JcaX509ExtensionUtils()
+                        .createAuthorityKeyIdentifier(issuerKeyPair.getPublic()));
         builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(hosts));
         for (Extension extension : extensions) builder.addExtension(extension);
         writePem(Path.of(certificate(name)), "CERTIFICATE", signAndEncode(builder));
-        writePem(Path.of(key(name)), "PRIVATE KEY", keys.getPrivate().getEncoded());
+        writePem(Path.of(key(name)), "PRIVATE KEY", keyPair.getPrivate().getEncoded());
     }
 
+    /** Returns the path of the certificate that was issued under this name. */
     public String certificate(String name) {
         return directory.resolve(name + ".pem").toString();
     }
 
+    /** Returns the path of the private key that was issued under this name. */
     public String key(String name) {
         return directory.resolve(name + ".key").toString();
     }
 
     /** Returns an SSL context that trusts only this CA. */
     public SSLContext trustingContext() throws Exception {
-        TrustManagerFactory managers =
+        TrustManagerFactory trustManagerFactory =
                 TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        managers.init(trustStore());
+        trustManagerFactory.init(trustStore());
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, managers.getTrustManagers(), null);
+        context.init(null, trustManagerFactory.getTrustManagers(), null);
         return context;
     }
 
     private KeyStore trustStore() throws Exception {
-        KeyStore trusted = KeyStore.getInstance("PKCS12");
-        trusted.load(null, null);
+        KeyStore trustStore = KeyStore.getInstance("PKCS12");
+        trustStore.load(null, null);
         try (InputStream in = Files.newInputStream(caFile())) {
             var certificate = CertificateFactory.getInstance("X.509").generateCertificate(in);
-            trusted.setCertificateEntry("ca", certificate);
+            trustStore.setCertificateEntry("ca", certificate);
         }
-        return trusted;
+        return trustStore;
     }
 
-    private static X509v3CertificateBuilder builder(
-            X500Name subject, KeyPair keys, Instant notBefore) throws Exception {
+    private static X509v3CertificateBuilder certificateBuilder(
+            X500Name subject, KeyPair keyPair, Instant notBefore) throws Exception {
         return new JcaX509v3CertificateBuilder(
                         ISSUER,
                         BigInteger.valueOf(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE)),
                         Date.from(notBefore),
                         Date.from(notBefore.plus(VALIDITY)),
                         subject,
-                        keys.getPublic())
+                        keyPair.getPublic())
                 .addExtension(
                         Extension.subjectKeyIdentifier,
                         false,
-                        new JcaX509ExtensionUtils().createSubjectKeyIdentifier(keys.getPublic()));
+                        new JcaX509ExtensionUtils()
+                                .createSubjectKeyIdentifier(keyPair.getPublic()));
     }
 
     private byte[] signAndEncode(X509v3CertificateBuilder builder) throws Exception {
-        var signer = new JcaContentSignerBuilder("SHA384withECDSA").build(issuerKeys.getPrivate());
+        var signer =
+                new JcaContentSignerBuilder("SHA384withECDSA").build(issuerKeyPair.getPrivate());
         return builder.build(signer).getEncoded();
     }
 
-    private static KeyPair generateKeys() throws GeneralSecurityException {
+    private static KeyPair generateKeyPair() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"));
         return generator.generateKeyPair();

@@ -27,14 +27,14 @@ public final class Cluster {
     private static final Pattern LEADER = Pattern.compile("\"leader\":(\\d+)");
     private static final Pattern HASH = Pattern.compile("\"hash\":(\\d+)");
 
-    private final Members processes;
+    private final Members memberFactory;
     private final Path executable;
     private final Map<String, Member> members = new TreeMap<>();
     private List<String> etcdctlFlags = List.of();
     private boolean useTls;
 
-    public Cluster(Members processes, Path executable) {
-        this.processes = processes;
+    public Cluster(Members memberFactory, Path executable) {
+        this.memberFactory = memberFactory;
         this.executable = executable;
     }
 
@@ -47,12 +47,12 @@ public final class Cluster {
 
     /** Adds an initial member with its own flags, without starting it. */
     public Cluster withMember(String name, String... flags) {
-        members.put(name, create(name, flags));
+        members.put(name, createMember(name, flags));
         return this;
     }
 
-    private Member create(String name, String... flags) {
-        Member member = processes.create(name, executable, flags).asClusterMember();
+    private Member createMember(String name, String... flags) {
+        Member member = memberFactory.create(name, executable, flags).asClusterMember();
         return useTls ? member.withTls() : member;
     }
 
@@ -78,13 +78,13 @@ public final class Cluster {
     /** Bootstraps the cluster and waits until all members are ready. */
     public Cluster start() {
         configureInitialCluster();
-        List<CompletableFuture<String>> ready = new ArrayList<>();
+        List<CompletableFuture<String>> readyFutures = new ArrayList<>();
         for (Member member : members.values()) {
-            ready.add(member.whenReady());
+            readyFutures.add(member.whenReady());
             member.launch();
         }
         int i = 0;
-        for (Member member : members.values()) member.await(ready.get(i++));
+        for (Member member : members.values()) member.await(readyFutures.get(i++));
         return this;
     }
 
@@ -101,18 +101,18 @@ public final class Cluster {
      * Runs {@code etcdctl member add} and returns an unstarted member with the environment
      * variables that it prints.
      */
-    public Member add(String name, String... flags) {
-        return add(name, false, flags);
+    public Member addMember(String name, String... flags) {
+        return addMember(name, false, flags);
     }
 
-    /** Like {@link #add}, but adds a learner. */
+    /** Like {@link #addMember}, but adds a learner. */
     public Member addLearner(String name, String... flags) {
-        return add(name, true, flags);
+        return addMember(name, true, flags);
     }
 
-    private Member add(String name, boolean learner, String... flags) {
-        Member newMember = create(name, flags);
-        Exec.Result added =
+    private Member addMember(String name, boolean learner, String... flags) {
+        Member newMember = createMember(name, flags);
+        Exec.Result addResult =
                 etcdctlWithRetry(
                         "unhealthy cluster",
                         "member",
@@ -120,10 +120,12 @@ public final class Cluster {
                         name,
                         "--learner=" + learner,
                         "--peer-urls=" + newMember.peerUrl());
-        assertEquals(0, added.exitCode(), added::stderr);
-        Matcher variable = Pattern.compile("(ETCD_[A-Z_]+)=\"([^\"]*)\"").matcher(added.stdout());
+        assertEquals(0, addResult.exitCode(), addResult::stderr);
+        Matcher variable =
+                Pattern.compile("(ETCD_[A-Z_]+)=\"([^\"]*)\"").matcher(addResult.stdout());
         while (variable.find()) {
-            // This variable would conflict with the flag that the member already has.
+            // Skip ETCD_INITIAL_ADVERTISE_PEER_URLS, which would conflict with the flag that the
+            // member already has.
             if (!variable.group(1).equals("ETCD_INITIAL_ADVERTISE_PEER_URLS")) {
                 newMember.withEnv(variable.group(1), variable.group(2));
             }
@@ -139,15 +141,15 @@ public final class Cluster {
                         .filter(Member::isAlive)
                         .map(Member::endpoint)
                         .collect(Collectors.joining(","));
-        return run(endpoints, args);
+        return runEtcdctl(endpoints, args);
     }
 
     /** Runs etcdctl against one member. */
     public Exec.Result etcdctlAt(Member member, String... args) {
-        return run(member.endpoint(), args);
+        return runEtcdctl(member.endpoint(), args);
     }
 
-    private Exec.Result run(String endpoints, String... args) {
+    private Exec.Result runEtcdctl(String endpoints, String... args) {
         List<String> command = new ArrayList<>();
         command.add(Binaries.etcdctl37().toString());
         command.add("--endpoints=" + endpoints);
@@ -189,8 +191,8 @@ public final class Cluster {
             return !error.contains("etcdserver: request timed out")
                     && !error.contains("etcdserver: leader changed");
         });
-        Exec.Result put = results.getLast();
-        assertEquals(0, put.exitCode(), () -> put.stderr() + diagnostics());
+        Exec.Result lastResult = results.getLast();
+        assertEquals(0, lastResult.exitCode(), () -> lastResult.stderr() + diagnostics());
     }
 
     /** Reads a key linearizably from one member. */
@@ -203,11 +205,11 @@ public final class Cluster {
 
     /** Waits until all running members agree on a leader, and returns it. */
     public Member awaitLeader() {
-        List<Member> found = new ArrayList<>();
+        List<Member> agreedLeader = new ArrayList<>();
         await(() -> {
-            found.clear();
-            Map<String, Member> byId = new TreeMap<>();
-            Map<String, String> leaders = new TreeMap<>();
+            agreedLeader.clear();
+            Map<String, Member> membersById = new TreeMap<>();
+            Map<String, String> leaderIdsByMemberId = new TreeMap<>();
             for (Member member : members.values()) {
                 if (!member.isAlive()) continue;
                 Exec.Result status =
@@ -216,19 +218,19 @@ public final class Cluster {
                 Matcher id = MEMBER_ID.matcher(status.stdout());
                 Matcher leader = LEADER.matcher(status.stdout());
                 if (!id.find()) continue;
-                byId.put(id.group(1), member);
-                leaders.put(id.group(1), leader.find() ? leader.group(1) : "none");
+                membersById.put(id.group(1), member);
+                leaderIdsByMemberId.put(id.group(1), leader.find() ? leader.group(1) : "none");
             }
-            if (leaders.values().stream().distinct().count() != 1) return false;
-            Member leader = byId.get(leaders.values().iterator().next());
-            if (leader != null) found.add(leader);
+            if (leaderIdsByMemberId.values().stream().distinct().count() != 1) return false;
+            Member leader = membersById.get(leaderIdsByMemberId.values().iterator().next());
+            if (leader != null) agreedLeader.add(leader);
             return leader != null;
         });
-        return found.getFirst();
+        return agreedLeader.getFirst();
     }
 
     /** Returns a member's ID as etcdctl prints it. */
-    public String id(Member member) {
+    public String memberId(Member member) {
         Matcher line =
                 Pattern.compile("(?m)^([0-9a-f]+), started,.*" + Pattern.quote(member.peerUrl()))
                         .matcher(etcdctl("member", "list").stdout());
@@ -237,7 +239,7 @@ public final class Cluster {
     }
 
     /** Returns any running member except the given one. */
-    public Member otherThan(Member excluded) {
+    public Member anyMemberExcept(Member excluded) {
         return members.values().stream()
                 .filter(member -> member != excluded && member.isAlive())
                 .findFirst()
@@ -247,13 +249,13 @@ public final class Cluster {
     /** Waits until all running members have the same KV hash. */
     public void awaitSameHash() {
         await(() -> {
-            Exec.Result hashes =
+            Exec.Result hashKvResult =
                     etcdctl("endpoint", "hashkv", "-w", "json", "--command-timeout=30s");
-            List<String> values = new ArrayList<>();
-            Matcher hash = HASH.matcher(hashes.stdout());
-            while (hash.find()) values.add(hash.group(1));
-            long running = members.values().stream().filter(Member::isAlive).count();
-            return values.size() == running && values.stream().distinct().count() == 1;
+            List<String> hashValues = new ArrayList<>();
+            Matcher hash = HASH.matcher(hashKvResult.stdout());
+            while (hash.find()) hashValues.add(hash.group(1));
+            long runningCount = members.values().stream().filter(Member::isAlive).count();
+            return hashValues.size() == runningCount && hashValues.stream().distinct().count() == 1;
         });
     }
 

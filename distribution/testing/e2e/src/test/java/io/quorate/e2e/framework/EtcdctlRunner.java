@@ -36,18 +36,19 @@ public record EtcdctlRunner(String version, Path executable) {
         command.addAll(List.of("--command-timeout=60s", "--dial-timeout=30s"));
         if (!format.equals("simple")) command.add("--write-out=" + format);
         command.addAll(args);
-        Exec.Result raw =
+        Exec.Result rawResult =
                 InProcessEtcdctl.supports(command)
                         ? InProcessEtcdctl.run(command, environment(), stdin)
                         : Exec.run(command, environment(), stdin);
         String out =
-                format.equals("protobuf") && raw.exitCode() == 0
-                        ? decodeProtobuf(args.getFirst(), raw.stdout()).orElse(raw.stdout())
-                        : raw.stdout();
+                format.equals("protobuf") && rawResult.exitCode() == 0
+                        ? decodeProtobuf(args.getFirst(), rawResult.stdout())
+                                .orElse(rawResult.stdout())
+                        : rawResult.stdout();
         return new Exec.Result(
-                raw.exitCode(),
+                rawResult.exitCode(),
                 normalize(member, format, out),
-                normalize(member, format, raw.stderr()));
+                normalize(member, format, rawResult.stderr()));
     }
 
     private Map<String, String> environment() {
@@ -79,8 +80,8 @@ public record EtcdctlRunner(String version, Path executable) {
      * Removes details that only a Go client logs: the peer, the balancer's last error and stack
      * traces.
      */
-    public static String stripGoClientDetails(String errors) {
-        return errors.replaceAll("\"peer\":\"[^\"]*\",", "")
+    public static String stripGoClientDetails(String stderr) {
+        return stderr.replaceAll("\"peer\":\"[^\"]*\",", "")
                 .replaceAll("(code = DeadlineExceeded desc = )(\\\\\"|[^\"])*", "$1…")
                 .replaceAll(",\"stacktrace\":\"(\\\\.|[^\"])*\"", "");
     }

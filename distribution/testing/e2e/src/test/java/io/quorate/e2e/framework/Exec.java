@@ -32,8 +32,8 @@ public final class Exec {
         builder.environment().putAll(environment);
         try {
             Process process = builder.start();
-            var stdout = drain(process.getInputStream());
-            var stderr = drain(process.getErrorStream());
+            var stdout = readAllAsync(process.getInputStream());
+            var stderr = readAllAsync(process.getErrorStream());
             try (OutputStream input = process.getOutputStream()) {
                 input.write(stdin.getBytes(StandardCharsets.ISO_8859_1));
             } catch (IOException brokenPipe) {
@@ -56,7 +56,7 @@ public final class Exec {
         }
     }
 
-    private static CompletableFuture<String> drain(InputStream stream) {
+    private static CompletableFuture<String> readAllAsync(InputStream stream) {
         CompletableFuture<String> text = new CompletableFuture<>();
         Thread.ofVirtual()
                 .start(() -> {

@@ -27,7 +27,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
-    private final Members members;
+    private final Members memberFactory;
     private final String transport;
     private final Map<String, String> environment;
     private final String[] flags;
@@ -41,19 +41,19 @@ public final class FaultInjectingCluster implements AutoCloseable {
      * @param flags additional flags for all members
      */
     public FaultInjectingCluster(
-            Members members, String transport, List<String> storage, String... flags) {
-        this(members, transport, storage, Map.of(), flags);
+            Members memberFactory, String transport, List<String> storage, String... flags) {
+        this(memberFactory, transport, storage, Map.of(), flags);
     }
 
     /** Starts the members with additional environment variables. */
     public FaultInjectingCluster(
-            Members members,
+            Members memberFactory,
             String transport,
             List<String> storage,
             Map<String, String> environment,
             String... flags) {
         this(
-                members,
+                memberFactory,
                 transport,
                 Collections.nCopies(storage.size(), Binaries.quorate()),
                 storage,
@@ -62,59 +62,59 @@ public final class FaultInjectingCluster implements AutoCloseable {
     }
 
     /** Starts a cluster with one member per binary, which may be etcd or Quorate. */
-    public static FaultInjectingCluster mixed(
-            Members members, List<Path> programs, String... flags) {
+    public static FaultInjectingCluster startMixed(
+            Members memberFactory, List<Path> executables, String... flags) {
         return new FaultInjectingCluster(
-                members,
+                memberFactory,
                 "rafthttp",
-                programs,
-                Collections.nCopies(programs.size(), "file"),
+                executables,
+                Collections.nCopies(executables.size(), "file"),
                 Map.of(),
                 flags);
     }
 
     private FaultInjectingCluster(
-            Members members,
+            Members memberFactory,
             String transport,
-            List<Path> programs,
+            List<Path> executables,
             List<String> storage,
             Map<String, String> environment,
             String... flags) {
         this.environment = environment;
         this.flags = flags;
-        this.members = members;
+        this.memberFactory = memberFactory;
         this.transport = transport;
         if (transport.equals("rafthttp")) network.enableNoDelay();
         for (int i = 0; i < storage.size(); i++) {
-            nodes.add(new Node("n" + (i + 1), programs.get(i), storage.get(i)));
+            nodes.add(new Node("n" + (i + 1), executables.get(i), storage.get(i)));
         }
         String initialCluster =
                 nodes.stream().map(Node::initialClusterEntry).collect(Collectors.joining(","));
-        nodes.forEach(node -> node.process = create(node, initialCluster, "new"));
-        List<CompletableFuture<String>> ready =
+        nodes.forEach(node -> node.process = createMember(node, initialCluster, "new"));
+        List<CompletableFuture<String>> readyFutures =
                 nodes.stream().map(node -> node.process.whenReady()).toList();
         nodes.forEach(node -> node.process.launch());
         for (int i = 0; i < nodes.size(); i++) {
-            nodes.get(i).process.await(ready.get(i));
+            nodes.get(i).process.await(readyFutures.get(i));
         }
     }
 
-    private Member create(Node node, String initialCluster, String state) {
+    private Member createMember(Node node, String initialCluster, String initialClusterState) {
         String clientUrl = "http://" + node.endpoint();
         Member member =
-                members.create(
+                memberFactory.create(
                         node.name,
-                        node.program,
+                        node.executable,
                         "--name=" + node.name,
                         "--listen-client-urls=" + clientUrl,
                         "--advertise-client-urls=" + clientUrl,
                         "--listen-peer-urls=http://127.0.0.1:" + node.peerPort,
                         "--initial-advertise-peer-urls=" + node.peerUrl(),
                         "--initial-cluster=" + initialCluster,
-                        "--initial-cluster-state=" + state,
+                        "--initial-cluster-state=" + initialClusterState,
                         // Low enough that restarted members sometimes need a snapshot.
                         "--snapshot-count=400");
-        if (node.program.equals(Binaries.quorate())) {
+        if (node.executable.equals(Binaries.quorate())) {
             member.withProductionJit();
             member.addFlags(
                     "--transport=" + transport,
@@ -123,9 +123,10 @@ public final class FaultInjectingCluster implements AutoCloseable {
                     "--snapshot-catchup-entries=100");
         } else {
             String version =
-                    Exec.run(List.of(node.program.toString(), "--version"), Map.of(), "").stdout();
-            String prefix = version.contains("Version: 3.5.") ? "--experimental-" : "--";
-            member.addFlags(prefix + "snapshot-catchup-entries=100");
+                    Exec.run(List.of(node.executable.toString(), "--version"), Map.of(), "")
+                            .stdout();
+            String flagPrefix = version.contains("Version: 3.5.") ? "--experimental-" : "--";
+            member.addFlags(flagPrefix + "snapshot-catchup-entries=100");
         }
         environment.forEach(member::withEnv);
         return member.addFlags(flags);
@@ -134,7 +135,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
     /** A slot in the cluster: a name and ports that a replacement member reuses. */
     public final class Node {
         public final String name;
-        private final Path program;
+        private final Path executable;
         private final String storage;
         private final int clientPort = Member.freePort();
         private final int peerPort = Member.freePort();
@@ -142,8 +143,8 @@ public final class FaultInjectingCluster implements AutoCloseable {
         private Member process;
         private boolean removed;
 
-        private Node(String name, Path program, String storage) {
-            this.program = program;
+        private Node(String name, Path executable, String storage) {
+            this.executable = executable;
             this.name = name;
             this.storage = storage;
             this.proxyPort =
@@ -295,7 +296,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
      * a membership change was rejected or timed out; the old member then keeps running unless it
      * was removed.
      */
-    public boolean replace(Node node) {
+    public boolean tryReplace(Node node) {
         try (Client client = client()) {
             Optional<Long> id =
                     client.cluster().list(true).getMembersList().stream()
@@ -313,7 +314,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
         }
         String initialCluster =
                 nodes.stream().map(Node::initialClusterEntry).collect(Collectors.joining(","));
-        node.process = create(node, initialCluster, "existing");
+        node.process = createMember(node, initialCluster, "existing");
         node.removed = false;
         node.process.launch();
         return true;

@@ -23,7 +23,7 @@ public final class InProcessEtcdctl {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /** Commands that install signal handlers, start child processes or halt the JVM. */
-    private static final Set<String> NEED_A_PROCESS =
+    private static final Set<String> COMMANDS_REQUIRING_PROCESS =
             Set.of("lock", "elect", "check", "watch", "exec-watch", "cluster-health", "migrate");
 
     private InProcessEtcdctl() {}
@@ -36,7 +36,7 @@ public final class InProcessEtcdctl {
         return !Boolean.getBoolean("etcdctl.process")
                 && System.getProperty("quorate.etcdctl", "").isEmpty()
                 && command.getFirst().equals(Binaries.quorateEtcdctl().toString())
-                && command.stream().noneMatch(NEED_A_PROCESS::contains)
+                && command.stream().noneMatch(COMMANDS_REQUIRING_PROCESS::contains)
                 && command.stream().skip(1).allMatch(US_ASCII.newEncoder()::canEncode);
     }
 

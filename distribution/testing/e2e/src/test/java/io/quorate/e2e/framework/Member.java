@@ -43,8 +43,11 @@ public final class Member {
 
     private static final Set<Integer> ALLOCATED_PORTS = ConcurrentHashMap.newKeySet();
 
-    /** Test JVMs run concurrently. Each uses the ports that equal its fork number modulo 8. */
-    private static final int FORK = Integer.getInteger("quorate.fork", 1);
+    /**
+     * The fork number of this JVM. Test JVMs run concurrently, so each uses only the ports that
+     * equal its fork number modulo 8.
+     */
+    private static final int FORK_NUMBER = Integer.getInteger("quorate.fork", 1);
 
     /**
      * JVM options of Quorate members. Most run for seconds, too short for C2 and its profiling to
@@ -69,7 +72,8 @@ public final class Member {
     private final int peerPort = freePort();
     private volatile Process process;
     private Thread outputThread;
-    private final Map<CompletableFuture<String>, String> pendingLines = new ConcurrentHashMap<>();
+    private final Map<CompletableFuture<String>, String> awaitedLogLines =
+            new ConcurrentHashMap<>();
 
     Member(String name, Path executable, Path directory, List<String> flags) {
         this.name = name;
@@ -116,9 +120,9 @@ public final class Member {
 
     /** Starts the process and waits until it is ready. A failure includes its log. */
     public void start() {
-        CompletableFuture<String> ready = whenReady();
+        CompletableFuture<String> readyFuture = whenReady();
         launch();
-        await(ready);
+        await(readyFuture);
     }
 
     /** Returns a future that completes when the current or next process logs that it is ready. */
@@ -132,7 +136,7 @@ public final class Member {
      */
     public CompletableFuture<String> whenLogged(String text) {
         CompletableFuture<String> line = new CompletableFuture<>();
-        pendingLines.put(line, text);
+        awaitedLogLines.put(line, text);
         return line;
     }
 
@@ -167,8 +171,8 @@ public final class Member {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot run " + executable, e);
         }
-        Process started = process;
-        outputThread = Thread.ofVirtual().start(() -> copyOutput(started));
+        Process startedProcess = process;
+        outputThread = Thread.ofVirtual().start(() -> copyOutput(startedProcess));
     }
 
     private List<String> command() {
@@ -199,18 +203,18 @@ public final class Member {
                 log.write(line);
                 log.newLine();
                 log.flush();
-                String current = line;
-                pendingLines.forEach((future, text) -> {
-                    if (!current.contains(text)) return;
-                    pendingLines.remove(future);
-                    future.complete(current);
+                String currentLine = line;
+                awaitedLogLines.forEach((future, text) -> {
+                    if (!currentLine.contains(text)) return;
+                    awaitedLogLines.remove(future);
+                    future.complete(currentLine);
                 });
             }
         } catch (IOException e) {
             failure = e;
         }
-        for (CompletableFuture<String> future : pendingLines.keySet()) {
-            pendingLines.remove(future);
+        for (CompletableFuture<String> future : awaitedLogLines.keySet()) {
+            awaitedLogLines.remove(future);
             future.completeExceptionally(failure);
         }
     }
@@ -247,10 +251,10 @@ public final class Member {
 
     /** Sends SIGKILL and waits until the process has exited. */
     public void kill() {
-        Process victim = process;
+        Process currentProcess = process;
         Thread outputReader = outputThread;
-        if (victim == null) return;
-        Processes.kill(victim);
+        if (currentProcess == null) return;
+        Processes.kill(currentProcess);
         // Wait for the reader thread; otherwise, on reaching the end of this process's output, it
         // could fail futures that belong to the next start.
         try {
@@ -393,7 +397,7 @@ public final class Member {
      */
     public static int freePort() {
         while (true) {
-            int port = 8 * ThreadLocalRandom.current().nextInt(1_875, 4_000) + FORK % 8;
+            int port = 8 * ThreadLocalRandom.current().nextInt(1_875, 4_000) + FORK_NUMBER % 8;
             if (ALLOCATED_PORTS.add(port) && isFree(port)) return port;
         }
     }

@@ -103,7 +103,7 @@ public final class Members implements AfterEachCallback, AfterAllCallback {
         members.forEach(Member::kill);
         if (!failed) members.forEach(Members::assertNoIsoDurations);
         members.clear();
-        if (!failed) directories.forEach(Members::delete);
+        if (!failed) directories.forEach(Members::deleteRecursively);
         directories.clear();
     }
 
@@ -118,7 +118,7 @@ public final class Members implements AfterEachCallback, AfterAllCallback {
         }
     }
 
-    private static void delete(Path directory) {
+    private static void deleteRecursively(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) Files.delete(file);
         } catch (IOException e) {

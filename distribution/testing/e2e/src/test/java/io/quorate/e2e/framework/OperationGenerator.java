@@ -29,18 +29,18 @@ import java.util.Set;
  */
 public final class OperationGenerator {
     private static final byte[] ALPHABET = {0, 1, 'a', 'b', (byte) 0x7f, (byte) 0xff};
-    private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
-    private static final int LEASES = 6;
-    private static final int UNKNOWN_LEASE = 99;
+    private static final ByteString ZERO_BYTE = ByteString.copyFrom(new byte[] {0});
+    private static final int LEASE_COUNT = 6;
+    private static final int UNKNOWN_LEASE_ID = 99;
 
     /** Long enough that no lease expires, which would depend on timing. */
     private static final long TTL_SECONDS = 100_000;
 
     private static final int MAX_TXN_DEPTH = 3;
-    private static final int MANY_OPS = 126;
+    private static final int NEAR_MAX_TXN_OPS = 126;
 
     /** Above the request size limit but below the gRPC message limit. */
-    private static final int LARGE_BYTES = 1_700_000;
+    private static final int OVERSIZED_VALUE_BYTES = 1_700_000;
 
     /**
      * Whether to include requests for which Quorate is known to differ from etcd, as listed in
@@ -55,7 +55,7 @@ public final class OperationGenerator {
     private long compactRevision;
 
     /** Whether deletes in the current transaction may have no upper bound. */
-    private boolean unboundedDeletes;
+    private boolean allowUnboundedDeletes;
 
     /**
      * Creates a generator.
@@ -78,22 +78,22 @@ public final class OperationGenerator {
 
     public ApiOperation next() {
         int roll = random.nextInt(useLeases ? 1000 : 950);
-        if (roll < 300) return new ApiOperation.Put(put(key()));
-        if (roll < 560) return new ApiOperation.Range(maybeWithInvalidSort(range()));
+        if (roll < 300) return new ApiOperation.Put(randomPut(randomKey()));
+        if (roll < 560) return new ApiOperation.Range(maybeWithInvalidSort(randomRange()));
         if (roll < 610) {
-            return new ApiOperation.RangeStream(withKeyOrder(maybeWithInvalidSort(range())));
+            return new ApiOperation.RangeStream(withKeyOrder(maybeWithInvalidSort(randomRange())));
         }
-        if (roll < 690) return new ApiOperation.Delete(delete());
-        if (roll < 930) return new ApiOperation.Txn(txn());
-        if (roll < 940) return new ApiOperation.Compact(compaction());
+        if (roll < 690) return new ApiOperation.Delete(randomDelete());
+        if (roll < 930) return new ApiOperation.Txn(randomTxn());
+        if (roll < 940) return new ApiOperation.Compact(randomCompaction());
         if (roll < 950) {
-            long candidate = hashableRevision(readRevision());
+            long candidate = hashableRevision(randomReadRevision());
             return new ApiOperation.HashKv(
                     HashKVRequest.newBuilder().setRevision(candidate).build());
         }
-        if (roll < 972) return new ApiOperation.Grant(grant());
-        if (roll < 978) return new ApiOperation.Revoke(revoke());
-        if (roll < 994) return new ApiOperation.TimeToLive(timeToLive());
+        if (roll < 972) return new ApiOperation.Grant(randomLeaseGrant());
+        if (roll < 978) return new ApiOperation.Revoke(randomLeaseRevoke());
+        if (roll < 994) return new ApiOperation.TimeToLive(randomLeaseTimeToLive());
         return new ApiOperation.Leases(LeaseLeasesRequest.getDefaultInstance());
     }
 
@@ -101,19 +101,19 @@ public final class OperationGenerator {
         return random.nextInt(n) == 0;
     }
 
-    private ByteString key() {
+    private ByteString randomKey() {
         if (oneIn(150)) return ByteString.EMPTY;
         byte[] key = new byte[1 + random.nextInt(oneIn(3) ? 3 : 2)];
         for (int i = 0; i < key.length; i++) key[i] = ALPHABET[random.nextInt(ALPHABET.length)];
         return ByteString.copyFrom(key);
     }
 
-    private ByteString rangeEnd(ByteString key) {
+    private ByteString randomRangeEnd(ByteString key) {
         return switch (random.nextInt(8)) {
             case 0, 1, 2 -> ByteString.EMPTY;
-            case 3 -> ZERO;
+            case 3 -> ZERO_BYTE;
             case 4, 5 -> prefixEnd(key);
-            default -> key();
+            default -> randomKey();
         };
     }
 
@@ -124,10 +124,10 @@ public final class OperationGenerator {
             end[i]++;
             return ByteString.copyFrom(end, 0, i + 1);
         }
-        return ZERO;
+        return ZERO_BYTE;
     }
 
-    private ByteString value() {
+    private ByteString randomValue() {
         return switch (random.nextInt(6)) {
             case 0 -> ByteString.EMPTY;
             case 1, 2, 3 -> ByteString.copyFrom(new byte[] {(byte) ('u' + random.nextInt(4))});
@@ -139,12 +139,12 @@ public final class OperationGenerator {
         };
     }
 
-    private long lease() {
-        if (oneIn(100)) return UNKNOWN_LEASE;
-        return useLeases && oneIn(4) ? 1 + random.nextInt(LEASES) : 0;
+    private long randomLeaseId() {
+        if (oneIn(100)) return UNKNOWN_LEASE_ID;
+        return useLeases && oneIn(4) ? 1 + random.nextInt(LEASE_COUNT) : 0;
     }
 
-    private long readRevision() {
+    private long randomReadRevision() {
         return switch (random.nextInt(16)) {
             case 0, 1 -> compactRevision + random.nextInt(3) - 1;
             case 2 -> revision + random.nextInt(3) - 1;
@@ -154,7 +154,10 @@ public final class OperationGenerator {
         };
     }
 
-    /** Returns a revision that can be read and hashed. */
+    /**
+     * Returns a random revision for comparing reads and hashes. Unless known differences are
+     * included, a revision that was the target of a compaction is replaced by a future revision.
+     */
     public long hashableRevision() {
         return hashableRevision(randomRetainedRevision());
     }
@@ -168,29 +171,29 @@ public final class OperationGenerator {
         return compactRevision + (long) (random.nextDouble() * (revision - compactRevision + 1));
     }
 
-    private PutRequest put(ByteString key) {
+    private PutRequest randomPut(ByteString key) {
         PutRequest.Builder put =
                 PutRequest.newBuilder()
                         .setKey(key)
-                        .setValue(value())
-                        .setLease(lease())
+                        .setValue(randomValue())
+                        .setLease(randomLeaseId())
                         .setPrevKv(oneIn(3));
         if (oneIn(12)) put.setIgnoreValue(true);
         if (oneIn(12)) put.setIgnoreLease(true);
         if (put.getIgnoreValue() && !oneIn(5)) put.clearValue();
         if (put.getIgnoreLease() && !oneIn(5)) put.clearLease();
-        if (oneIn(6000)) put.setValue(ByteString.copyFrom(new byte[LARGE_BYTES]));
-        if (oneIn(12000)) put.setValue(ByteString.copyFrom(new byte[2 * LARGE_BYTES]));
+        if (oneIn(6000)) put.setValue(ByteString.copyFrom(new byte[OVERSIZED_VALUE_BYTES]));
+        if (oneIn(12000)) put.setValue(ByteString.copyFrom(new byte[2 * OVERSIZED_VALUE_BYTES]));
         return put.build();
     }
 
-    private RangeRequest range() {
-        ByteString key = key();
+    private RangeRequest randomRange() {
+        ByteString key = randomKey();
         RangeRequest.Builder range =
                 RangeRequest.newBuilder()
                         .setKey(key)
-                        .setRangeEnd(rangeEnd(key))
-                        .setRevision(readRevision())
+                        .setRangeEnd(randomRangeEnd(key))
+                        .setRevision(randomReadRevision())
                         .setSerializable(oneIn(3))
                         .setKeysOnly(oneIn(5))
                         .setCountOnly(oneIn(8));
@@ -228,118 +231,120 @@ public final class OperationGenerator {
         return request;
     }
 
-    private DeleteRangeRequest delete() {
-        ByteString key = key();
+    private DeleteRangeRequest randomDelete() {
+        ByteString key = randomKey();
         return DeleteRangeRequest.newBuilder()
                 .setKey(key)
-                .setRangeEnd(oneIn(12) ? rangeEnd(key) : ByteString.EMPTY)
+                .setRangeEnd(oneIn(12) ? randomRangeEnd(key) : ByteString.EMPTY)
                 .setPrevKv(oneIn(2))
                 .build();
     }
 
-    private CompactionRequest compaction() {
+    private CompactionRequest randomCompaction() {
         long target = oneIn(4) ? compactRevision + random.nextInt(3) - 1 : randomRetainedRevision();
         if (oneIn(10)) target = revision + random.nextInt(3);
         // Physical, so that the state after the response does not depend on timing.
         return CompactionRequest.newBuilder().setRevision(target).setPhysical(true).build();
     }
 
-    private LeaseGrantRequest grant() {
+    private LeaseGrantRequest randomLeaseGrant() {
         return LeaseGrantRequest.newBuilder()
-                .setID(1 + random.nextInt(LEASES))
+                .setID(1 + random.nextInt(LEASE_COUNT))
                 .setTTL(oneIn(20) ? 9_000_000_001L : TTL_SECONDS + random.nextInt(100))
                 .build();
     }
 
-    private LeaseRevokeRequest revoke() {
+    private LeaseRevokeRequest randomLeaseRevoke() {
         return LeaseRevokeRequest.newBuilder()
-                .setID(oneIn(8) ? UNKNOWN_LEASE : 1 + random.nextInt(LEASES))
+                .setID(oneIn(8) ? UNKNOWN_LEASE_ID : 1 + random.nextInt(LEASE_COUNT))
                 .build();
     }
 
-    private LeaseTimeToLiveRequest timeToLive() {
+    private LeaseTimeToLiveRequest randomLeaseTimeToLive() {
         return LeaseTimeToLiveRequest.newBuilder()
-                .setID(oneIn(8) ? UNKNOWN_LEASE : 1 + random.nextInt(LEASES))
+                .setID(oneIn(8) ? UNKNOWN_LEASE_ID : 1 + random.nextInt(LEASE_COUNT))
                 .setKeys(oneIn(2))
                 .build();
     }
 
-    private TxnRequest txn() {
-        unboundedDeletes = oneIn(4);
+    private TxnRequest randomTxn() {
+        allowUnboundedDeletes = oneIn(4);
         // Most transactions avoid duplicate keys, which a purely random one would almost always
         // have.
         Set<ByteString> usedKeys = oneIn(8) ? null : new HashSet<>();
-        return txn(1, usedKeys);
+        return randomTxn(1, usedKeys);
     }
 
-    private TxnRequest txn(int depth, Set<ByteString> usedKeys) {
+    private TxnRequest randomTxn(int depth, Set<ByteString> usedKeys) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
-        for (int i = random.nextInt(4); i > 0; i--) txn.addCompare(compare());
-        for (int i = branchSize(depth); i > 0; i--) txn.addSuccess(op(depth, usedKeys));
-        for (int i = branchSize(depth); i > 0; i--) txn.addFailure(op(depth, usedKeys));
+        for (int i = random.nextInt(4); i > 0; i--) txn.addCompare(randomCompare());
+        for (int i = randomBranchSize(depth); i > 0; i--) txn.addSuccess(randomOp(depth, usedKeys));
+        for (int i = randomBranchSize(depth); i > 0; i--) txn.addFailure(randomOp(depth, usedKeys));
         if (oneIn(300)) {
-            while (txn.getCompareCount() < MANY_OPS + random.nextInt(5)) txn.addCompare(compare());
+            while (txn.getCompareCount() < NEAR_MAX_TXN_OPS + random.nextInt(5)) {
+                txn.addCompare(randomCompare());
+            }
         }
         return txn.build();
     }
 
-    private int branchSize(int depth) {
-        if (depth == 1 && oneIn(200)) return MANY_OPS + random.nextInt(5);
-        if (depth == 2 && oneIn(300)) return MANY_OPS - random.nextInt(5);
+    private int randomBranchSize(int depth) {
+        if (depth == 1 && oneIn(200)) return NEAR_MAX_TXN_OPS + random.nextInt(5);
+        if (depth == 2 && oneIn(300)) return NEAR_MAX_TXN_OPS - random.nextInt(5);
         return random.nextInt(4);
     }
 
-    private RequestOp op(int depth, Set<ByteString> usedKeys) {
+    private RequestOp randomOp(int depth, Set<ByteString> usedKeys) {
         RequestOp.Builder op = RequestOp.newBuilder();
         int roll = random.nextInt(300);
         if (roll == 0) return op.build();
-        if (roll < 110) return op.setRequestPut(txnPut(usedKeys)).build();
-        if (roll < 200) return op.setRequestRange(range()).build();
-        if (roll < 250) return op.setRequestDeleteRange(txnDelete(usedKeys)).build();
-        if (depth < MAX_TXN_DEPTH) return op.setRequestTxn(txn(depth + 1, usedKeys)).build();
-        return op.setRequestRange(range()).build();
+        if (roll < 110) return op.setRequestPut(randomTxnPut(usedKeys)).build();
+        if (roll < 200) return op.setRequestRange(randomRange()).build();
+        if (roll < 250) return op.setRequestDeleteRange(randomTxnDelete(usedKeys)).build();
+        if (depth < MAX_TXN_DEPTH) return op.setRequestTxn(randomTxn(depth + 1, usedKeys)).build();
+        return op.setRequestRange(randomRange()).build();
     }
 
-    private ByteString freshKey(Set<ByteString> usedKeys) {
-        ByteString key = key();
+    private ByteString randomUnusedKey(Set<ByteString> usedKeys) {
+        ByteString key = randomKey();
         if (usedKeys == null) return key;
-        for (int tries = 0; !usedKeys.add(key) && tries < 20; tries++) key = key();
+        for (int tries = 0; !usedKeys.add(key) && tries < 20; tries++) key = randomKey();
         return key;
     }
 
-    private PutRequest txnPut(Set<ByteString> usedKeys) {
-        PutRequest put = put(freshKey(usedKeys));
-        if (!unboundedDeletes) return put;
+    private PutRequest randomTxnPut(Set<ByteString> usedKeys) {
+        PutRequest put = randomPut(randomUnusedKey(usedKeys));
+        if (!allowUnboundedDeletes) return put;
         return put.toBuilder().clearIgnoreLease().clearIgnoreValue().build();
     }
 
-    private DeleteRangeRequest txnDelete(Set<ByteString> usedKeys) {
+    private DeleteRangeRequest randomTxnDelete(Set<ByteString> usedKeys) {
         if (usedKeys == null || oneIn(10)) {
-            DeleteRangeRequest delete = delete();
-            boolean unbounded = delete.getRangeEnd().equals(ZERO);
-            return unbounded && !unboundedDeletes
+            DeleteRangeRequest delete = randomDelete();
+            boolean unbounded = delete.getRangeEnd().equals(ZERO_BYTE);
+            return unbounded && !allowUnboundedDeletes
                     ? delete.toBuilder().clearRangeEnd().build()
                     : delete;
         }
-        return delete().toBuilder().setKey(freshKey(usedKeys)).clearRangeEnd().build();
+        return randomDelete().toBuilder().setKey(randomUnusedKey(usedKeys)).clearRangeEnd().build();
     }
 
-    private Compare compare() {
-        ByteString key = key();
+    private Compare randomCompare() {
+        ByteString key = randomKey();
         Compare.Builder compare =
                 Compare.newBuilder()
                         .setKey(key)
                         .setResultValue(random.nextInt(4))
                         .setTargetValue(random.nextInt(5));
-        if (oneIn(5)) compare.setRangeEnd(rangeEnd(key));
+        if (oneIn(5)) compare.setRangeEnd(randomRangeEnd(key));
         // The oneof field matches the target except in one case out of ten.
-        int union = oneIn(10) ? random.nextInt(6) : compare.getTargetValue();
-        switch (union) {
+        int targetUnionCase = oneIn(10) ? random.nextInt(6) : compare.getTargetValue();
+        switch (targetUnionCase) {
             case 0 -> compare.setVersion(random.nextInt(4));
             case 1 -> compare.setCreateRevision(oneIn(2) ? 0 : randomRetainedRevision());
             case 2 -> compare.setModRevision(oneIn(2) ? 0 : randomRetainedRevision());
-            case 3 -> compare.setValue(value());
-            case 4 -> compare.setLease(random.nextInt(LEASES));
+            case 3 -> compare.setValue(randomValue());
+            case 4 -> compare.setLease(random.nextInt(LEASE_COUNT));
             default -> compare.clearTargetUnion();
         }
         if (INCLUDE_KNOWN_DIFFERENCES && oneIn(200)) compare.setResultValue(4 + random.nextInt(3));

@@ -34,7 +34,7 @@ final class PeerNetwork implements AutoCloseable {
     private record Link(String from, String to) {}
 
     private final Map<String, LongSupplier> pidsByMember = new ConcurrentHashMap<>();
-    private final List<ServerSocket> servers = new ArrayList<>();
+    private final List<ServerSocket> serverSockets = new ArrayList<>();
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
 
     private final Map<Link, Throttle> throttles = new ConcurrentHashMap<>();
@@ -53,8 +53,8 @@ final class PeerNetwork implements AutoCloseable {
         pidsByMember.put(name, pidSupplier);
         try {
             ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-            servers.add(server);
-            Thread.ofVirtual().start(() -> accept(server, name, peerPort));
+            serverSockets.add(server);
+            Thread.ofVirtual().start(() -> acceptConnections(server, name, peerPort));
             return server.getLocalPort();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -97,7 +97,7 @@ final class PeerNetwork implements AutoCloseable {
     /** A bandwidth limit shared by all connections of a link. */
     private static final class Throttle {
         private final long bytesPerSecond;
-        private long transferred;
+        private long transferredBytes;
         private long nextFreeNanos = System.nanoTime();
 
         Throttle(long bytesPerSecond) {
@@ -110,14 +110,14 @@ final class PeerNetwork implements AutoCloseable {
         }
 
         private synchronized long reserve(int bytes) {
-            transferred += bytes;
+            transferredBytes += bytes;
             long nanos = TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond;
             nextFreeNanos = Math.max(nextFreeNanos, System.nanoTime()) + nanos;
             return nextFreeNanos;
         }
 
         synchronized long bytesTransferred() {
-            return transferred;
+            return transferredBytes;
         }
     }
 
@@ -127,12 +127,12 @@ final class PeerNetwork implements AutoCloseable {
         }
     }
 
-    private void accept(ServerSocket server, String name, int peerPort) {
+    private void acceptConnections(ServerSocket server, String name, int peerPort) {
         while (!server.isClosed()) {
             try {
                 Socket source = server.accept();
                 sockets.add(source);
-                Thread.ofVirtual().start(() -> connect(source, name, peerPort));
+                Thread.ofVirtual().start(() -> proxyConnection(source, name, peerPort));
             } catch (SocketException closed) {
                 return;
             } catch (IOException e) {
@@ -141,8 +141,8 @@ final class PeerNetwork implements AutoCloseable {
         }
     }
 
-    private void connect(Socket source, String to, int peerPort) {
-        Optional<String> from = sourceMember(source);
+    private void proxyConnection(Socket source, String to, int peerPort) {
+        Optional<String> from = findSourceMember(source);
         try {
             // The source process has already exited.
             if (from.isEmpty()) {
@@ -152,14 +152,14 @@ final class PeerNetwork implements AutoCloseable {
             Socket target = new Socket(InetAddress.getLoopbackAddress(), peerPort);
             sockets.add(target);
             Link link = new Link(from.get(), to);
-            Thread.ofVirtual().start(() -> pump(source, target, link));
-            pump(target, source, new Link(to, from.get()));
+            Thread.ofVirtual().start(() -> forwardBytes(source, target, link));
+            forwardBytes(target, source, new Link(to, from.get()));
         } catch (IOException connectionRefused) {
             close(source);
         }
     }
 
-    private void pump(Socket source, Socket sink, Link link) {
+    private void forwardBytes(Socket source, Socket sink, Link link) {
         byte[] buffer = new byte[BUFFER_BYTES];
         try {
             sink.setTcpNoDelay(noDelay);
@@ -192,17 +192,18 @@ final class PeerNetwork implements AutoCloseable {
 
     // ---- identifying the source of a connection
 
-    private Optional<String> sourceMember(Socket accepted) {
-        Optional<String> inode = inode(accepted.getPort(), accepted.getLocalPort());
-        return inode.flatMap(found ->
+    private Optional<String> findSourceMember(Socket acceptedSocket) {
+        Optional<String> inode =
+                findSocketInode(acceptedSocket.getPort(), acceptedSocket.getLocalPort());
+        return inode.flatMap(socketInode ->
                 pidsByMember.entrySet().stream()
-                        .filter(entry -> ownsSocket(entry.getValue().getAsLong(), found))
+                        .filter(entry -> ownsSocket(entry.getValue().getAsLong(), socketInode))
                         .map(Map.Entry::getKey)
                         .findFirst());
     }
 
     /** Returns the inode of the socket with these ports, from the source's point of view. */
-    private static Optional<String> inode(int localPort, int remotePort) {
+    private static Optional<String> findSocketInode(int localPort, int remotePort) {
         String localPortSuffix = ":%04X".formatted(localPort);
         String remotePortSuffix = ":%04X".formatted(remotePort);
         for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
@@ -242,7 +243,7 @@ final class PeerNetwork implements AutoCloseable {
     @Override
     public void close() {
         heal();
-        for (ServerSocket server : servers) {
+        for (ServerSocket server : serverSockets) {
             try {
                 server.close();
             } catch (IOException e) {

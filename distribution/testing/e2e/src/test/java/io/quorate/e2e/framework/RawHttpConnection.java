@@ -21,8 +21,8 @@ public final class RawHttpConnection implements AutoCloseable {
 
     private final Socket socket;
     private final InputStream in;
-    private boolean headRequest;
-    private Head head;
+    private boolean lastRequestWasHead;
+    private ResponseHead head;
     private long remainingBodyBytes;
 
     /**
@@ -30,7 +30,7 @@ public final class RawHttpConnection implements AutoCloseable {
      *
      * @param headers the headers by lower-case name
      */
-    public record Head(int status, Map<String, String> headers) {
+    public record ResponseHead(int status, Map<String, String> headers) {
         public String header(String name) {
             return headers.getOrDefault(name, "-");
         }
@@ -58,24 +58,24 @@ public final class RawHttpConnection implements AutoCloseable {
                                 body.isEmpty() ? "" : "Content-Length: " + body.length() + "\r\n",
                                 body);
         socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
-        headRequest = method.equals("HEAD");
+        lastRequestWasHead = method.equals("HEAD");
     }
 
     /** Reads the status line and headers of the response. */
-    public Head readHead() throws IOException {
+    public ResponseHead readHead() throws IOException {
         int status = Integer.parseInt(readLine().split(" ", 3)[1]);
-        Map<String, String> received = new TreeMap<>();
+        Map<String, String> headers = new TreeMap<>();
         for (String line = readLine(); !line.isEmpty(); line = readLine()) {
             int colon = line.indexOf(':');
-            received.put(
+            headers.put(
                     line.substring(0, colon).toLowerCase(Locale.ROOT),
                     line.substring(colon + 1).strip());
         }
-        head = new Head(status, received);
+        head = new ResponseHead(status, headers);
         remainingBodyBytes =
-                headRequest || status == 204
+                lastRequestWasHead || status == 204
                         ? 0
-                        : Long.parseLong(received.getOrDefault("content-length", "0"));
+                        : Long.parseLong(headers.getOrDefault("content-length", "0"));
         return head;
     }
 

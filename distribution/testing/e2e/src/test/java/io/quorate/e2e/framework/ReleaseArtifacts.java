@@ -18,7 +18,7 @@ public final class ReleaseArtifacts {
     private ReleaseArtifacts() {}
 
     /** Returns the artifact whose file name has this suffix. */
-    public static Path file(String suffix) throws IOException {
+    public static Path findBySuffix(String suffix) throws IOException {
         Path directory = Binaries.home().toAbsolutePath().getParent();
         return Files.readAllLines(directory.resolve("SHA256SUMS")).stream()
                 .filter(line -> line.endsWith(suffix))
@@ -59,12 +59,12 @@ public final class ReleaseArtifacts {
     }
 
     /** Returns the value at a path in parsed JSON or YAML. */
-    public static Object get(Object tree, String... names) {
+    public static Object valueAt(Object tree, String... names) {
         for (String name : names) tree = ((Map<?, ?>) tree).get(name);
         return tree;
     }
 
-    public static List<String> strings(Object tree, String... names) {
-        return ((List<?>) get(tree, names)).stream().map(String::valueOf).toList();
+    public static List<String> stringsAt(Object tree, String... names) {
+        return ((List<?>) valueAt(tree, names)).stream().map(String::valueOf).toList();
     }
 }

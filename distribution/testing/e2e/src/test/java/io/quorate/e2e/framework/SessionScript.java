@@ -28,8 +28,8 @@ import java.util.List;
 public record SessionScript(
         String name,
         List<String> formats,
-        List<String> clients,
-        List<String> needs,
+        List<String> clientVersions,
+        List<String> preconditions,
         List<Command> commands) {
 
     /**
@@ -41,7 +41,7 @@ public record SessionScript(
 
         /** Returns the arguments, with the revision placeholders replaced. */
         public List<String> args(long revision) {
-            return split(withRevision(text, revision));
+            return splitArguments(withRevision(text, revision));
         }
     }
 
@@ -57,16 +57,18 @@ public record SessionScript(
 
     private static SessionScript parse(String name, String text) {
         List<String> formats = List.of("simple");
-        List<String> clients = List.of("3.4", "3.7");
-        List<String> needs = List.of();
+        List<String> clientVersions = List.of("3.4", "3.7");
+        List<String> preconditions = List.of();
         List<Command> commands = new ArrayList<>();
         int lineNumber = 0;
         for (String line : text.lines().toList()) {
             lineNumber++;
-            if (line.startsWith("@formats ")) formats = split(line.substring(9));
-            else if (line.startsWith("@clients ")) clients = split(line.substring(9));
-            else if (line.startsWith("@needs ")) needs = split(line.substring(7));
-            else if (line.startsWith("$ ")) {
+            if (line.startsWith("@formats ")) formats = splitArguments(line.substring(9));
+            else if (line.startsWith("@clients ")) {
+                clientVersions = splitArguments(line.substring(9));
+            } else if (line.startsWith("@needs ")) {
+                preconditions = splitArguments(line.substring(7));
+            } else if (line.startsWith("$ ")) {
                 commands.add(new Command(lineNumber, line.substring(2), ""));
             } else if (line.startsWith("<")) {
                 commands.add(withInputLine(commands.removeLast(), line));
@@ -74,7 +76,7 @@ public record SessionScript(
                 throw new IllegalArgumentException(name + ":" + lineNumber + ": " + line);
             }
         }
-        return new SessionScript(name, formats, clients, needs, commands);
+        return new SessionScript(name, formats, clientVersions, preconditions, commands);
     }
 
     private static Command withInputLine(Command command, String line) {
@@ -89,7 +91,7 @@ public record SessionScript(
                         revision + (match.group(1) == null ? 0 : Long.parseLong(match.group(1)))));
     }
 
-    public static List<String> split(String text) {
+    public static List<String> splitArguments(String text) {
         List<String> args = new ArrayList<>();
         StringBuilder arg = new StringBuilder();
         boolean inArg = false;
@@ -106,12 +108,12 @@ public record SessionScript(
             if (c == quote) quote = 0;
             else if (quote == 0 && (c == '\'' || c == '"')) quote = c;
             else if (c == '\\' && quote != '\'') {
-                char kind = text.charAt(++i);
-                if (kind == 'x') {
+                char escapeChar = text.charAt(++i);
+                if (escapeChar == 'x') {
                     arg.append((char) Integer.parseInt(text.substring(i + 1, i + 3), 16));
                     i += 2;
                 } else {
-                    arg.append(kind == 'n' ? '\n' : kind);
+                    arg.append(escapeChar == 'n' ? '\n' : escapeChar);
                 }
             } else {
                 arg.append(c);

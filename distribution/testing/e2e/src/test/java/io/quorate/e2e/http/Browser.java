@@ -34,13 +34,13 @@ final class Browser implements AutoCloseable {
     static final boolean TAKE_SCREENSHOTS = Boolean.getBoolean("quorate.console.screenshots");
 
     private final ChromeDriver driver;
-    private final Path downloads;
+    private final Path downloadDirectory;
 
-    Browser(Path downloads) {
-        this.downloads = downloads;
+    Browser(Path downloadDirectory) {
+        this.downloadDirectory = downloadDirectory;
         var options = new ChromeOptions().setBinary(Binaries.chromium().toFile());
-        // The sandbox cannot start as root. Only stranger.test, which serves as a cross-origin
-        // host, resolves.
+        // The sandbox is disabled because it cannot start as root. The only host name that resolves
+        // is stranger.test, which tests use as a cross-origin host.
         options.addArguments(
                 "--headless",
                 "--no-sandbox",
@@ -59,7 +59,7 @@ final class Browser implements AutoCloseable {
         this.driver = new ChromeDriver(service.build(), options);
         driver.executeCdpCommand(
                 "Browser.setDownloadBehavior",
-                Map.of("behavior", "allow", "downloadPath", downloads.toString()));
+                Map.of("behavior", "allow", "downloadPath", downloadDirectory.toString()));
         useDesktopSize();
     }
 
@@ -136,15 +136,15 @@ final class Browser implements AutoCloseable {
 
     /** Waits for a download whose file name has this suffix. */
     Path awaitDownload(String suffix) {
-        Supplier<Optional<Path>> file =
+        Supplier<Optional<Path>> findDownload =
                 () ->
-                        Stream.of(downloads.toFile().list())
+                        Stream.of(downloadDirectory.toFile().list())
                                 .filter(name -> name.endsWith(suffix))
-                                .map(downloads::resolve)
+                                .map(downloadDirectory::resolve)
                                 .filter(path -> path.toFile().length() > 0)
                                 .findAny();
-        awaitCondition("a download", () -> file.get().isPresent());
-        return file.get().orElseThrow();
+        awaitCondition("a download", () -> findDownload.get().isPresent());
+        return findDownload.get().orElseThrow();
     }
 
     /** Returns the script errors and Content Security Policy violations since the last call. */

@@ -41,7 +41,7 @@ final class ConsoleIT {
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 
     /** The long variant uses a million keys. */
-    private static final int KEYS = Integer.getInteger("quorate.console.keys", 1500);
+    private static final int KEY_COUNT = Integer.getInteger("quorate.console.keys", 1500);
 
     private static final String SEARCH_INPUT = "input[type=search]";
     private static final String SECRET = "not-for-support";
@@ -66,12 +66,12 @@ final class ConsoleIT {
                         "--initial-cluster-token=" + SECRET,
                         "--discovery-password=" + SECRET);
         jsonClient = new JsonClient(member);
-        jsonClient.fill("/devices/sensor-%07d", KEYS, 60);
-        jsonClient.fill("/registry/pods/shop/cart-%03d", 96, 1800);
-        jsonClient.fill("/registry/events/shop/e%03d", 240, 300);
-        jsonClient.fill("/services/checkout/10.0.3.%d", 120, 500);
-        jsonClient.fill("/jobs/%04d", 310, 120);
-        jsonClient.fill("/certificates/host-%d", 14, 2100);
+        jsonClient.putKeys("/devices/sensor-%07d", KEY_COUNT, 60);
+        jsonClient.putKeys("/registry/pods/shop/cart-%03d", 96, 1800);
+        jsonClient.putKeys("/registry/events/shop/e%03d", 240, 300);
+        jsonClient.putKeys("/services/checkout/10.0.3.%d", 120, 500);
+        jsonClient.putKeys("/jobs/%04d", 310, 120);
+        jsonClient.putKeys("/certificates/host-%d", 14, 2100);
     }
 
     @AfterAll
@@ -89,7 +89,7 @@ final class ConsoleIT {
     }
 
     /** Opens a screen without state left over from an earlier test. */
-    private static Browser openFresh(String screen) {
+    private static Browser openWithCleanState(String screen) {
         open("cluster").awaitText("h1", "Cluster");
         return open(screen);
     }
@@ -106,7 +106,7 @@ final class ConsoleIT {
         return Exec.run(command, Map.of(), "");
     }
 
-    private static void run(String... commands) {
+    private static void runEtcdctlCommands(String... commands) {
         for (String commandLine : commands) {
             Exec.Result result = etcdctl(commandLine);
             assertEquals(0, result.exitCode(), result::stderr);
@@ -151,8 +151,8 @@ final class ConsoleIT {
     @Test
     void keyTreeSupportsKeyboardNavigationAndServerSideSearch() {
         jsonClient.put("/services/mail", "relay=smtp.Example.org");
-        openFresh("keys")
-                .awaitText(".tree", String.format(Locale.ROOT, "/devices/ %,d", KEYS))
+        openWithCleanState("keys")
+                .awaitText(".tree", String.format(Locale.ROOT, "/devices/ %,d", KEY_COUNT))
                 .press("/");
         browser.awaitCondition(
                 "the prefix has the focus",
@@ -162,7 +162,7 @@ final class ConsoleIT {
         browser.press(Keys.DOWN, Keys.ENTER).awaitText(".value", "vvv");
         browser.click("Show more").awaitText(".tree", "sensor-0000100");
 
-        browser.type(SEARCH_INPUT, "SOR-%07d".formatted(KEYS - 1));
+        browser.type(SEARCH_INPUT, "SOR-%07d".formatted(KEY_COUNT - 1));
         searchUntilComplete("1 result in");
         browser.type(SEARCH_INPUT, "example.org");
         searchUntilComplete("0 results in");
@@ -195,7 +195,7 @@ final class ConsoleIT {
         jsonClient.put(key, json.formatted(0, 5));
         String revision = String.format(Locale.ROOT, "%,d", goodRevision);
 
-        openFresh("keys=" + key).awaitText(".value", "\"account\": 9007199254740993");
+        openWithCleanState("keys=" + key).awaitText(".value", "\"account\": 9007199254740993");
         browser.click(revision).awaitText(".removed", "\"replicas\": 2, \"attempts\": 3");
         browser.awaitText(".added", "\"replicas\": 4, \"attempts\": 5")
                 .awaitText(".tree", "cart")
@@ -215,7 +215,7 @@ final class ConsoleIT {
 
     @Test
     void editDetectsConcurrentModification() {
-        openFresh("keys")
+        openWithCleanState("keys")
                 .click("New key…")
                 .type("[name=key]", "/app/motd")
                 .type("[name=value]", "first");
@@ -231,7 +231,7 @@ final class ConsoleIT {
     @Test
     void keysAndValuesAreNeverRenderedAsMarkup() {
         jsonClient.put("/app/odd/<b>\u00ff", "<i>slanted</i>");
-        openFresh("keys=/app/odd/%3cb%3e%ff")
+        openWithCleanState("keys=/app/odd/%3cb%3e%ff")
                 .awaitText("h2", "<b>\\xff")
                 .awaitText(".value", "<i>slanted</i>");
         assertEquals(
@@ -243,10 +243,14 @@ final class ConsoleIT {
         assertEquals(0L, browser.eval("document.querySelectorAll('b, i').length"));
         browser.click("Hex").awaitText(".value", "3c 69 3e");
 
-        String object = field(1, field(1, "dns")) + field(2, field(1, "zone") + field(2, "local"));
+        String encodedConfigMap =
+                protobufField(1, protobufField(1, "dns"))
+                        + protobufField(2, protobufField(1, "zone") + protobufField(2, "local"));
         jsonClient.put(
                 "/registry/dns",
-                "k8s\0" + field(1, field(1, "v1") + field(2, "ConfigMap")) + field(2, object));
+                "k8s\0"
+                        + protobufField(1, protobufField(1, "v1") + protobufField(2, "ConfigMap"))
+                        + protobufField(2, encodedConfigMap));
         open("keys=/registry/dns")
                 .awaitText(
                         ".value",
@@ -255,13 +259,13 @@ final class ConsoleIT {
     }
 
     /** Encodes a short length-delimited protobuf field. */
-    private static String field(int number, String bytes) {
+    private static String protobufField(int number, String bytes) {
         return "" + (char) (number << 3 | 2) + (char) bytes.length() + bytes;
     }
 
     @Test
     void pausedWatchIsCanceledAndResumesWithoutGaps() throws IOException {
-        openFresh("watch=/jobs/").awaitText(".badge", "live");
+        openWithCleanState("watch=/jobs/").awaitText(".badge", "live");
         for (int i = 0; i < 9; i++) {
             jsonClient.put("/jobs/000" + i, "{\"state\":\"running\",\"worker\":" + i % 3 + "}");
         }
@@ -270,7 +274,7 @@ final class ConsoleIT {
                 "the watch is canceled",
                 () -> member.metric("etcd_debugging_mvcc_watcher_total") == 0);
         jsonClient.put("/app/elsewhere", "x");
-        run("del /jobs/0003");
+        runEtcdctlCommands("del /jobs/0003");
         jsonClient.put("/jobs/0004", "{\"state\":\"failed\"}");
         browser.click("Resume")
                 .awaitText("11 changes")
@@ -284,7 +288,7 @@ final class ConsoleIT {
 
     @Test
     void prefixTreemapShowsSizeAndActivityAndDrillsDown() throws IOException {
-        openFresh("prefixes").awaitText("tbody", "/registry/").screenshot("prefixes");
+        openWithCleanState("prefixes").awaitText("tbody", "/registry/").screenshot("prefixes");
         open("prefixes=/registry/").awaitText("tr:first-child", "pods/ 96 keys ≈ 171 KiB");
         browser.click("Writes")
                 .awaitText("tr:first-child", "events/ 240 changes")
@@ -294,16 +298,16 @@ final class ConsoleIT {
 
     @Test
     void locksAndElectionsShowHolderAndWaiters() throws IOException {
-        long first = 0x694d9b2f51c07a09L;
+        long holderLeaseId = 0x694d9b2f51c07a09L;
         for (int i = 0; i < 3; i++) {
             // The holder has the highest lease ID, so queue order differs from key order.
-            long lease = first - i;
-            jsonClient.call("/v3/lease/grant", "{'ID':'%d','TTL':%d}", lease, 900 * (i + 1));
+            long lease = holderLeaseId - i;
+            jsonClient.post("/v3/lease/grant", "{'ID':'%d','TTL':%d}", lease, 900 * (i + 1));
             jsonClient.put("/locks/migration/%x".formatted(lease), "", lease);
             jsonClient.put("/elections/scheduler/%x".formatted(lease), "scheduler-" + i, lease);
         }
-        openFresh("leases")
-                .awaitText("holder lease %x".formatted(first))
+        openWithCleanState("leases")
+                .awaitText("holder lease %x".formatted(holderLeaseId))
                 .awaitText("leader scheduler-0")
                 .awaitText("waiting scheduler-1")
                 .awaitText("15 min 0 s")
@@ -311,7 +315,7 @@ final class ConsoleIT {
         assertTrue(
                 browser.text("h1, h2").matches("Leases & locks .* Leases"),
                 "cards keep their order");
-        run("lease revoke %x".formatted(first));
+        runEtcdctlCommands("lease revoke %x".formatted(holderLeaseId));
         browser.awaitText("leader scheduler-1");
     }
 
@@ -319,7 +323,7 @@ final class ConsoleIT {
     void crossOriginPageCannotReadOrWrite() {
         String otherOrigin = "http://stranger.test:" + member.clientPort();
         String put = "{\"success\":[{\"request_put\":{\"key\":\"eA==\",\"value\":\"eA==\"}}]}";
-        String fetch =
+        String fetchTemplate =
                 "fetch('http://"
                         + member.endpoint()
                         + "%s', {method: 'POST', body: '%s', %s}).then(r => r.status, () => 'kept"
@@ -327,8 +331,8 @@ final class ConsoleIT {
         String consoleHeader = "headers: {'X-Quorate-Console': '1'}";
         browser.open(otherOrigin + "/version");
         // The page can reach the member, but by default --cors allows no origin.
-        assertEquals(403L, browser.eval(fetch.formatted("/v3/kv/txn", put, "")));
-        browser.eval(fetch.formatted("/v3/kv/txn", put, "mode: 'no-cors'"));
+        assertEquals(403L, browser.eval(fetchTemplate.formatted("/v3/kv/txn", put, "")));
+        browser.eval(fetchTemplate.formatted("/v3/kv/txn", put, "mode: 'no-cors'"));
         // DNS rebinding: a host name that resolves to the member does not count as its origin.
         assertEquals(
                 403L,
@@ -337,11 +341,12 @@ final class ConsoleIT {
                                 .formatted(put)));
         assertEquals(
                 "kept out",
-                browser.eval(fetch.formatted("/console/ask/children", "{}", consoleHeader)));
+                browser.eval(
+                        fetchTemplate.formatted("/console/ask/children", "{}", consoleHeader)));
         assertEquals(
                 "kept out",
-                browser.eval(fetch.formatted("/console/v3/kv/txn", put, consoleHeader)));
-        browser.eval(fetch.formatted("/console/v3/kv/txn", put, "mode: 'no-cors'"));
+                browser.eval(fetchTemplate.formatted("/console/v3/kv/txn", put, consoleHeader)));
+        browser.eval(fetchTemplate.formatted("/console/v3/kv/txn", put, "mode: 'no-cors'"));
         assertEquals(Optional.empty(), jsonClient.get("x"));
         browser.open(otherOrigin + "/console/").awaitText("--host-whitelist");
         assertTrue(browser.consoleErrors().toString().contains("CORS"));
@@ -349,11 +354,13 @@ final class ConsoleIT {
 
     @Test
     void supportBundleContainsSettingsButNoSecrets() throws IOException {
-        openFresh("support").awaitText("--bcrypt-cost 4").click("Download support bundle");
-        String file = Files.readString(browser.awaitDownload("support.json"));
+        openWithCleanState("support").awaitText("--bcrypt-cost 4").click("Download support bundle");
+        String supportBundle = Files.readString(browser.awaitDownload("support.json"));
         assertTrue(
-                file.contains("\"discovery-password\": \"***\"") && file.contains("xodus"), file);
-        assertFalse(file.contains(SECRET));
+                supportBundle.contains("\"discovery-password\": \"***\"")
+                        && supportBundle.contains("xodus"),
+                supportBundle);
+        assertFalse(supportBundle.contains(SECRET));
         // Keep local paths out of the documentation's screenshot.
         browser.eval(
                 "document.querySelectorAll('code.wrap').forEach("
@@ -364,7 +371,7 @@ final class ConsoleIT {
     @Test
     @Order(Order.DEFAULT + 1)
     void userSeesOnlyWhatRolesPermit() throws IOException {
-        run(
+        runEtcdctlCommands(
                 "user add root:r",
                 "user grant-role root root",
                 "user add alice:a",
@@ -372,15 +379,15 @@ final class ConsoleIT {
                 "role grant-permission operators read /jobs/ --prefix",
                 "role grant-permission operators readwrite /app/ --prefix",
                 "user grant-role alice operators");
-        openFresh("cluster");
-        run("auth enable");
+        openWithCleanState("cluster");
+        runEtcdctlCommands("auth enable");
         try {
             browser.awaitText("Log in to").screenshot("login");
             logIn("alice", "wrong").awaitText("authentication failed");
             logIn("alice", "a").awaitText("footer", "alice");
             open("keys=/jobs/0100").awaitText(".changes", "created").awaitText(".tree", "/jobs/");
-            for (String hidden : List.of("/devices/", "Maintenance", "Edit")) {
-                assertFalse(browser.text("body").contains(hidden), hidden);
+            for (String hiddenText : List.of("/devices/", "Maintenance", "Edit")) {
+                assertFalse(browser.text("body").contains(hiddenText), hiddenText);
             }
             assertEquals(
                     "00",
@@ -396,7 +403,7 @@ final class ConsoleIT {
                     .awaitText("alice cannot write")
                     .screenshot("access");
         } finally {
-            run("--user=root:r auth disable");
+            runEtcdctlCommands("--user=root:r auth disable");
             browser.reload();
         }
     }
@@ -416,9 +423,9 @@ final class ConsoleIT {
     @Test
     @Order(Order.DEFAULT + 2)
     void maintenanceActionsRequireConfirmation() throws IOException {
-        openFresh("maintenance").click("Compaction…").type("dialog input", "12");
+        openWithCleanState("maintenance").click("Compaction…").type("dialog input", "12");
         browser.awaitText("discards all history before revision 12").screenshot("maintenance");
-        run("get x --rev=11");
+        runEtcdctlCommands("get x --rev=11");
         browser.click("Compact").awaitText("was compacted").click("Close");
         assertTrue(etcdctl("get x --rev=11").stderr().contains("compacted"));
 
@@ -432,7 +439,7 @@ final class ConsoleIT {
                 .click("Download")
                 .awaitText("The snapshot is complete")
                 .click("Close");
-        Exec.Result restored =
+        Exec.Result restoreResult =
                 Exec.run(
                         List.of(
                                 Binaries.etcdutl37().toString(),
@@ -442,28 +449,28 @@ final class ConsoleIT {
                                 "--data-dir=" + MEMBERS.newDirectory("restored")),
                         Map.of(),
                         "");
-        assertEquals(0, restored.exitCode(), restored::stderr);
+        assertEquals(0, restoreResult.exitCode(), restoreResult::stderr);
     }
 
     /** Runs last, because it leaves the cluster without a quorum. */
     @Test
     @Order(Integer.MAX_VALUE)
     void displayedCommandsAddAndPromoteMember() throws IOException {
-        Member second =
+        Member secondMember =
                 MEMBERS.create("second", Binaries.quorate(), LONG_ELECTION_TIMEOUT)
                         .asClusterMember();
-        openFresh("maintenance")
+        openWithCleanState("maintenance")
                 .click("Add a member…")
                 .type("[name=member]", "m2")
-                .type("[name=url]", second.peerUrl());
+                .type("[name=url]", secondMember.peerUrl());
         String flags = browser.click("Add").awaitText("The member was added").text(".command");
         browser.click("Close").click("Cluster").awaitText("has not started");
-        second.addFlags(flags.replace("'", "").split(" \\\\ ")).start();
-        String promote =
+        secondMember.addFlags(flags.replace("'", "").split(" \\\\ ")).start();
+        String promoteCommand =
                 browser.awaitText("m2 is a learner that has caught up")
                         .text(".command")
                         .replace("etcdctl ", "");
-        browser.awaitCondition(promote, () -> etcdctl(promote).exitCode() == 0)
+        browser.awaitCondition(promoteCommand, () -> etcdctl(promoteCommand).exitCode() == 0)
                 .awaitText("Healthy")
                 .awaitText("m2 follower");
 
@@ -486,7 +493,7 @@ final class ConsoleIT {
                 .click("Transfer")
                 .awaitText("m2 is now the leader");
         browser.click("Close").click("Cluster").awaitText("m2 leader");
-        second.kill();
+        secondMember.kill();
         browser.awaitText("m2 is unreachable")
                 .awaitText("This member has no leader")
                 .screenshot("trouble");
@@ -515,17 +522,17 @@ final class ConsoleIT {
         browser.open("about:blank");
         printLatencies(
                 "list the root of the key tree",
-                () -> jsonClient.call("/console/ask/children", "{}"));
-        for (int searchers : new int[] {3, 0, 3, 0, 3}) {
+                () -> jsonClient.post("/console/ask/children", "{}"));
+        for (int searcherCount : new int[] {3, 0, 3, 0, 3}) {
             AtomicBoolean done = new AtomicBoolean();
             List<Future<?>> searches = new ArrayList<>();
             try (var threads = Executors.newCachedThreadPool()) {
-                for (int i = 0; i < searchers; i++) {
-                    searches.add(threads.submit(() -> search(done)));
+                for (int i = 0; i < searcherCount; i++) {
+                    searches.add(threads.submit(() -> searchUntilStopped(done)));
                 }
                 try {
                     printLatencies(
-                            "put during " + searchers + " concurrent searches",
+                            "put during " + searcherCount + " concurrent searches",
                             () -> jsonClient.put("/app/timed", "v"));
                 } finally {
                     done.set(true);
@@ -535,12 +542,12 @@ final class ConsoleIT {
         }
     }
 
-    private static void search(AtomicBoolean done) {
+    private static void searchUntilStopped(AtomicBoolean done) {
         Object from = null;
         while (!done.get()) {
             from =
                     jsonClient
-                            .call(
+                            .post(
                                     "/console/ask/search",
                                     "{'text':'enp6','values':true,'from':'%s'}",
                                     from == null ? "" : from)

@@ -34,8 +34,8 @@ final class H2specIT {
      */
     private static final String PATH = "/v3/kv/range";
 
-    /** Without a limit, h2spec skips the case that exceeds it. */
-    private static final String STREAM_LIMIT = "--max-concurrent-streams=100";
+    /** Sets a stream limit, without which h2spec skips the test case that exceeds the limit. */
+    private static final String STREAM_LIMIT_FLAG = "--max-concurrent-streams=100";
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -47,7 +47,7 @@ final class H2specIT {
     @Test
     void plaintextPortConforms() {
         Path h2spec = Binaries.h2spec();
-        Member member = members.start("plain", Binaries.quorate(), STREAM_LIMIT);
+        Member member = members.start("plain", Binaries.quorate(), STREAM_LIMIT_FLAG);
         assertFailures(Set.of("Sends invalid connection preface"), h2spec, member);
     }
 
@@ -57,7 +57,7 @@ final class H2specIT {
         Certificates certificates = new Certificates(members.newDirectory("certificates"));
         certificates.issue("server");
         Member member =
-                members.create("tls", Binaries.quorate(), STREAM_LIMIT)
+                members.create("tls", Binaries.quorate(), STREAM_LIMIT_FLAG)
                         .withTls()
                         .addFlags("--cert-file=" + certificates.certificate("server"))
                         .addFlags("--key-file=" + certificates.key("server"))
@@ -74,13 +74,13 @@ final class H2specIT {
         Exec.Result result = Exec.run(command, Map.of(), "");
         String out = result.stdout();
         String report = out.substring(Math.max(0, out.indexOf("Failures:"))) + result.stderr();
-        Set<String> failed =
+        Set<String> failedCases =
                 FAILED_CASE
                         .matcher(report)
                         .results()
                         .map(m -> m.group(1))
                         .collect(Collectors.toSet());
-        assertEquals(expectedFailures, failed, report);
+        assertEquals(expectedFailures, failedCases, report);
         String summary =
                 "%d tests, %d passed, 0 skipped, %d failed"
                         .formatted(

@@ -59,9 +59,9 @@ final class Http2StreamIT {
                         .withEnv("QUORATE_JAVA_OPTS", "-Xmx320m");
         member.start();
         client = new EtcdClient(member);
-        byte[] large = new byte[LARGE_BYTES];
-        new Random(1).nextBytes(large);
-        put(LARGE_KEY, ByteString.copyFrom(large)).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        byte[] largeValue = new byte[LARGE_BYTES];
+        new Random(1).nextBytes(largeValue);
+        put(LARGE_KEY, ByteString.copyFrom(largeValue)).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         put(SMALL_KEY, SMALL_KEY).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -105,12 +105,12 @@ final class Http2StreamIT {
             }
             for (var call : calls) assertTrue(await(call).getHeader().getRevision() > 1);
         }
-        RangeRequest all =
+        RangeRequest prefixRequest =
                 RangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("put-"))
                         .setRangeEnd(ByteString.copyFromUtf8("put."))
                         .build();
-        assertEquals(100, await(client.kv.range(all)).getCount());
+        assertEquals(100, await(client.kv.range(prefixRequest)).getCount());
     }
 
     /** Responses for clients that do not read wait on the server while other clients are served. */
@@ -122,14 +122,14 @@ final class Http2StreamIT {
         try (EtcdClient otherClient = new EtcdClient(member)) {
             for (int i = 0; i < 100; i++) slowReaders.add(new SlowReader(client));
             for (int i = 0; i < 200; i++) {
-                RangeRequest small = RangeRequest.newBuilder().setKey(SMALL_KEY).build();
-                assertEquals(1, await(otherClient.kv.range(small)).getCount());
+                RangeRequest smallRequest = RangeRequest.newBuilder().setKey(SMALL_KEY).build();
+                assertEquals(1, await(otherClient.kv.range(smallRequest)).getCount());
             }
             assertMemoryBounded(rssBefore);
         }
         for (SlowReader reader : slowReaders) reader.read();
         for (SlowReader reader : slowReaders) {
-            assertEquals(LARGE_BYTES, reader.response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+            assertEquals(LARGE_BYTES, reader.valueSize.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
         }
     }
 
@@ -161,12 +161,12 @@ final class Http2StreamIT {
     @Tag("T29")
     void resetFloodDoesNotAffectOtherConnections() throws Exception {
         long rssBefore = member.residentBytes();
-        AtomicInteger ignored = new AtomicInteger();
+        AtomicInteger ignoredFailures = new AtomicInteger();
         try (EtcdClient otherClient = new EtcdClient(member)) {
             for (int round = 0; round < 50; round++) {
-                for (int i = 0; i < 200; i++) startAndCancel(LARGE_KEY, ignored);
-                RangeRequest small = RangeRequest.newBuilder().setKey(SMALL_KEY).build();
-                assertEquals(1, await(otherClient.kv.range(small)).getCount());
+                for (int i = 0; i < 200; i++) startAndCancel(LARGE_KEY, ignoredFailures);
+                RangeRequest smallRequest = RangeRequest.newBuilder().setKey(SMALL_KEY).build();
+                assertEquals(1, await(otherClient.kv.range(smallRequest)).getCount());
             }
         }
         assertMemoryBounded(rssBefore);
@@ -213,7 +213,7 @@ final class Http2StreamIT {
 
     /** A call for the large value that requests its response only when {@code read} is called. */
     private static final class SlowReader extends ClientCall.Listener<RangeResponse> {
-        private final CompletableFuture<Integer> response = new CompletableFuture<>();
+        private final CompletableFuture<Integer> valueSize = new CompletableFuture<>();
         private final ClientCall<RangeRequest, RangeResponse> call;
 
         SlowReader(EtcdClient client) {
@@ -229,12 +229,12 @@ final class Http2StreamIT {
 
         @Override
         public void onMessage(RangeResponse message) {
-            response.complete(message.getKvs(0).getValue().size());
+            valueSize.complete(message.getKvs(0).getValue().size());
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            if (!status.isOk()) response.completeExceptionally(status.asRuntimeException());
+            if (!status.isOk()) valueSize.completeExceptionally(status.asRuntimeException());
         }
     }
 }

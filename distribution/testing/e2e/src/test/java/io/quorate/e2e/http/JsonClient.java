@@ -25,14 +25,14 @@ import java.util.stream.IntStream;
 record JsonClient(Member member) {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    private static final int TXN_OPS = 128;
+    private static final int PUTS_PER_TXN = 128;
 
     static String base64(String bytes) {
         return Base64.getEncoder().encodeToString(bytes.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /** Sends a request that must succeed. The JSON template uses single quotes. */
-    Map<?, ?> call(String path, String json, Object... values) {
+    Map<?, ?> post(String path, String json, Object... values) {
         var request =
                 HttpRequest.newBuilder(URI.create("http://" + member.endpoint() + path))
                         .headers("X-Quorate-Console", "1", "Sec-Fetch-Site", "same-origin")
@@ -55,7 +55,7 @@ record JsonClient(Member member) {
 
     long put(String key, String value, long lease) {
         var response =
-                call(
+                post(
                         "/v3/kv/put",
                         "{'key':'%s','value':'%s','lease':'%d'}",
                         base64(key),
@@ -65,22 +65,22 @@ record JsonClient(Member member) {
     }
 
     /** Puts {@code count} keys, whose names are the format applied to their index. */
-    void fill(String format, int count, int valueBytes) {
+    void putKeys(String format, int count, int valueBytes) {
         String value = base64("v".repeat(valueBytes));
-        for (int from = 0; from < count; from += TXN_OPS) {
+        for (int from = 0; from < count; from += PUTS_PER_TXN) {
             String puts =
-                    IntStream.range(from, Math.min(count, from + TXN_OPS))
+                    IntStream.range(from, Math.min(count, from + PUTS_PER_TXN))
                             .mapToObj(i -> base64(format.formatted(i)))
                             .map(key ->
                                     "{'request_put':{'key':'" + key + "','value':'" + value + "'}}")
                             .collect(Collectors.joining(","));
-            call("/v3/kv/txn", "{'success':[%s]}", puts);
+            post("/v3/kv/txn", "{'success':[%s]}", puts);
         }
     }
 
     Optional<String> get(String key) {
         return Optional.ofNullable(
-                        (List<?>) call("/v3/kv/range", "{'key':'%s'}", base64(key)).get("kvs"))
+                        (List<?>) post("/v3/kv/range", "{'key':'%s'}", base64(key)).get("kvs"))
                 .map(kvs -> (String) ((Map<?, ?>) kvs.getFirst()).get("value"))
                 .map(value ->
                         new String(Base64.getDecoder().decode(value), StandardCharsets.ISO_8859_1));

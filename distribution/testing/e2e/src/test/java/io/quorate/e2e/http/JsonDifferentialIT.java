@@ -35,8 +35,8 @@ import java.util.stream.Collectors;
 @Timeout(300)
 final class JsonDifferentialIT {
     private static final String PEER_URL = "http://127.0.0.1:2380";
-    private static final Pattern CALL = Pattern.compile("(?:(\\d+) lines )?(\\S+) ?(.*)");
-    private static final List<String> HEADERS =
+    private static final Pattern REQUEST_LINE = Pattern.compile("(?:(\\d+) lines )?(\\S+) ?(.*)");
+    private static final List<String> COMPARED_HEADERS =
             List.of("content-type", "grpc-metadata-content-type", "access-control-allow-origin");
 
     /** Fields whose values differ between servers. */
@@ -68,9 +68,9 @@ final class JsonDifferentialIT {
         List<String> expected = new ArrayList<>();
         List<String> actual = new ArrayList<>();
         try (HttpClient client = HttpClient.newHttpClient()) {
-            for (String call : calls()) {
-                expected.add(call + "\n  " + send(client, etcd, call));
-                actual.add(call + "\n  " + send(client, quorate, call));
+            for (String requestLine : requestLines()) {
+                expected.add(requestLine + "\n  " + send(client, etcd, requestLine));
+                actual.add(requestLine + "\n  " + send(client, quorate, requestLine));
             }
         }
         assertEquals(String.join("\n", expected), String.join("\n", actual));
@@ -80,11 +80,11 @@ final class JsonDifferentialIT {
      * Returns the requests in {@code calls.txt}, plus a transaction for every combination of
      * comparison target and result.
      */
-    private static List<String> calls() throws IOException {
-        List<String> calls = new ArrayList<>();
+    private static List<String> requestLines() throws IOException {
+        List<String> requestLines = new ArrayList<>();
         try (InputStream file = JsonDifferentialIT.class.getResourceAsStream("/json/calls.txt")) {
             String text = new String(file.readAllBytes(), StandardCharsets.UTF_8);
-            text.lines().filter(line -> !line.startsWith("#")).forEach(calls::add);
+            text.lines().filter(line -> !line.startsWith("#")).forEach(requestLines::add);
         }
         List<String> targets =
                 List.of(
@@ -96,19 +96,19 @@ final class JsonDifferentialIT {
         for (String target : targets) {
             for (String result : List.of("EQUAL", "GREATER", "LESS", "NOT_EQUAL")) {
                 for (String key : List.of("YQ==", "bm9uZQ==")) {
-                    calls.add(
+                    requestLines.add(
                             "/v3/kv/txn {\"compare\":[{\"key\":\"%s\",\"result\":\"%s\",\"target\":%s}]}"
                                     .formatted(key, result, target));
                 }
             }
         }
-        return calls;
+        return requestLines;
     }
 
-    private static String send(HttpClient client, Member member, String call)
+    private static String send(HttpClient client, Member member, String requestLine)
             throws IOException, InterruptedException {
-        Matcher parts = CALL.matcher(call);
-        if (!parts.matches()) throw new IllegalArgumentException(call);
+        Matcher parts = REQUEST_LINE.matcher(requestLine);
+        if (!parts.matches()) throw new IllegalArgumentException(requestLine);
         HttpRequest request =
                 HttpRequest.newBuilder(URI.create("http://" + member.endpoint() + parts.group(2)))
                         .version(HttpClient.Version.HTTP_1_1)
@@ -118,7 +118,7 @@ final class JsonDifferentialIT {
         try {
             response = client.send(request, BodyHandlers.ofInputStream());
         } catch (IOException e) {
-            throw new IOException("no response to " + call + member.diagnostics(), e);
+            throw new IOException("no response to " + requestLine + member.diagnostics(), e);
         }
         String body;
         try (BufferedReader lines =
@@ -129,7 +129,7 @@ final class JsonDifferentialIT {
             body = lines.lines().limit(maxLines).collect(Collectors.joining("\n  "));
         }
         String headers =
-                HEADERS.stream()
+                COMPARED_HEADERS.stream()
                         .map(name -> response.headers().firstValue(name).orElse("-"))
                         .collect(Collectors.joining(", "));
         String normalized =

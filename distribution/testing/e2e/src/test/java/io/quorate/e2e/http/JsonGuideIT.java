@@ -36,14 +36,14 @@ final class JsonGuideIT {
     void guideExamplesProduceDocumentedOutput() throws IOException {
         Member member = members.start("guide", Binaries.quorate());
         Matcher example = EXAMPLE.matcher(Files.readString(GUIDE));
-        int examples = 0;
+        int exampleCount = 0;
         while (example.find()) {
             String script = example.group(1).replace("127.0.0.1:2379", member.endpoint());
             Exec.Result result = Exec.run(List.of("sh", "-ec", script), Map.of(), "");
             assertEquals(normalize(example.group(2)), normalize(result.stdout()), script);
-            examples++;
+            exampleCount++;
         }
-        assertEquals(5, examples);
+        assertEquals(5, exampleCount);
     }
 
     @Test
@@ -51,8 +51,8 @@ final class JsonGuideIT {
     void disabledGatewayReturnsNotFound() {
         Member member = members.start("off", Binaries.quorate(), "--enable-grpc-gateway=false");
         String url = "http://" + member.endpoint() + "/v3/kv/range";
-        List<String> call = List.of("curl", "-s", "-w", "%{http_code}", url, "-d", "{}");
-        assertEquals("404 page not found\n404", Exec.run(call, Map.of(), "").stdout());
+        List<String> curlCommand = List.of("curl", "-s", "-w", "%{http_code}", url, "-d", "{}");
+        assertEquals("404 page not found\n404", Exec.run(curlCommand, Map.of(), "").stdout());
     }
 
     private static String normalize(String response) {

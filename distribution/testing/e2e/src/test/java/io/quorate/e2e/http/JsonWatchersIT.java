@@ -41,9 +41,9 @@ import java.util.regex.Pattern;
 @Timeout(300)
 final class JsonWatchersIT {
     /** With {@code -Djson.seconds=60} or more, put latency is also asserted. */
-    private static final int SECONDS = Integer.getInteger("json.seconds", 4);
+    private static final int DURATION_SECONDS = Integer.getInteger("json.seconds", 4);
 
-    private static final int LONG_SECONDS = 60;
+    private static final int MIN_SECONDS_FOR_LATENCY_CHECK = 60;
     private static final int WATCHERS = 260;
     private static final int PUTS_PER_SECOND = 50;
     private static final long MAX_PUT_MILLIS = 100;
@@ -57,7 +57,7 @@ final class JsonWatchersIT {
     private static final Pattern TOKEN = Pattern.compile("\"token\":\"([^\"]*)\"");
 
     /** A watch on all keys under {@code w/}. */
-    private static final String WATCH =
+    private static final String WATCH_REQUEST_JSON =
             "{\"create_request\":{\"key\":\"dy8=\",\"range_end\":\"dzA=\"}}";
 
     @RegisterExtension final Members members = Members.perTest();
@@ -67,7 +67,7 @@ final class JsonWatchersIT {
         private final int expectedCount;
         private final CompletableFuture<Void> created = new CompletableFuture<>();
         private final CompletableFuture<Void> completed = new CompletableFuture<>();
-        private int next;
+        private int nextNumber;
 
         SequenceSubscriber(int expectedCount) {
             this.expectedCount = expectedCount;
@@ -83,11 +83,11 @@ final class JsonWatchersIT {
             if (line.contains("\"created\":true")) created.complete(null);
             Matcher value = VALUE.matcher(line);
             while (value.find()) {
-                if (!decodeBase64(value.group(1)).equals(Integer.toString(next++))) {
-                    onError(new AssertionError("expected " + (next - 1) + " in " + line));
+                if (!decodeBase64(value.group(1)).equals(Integer.toString(nextNumber++))) {
+                    onError(new AssertionError("expected " + (nextNumber - 1) + " in " + line));
                 }
             }
-            if (next == expectedCount) completed.complete(null);
+            if (nextNumber == expectedCount) completed.complete(null);
         }
 
         @Override
@@ -98,7 +98,7 @@ final class JsonWatchersIT {
 
         @Override
         public void onComplete() {
-            onError(new AssertionError("the watch ended before number " + next));
+            onError(new AssertionError("the watch ended before number " + nextNumber));
         }
     }
 
@@ -122,18 +122,18 @@ final class JsonWatchersIT {
                         .withEnv("QUORATE_JAVA_OPTS", "-Xmx320m")
                         .withTls();
         member.start();
-        int puts = SECONDS * PUTS_PER_SECOND;
+        int putCount = DURATION_SECONDS * PUTS_PER_SECOND;
         HttpClient http1 = client(certificates, HttpClient.Version.HTTP_1_1);
         HttpClient http2 = client(certificates, HttpClient.Version.HTTP_2);
         try {
             String token = enableAuth(http1, member);
             List<SequenceSubscriber> subscribers = new ArrayList<>();
             for (int i = 0; i < WATCHERS; i++) {
-                SequenceSubscriber subscriber = new SequenceSubscriber(puts);
+                SequenceSubscriber subscriber = new SequenceSubscriber(putCount);
                 subscribers.add(subscriber);
                 (i % 2 == 0 ? http1 : http2)
                         .sendAsync(
-                                request(member, "/v3/watch", WATCH, token),
+                                request(member, "/v3/watch", WATCH_REQUEST_JSON, token),
                                 BodyHandlers.fromLineSubscriber(subscriber))
                         .exceptionally(failure -> {
                             subscriber.onError(failure);
@@ -144,18 +144,18 @@ final class JsonWatchersIT {
                 await(subscriber.created);
             }
             long rssBefore = member.residentBytes();
-            List<Long> latenciesMillis = putAtFixedRate(http1, member, token, puts);
+            List<Long> latenciesMillis = putAtFixedRate(http1, member, token, putCount);
             for (SequenceSubscriber subscriber : subscribers) await(subscriber.completed);
             long growth = member.residentBytes() - rssBefore;
             System.out.printf(
                     "%d puts with %d HTTPS watches: median %d ms, max %d ms, RSS growth %d MiB%n",
-                    puts,
+                    putCount,
                     WATCHERS,
                     latenciesMillis.get(latenciesMillis.size() / 2),
                     latenciesMillis.getLast(),
                     growth >> 20);
             assertTrue(growth < MAX_RSS_GROWTH_BYTES, member::diagnostics);
-            if (SECONDS >= LONG_SECONDS) {
+            if (DURATION_SECONDS >= MIN_SECONDS_FOR_LATENCY_CHECK) {
                 assertTrue(
                         latenciesMillis.getLast() <= MAX_PUT_MILLIS,
                         latenciesMillis.getLast() + " ms");
@@ -183,7 +183,7 @@ final class JsonWatchersIT {
         return request.build();
     }
 
-    private static String call(
+    private static String postExpectingOk(
             HttpClient client, Member member, String path, String body, String token)
             throws IOException, InterruptedException {
         HttpResponse<String> response =
@@ -194,12 +194,16 @@ final class JsonWatchersIT {
 
     /** Enables auth and returns root's token. */
     private static String enableAuth(HttpClient client, Member member) throws Exception {
-        String root = "{\"name\":\"root\",\"password\":\"pw\"}";
-        call(client, member, "/v3/auth/user/add", root, "");
-        call(client, member, "/v3/auth/role/add", "{\"name\":\"root\"}", "");
-        call(client, member, "/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}", "");
-        call(client, member, "/v3/auth/enable", "{}", "");
-        Matcher token = TOKEN.matcher(call(client, member, "/v3/auth/authenticate", root, ""));
+        String rootCredentials = "{\"name\":\"root\",\"password\":\"pw\"}";
+        postExpectingOk(client, member, "/v3/auth/user/add", rootCredentials, "");
+        postExpectingOk(client, member, "/v3/auth/role/add", "{\"name\":\"root\"}", "");
+        postExpectingOk(
+                client, member, "/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}", "");
+        postExpectingOk(client, member, "/v3/auth/enable", "{}", "");
+        Matcher token =
+                TOKEN.matcher(
+                        postExpectingOk(
+                                client, member, "/v3/auth/authenticate", rootCredentials, ""));
         assertTrue(token.find());
         return token.group(1);
     }
@@ -209,18 +213,20 @@ final class JsonWatchersIT {
      * the scheduled time. The first quarter is JIT warm-up and is omitted.
      */
     private static List<Long> putAtFixedRate(
-            HttpClient client, Member member, String token, int puts) throws Exception {
+            HttpClient client, Member member, String token, int putCount) throws Exception {
         long start = System.nanoTime();
         List<Long> latenciesMillis = new ArrayList<>();
-        for (int i = 0; i < puts; i++) {
-            long due = start + i * TimeUnit.SECONDS.toNanos(1) / PUTS_PER_SECOND;
-            while (System.nanoTime() < due) LockSupport.parkNanos(due - System.nanoTime());
+        for (int i = 0; i < putCount; i++) {
+            long scheduledNanos = start + i * TimeUnit.SECONDS.toNanos(1) / PUTS_PER_SECOND;
+            while (System.nanoTime() < scheduledNanos) {
+                LockSupport.parkNanos(scheduledNanos - System.nanoTime());
+            }
             String put =
                     "{\"key\":\"%s\",\"value\":\"%s\"}"
                             .formatted(base64("w/" + i % 10), base64(Integer.toString(i)));
-            call(client, member, "/v3/kv/put", put, token);
-            long latency = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - due);
-            if (i >= puts / 4) latenciesMillis.add(latency);
+            postExpectingOk(client, member, "/v3/kv/put", put, token);
+            long latency = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - scheduledNanos);
+            if (i >= putCount / 4) latenciesMillis.add(latency);
         }
         Collections.sort(latenciesMillis);
         return latenciesMillis;
@@ -249,7 +255,7 @@ final class JsonWatchersIT {
         Member member =
                 members.create("ours", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", "-Xmx320m");
         member.start();
-        String large = "{\"key\":\"dy8x\",\"value\":\"" + "A".repeat(LARGE_BYTES) + "\"}";
+        String largePutJson = "{\"key\":\"dy8x\",\"value\":\"" + "A".repeat(LARGE_BYTES) + "\"}";
         long rssBefore = member.residentBytes();
         List<Socket> stalledSockets = new ArrayList<>();
         try (HttpClient client = HttpClient.newHttpClient()) {
@@ -258,14 +264,15 @@ final class JsonWatchersIT {
                 stalledSockets.add(socket);
                 String requests =
                         i % 2 == 0
-                                ? rawPostRequest("/v3/watch", WATCH)
+                                ? rawPostRequest("/v3/watch", WATCH_REQUEST_JSON)
                                 : rawPostRequest("/v3/kv/range", "{\"key\":\"dy8x\"}").repeat(50);
                 socket.getOutputStream().write(requests.getBytes(StandardCharsets.US_ASCII));
             }
             Cluster.await(() -> watcherCount(member) == STALLED_CLIENTS / 2, member::diagnostics);
             for (int i = 0; i < 20; i++) {
-                assertEquals(200, status(client, member, "/v3/kv/put", large));
-                assertEquals(200, status(client, member, "/v3/kv/range", "{\"key\":\"dy8x\"}"));
+                assertEquals(200, postForStatus(client, member, "/v3/kv/put", largePutJson));
+                assertEquals(
+                        200, postForStatus(client, member, "/v3/kv/range", "{\"key\":\"dy8x\"}"));
             }
             long growth = member.residentBytes() - rssBefore;
             assertTrue(
@@ -277,7 +284,7 @@ final class JsonWatchersIT {
                 socket.close();
             }
             Cluster.await(() -> watcherCount(member) == 0, member::diagnostics);
-            assertEquals(200, status(client, member, "/v3/kv/range", "{\"key\":\"dy8x\"}"));
+            assertEquals(200, postForStatus(client, member, "/v3/kv/range", "{\"key\":\"dy8x\"}"));
         }
     }
 
@@ -285,7 +292,7 @@ final class JsonWatchersIT {
         return member.metric("etcd_debugging_mvcc_watcher_total");
     }
 
-    private static int status(HttpClient client, Member member, String path, String body)
+    private static int postForStatus(HttpClient client, Member member, String path, String body)
             throws IOException, InterruptedException {
         HttpRequest request =
                 HttpRequest.newBuilder(URI.create("http://" + member.endpoint() + path))

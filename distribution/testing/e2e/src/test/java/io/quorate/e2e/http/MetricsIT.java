@@ -44,7 +44,7 @@ final class MetricsIT {
      * Metrics of etcd that a Quorate member does not export. In addition, {@code jvm_} metrics
      * replace the {@code go_} metrics.
      */
-    private static final Set<String> ETCD_ONLY =
+    private static final Set<String> ETCD_ONLY_METRICS =
             Set.of(
                     "etcd_grpc_proxy_cache_hits_total",
                     "etcd_grpc_proxy_cache_keys_total",
@@ -106,7 +106,7 @@ final class MetricsIT {
                 PrometheusText.parse(scrapeAfterWorkload(members.start("ours", Binaries.quorate())))
                         .families();
         Set<String> expected = new TreeSet<>(etcd.keySet());
-        expected.removeAll(ETCD_ONLY);
+        expected.removeAll(ETCD_ONLY_METRICS);
         expected.removeIf(name -> name.startsWith("go_"));
         Set<String> missing = new TreeSet<>(expected);
         missing.removeAll(quorate.keySet());
@@ -144,22 +144,22 @@ final class MetricsIT {
                     server.getKey() + " probes", lint(promtool, get(metricsAddress, "/metrics")));
         }
         Set<String> etcdProblems = lintOutputs.get("real").lines().collect(Collectors.toSet());
-        for (String metrics : List.of("ours", "ours probes")) {
-            Set<String> problems = new TreeSet<>(lintOutputs.get(metrics).lines().toList());
+        for (String outputName : List.of("ours", "ours probes")) {
+            Set<String> problems = new TreeSet<>(lintOutputs.get(outputName).lines().toList());
             problems.removeAll(etcdProblems);
-            assertEquals(Set.of(), problems, metrics);
+            assertEquals(Set.of(), problems, outputName);
         }
     }
 
     /** Returns promtool's lint output, one line per problem. */
     private static String lint(Path promtool, String metrics) {
-        Exec.Result check =
+        Exec.Result result =
                 Exec.run(List.of(promtool.toString(), "check", "metrics"), Map.of(), metrics);
-        boolean hasNoProblems = check.stderr().isEmpty();
+        boolean hasNoProblems = result.stderr().isEmpty();
         // Exit code 3 means lint problems; 1 would mean a parse error.
-        assertEquals(hasNoProblems ? 0 : 3, check.exitCode(), check.stderr());
-        assertEquals("", check.stdout());
-        return check.stderr();
+        assertEquals(hasNoProblems ? 0 : 3, result.exitCode(), result.stderr());
+        assertEquals("", result.stdout());
+        return result.stderr();
     }
 
     /** Triggers every operation that creates a series, then scrapes the metrics. */

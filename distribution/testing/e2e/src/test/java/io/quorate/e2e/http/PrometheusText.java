@@ -31,11 +31,11 @@ final class PrometheusText {
     /**
      * A metric family.
      *
-     * @param parseLabels the label names of its samples, excluding {@code le}
+     * @param labelNames the label names of its samples, excluding {@code le}
      * @param bounds the bucket bounds as text, in order of appearance
      */
     record Family(
-            String name, String help, String type, Set<String> parseLabels, List<String> bounds) {}
+            String name, String help, String type, Set<String> labelNames, List<String> bounds) {}
 
     private PrometheusText() {}
 
@@ -48,7 +48,7 @@ final class PrometheusText {
         check(text.endsWith("\n"), "the last line has no line terminator");
         Family family = null;
         String help = null;
-        Set<String> seen = new HashSet<>();
+        Set<String> seenSamples = new HashSet<>();
         Map<String, Histogram> histograms = new HashMap<>();
         for (String line : text.lines().toList()) {
             if (line.startsWith("# HELP ")) {
@@ -72,20 +72,23 @@ final class PrometheusText {
                 check(parsed.families.put(parts[0], family) == null, "duplicate family: " + line);
             } else {
                 check(family != null, "sample without a TYPE: " + line);
-                parseSample(family, line, seen, histograms);
+                parseSample(family, line, seenSamples, histograms);
             }
         }
-        histograms.forEach((series, histogram) -> histogram.check(series));
+        histograms.forEach((series, histogram) -> histogram.assertConsistent(series));
         return parsed;
     }
 
     private static void parseSample(
-            Family family, String line, Set<String> seen, Map<String, Histogram> histograms) {
+            Family family,
+            String line,
+            Set<String> seenSamples,
+            Map<String, Histogram> histograms) {
         Matcher sample = SAMPLE.matcher(line);
         check(sample.matches(), "not a sample: " + line);
         String name = sample.group(1);
         Map<String, String> labels = parseLabels(sample.group(2), line);
-        check(seen.add(name + labels), "duplicate sample: " + line);
+        check(seenSamples.add(name + labels), "duplicate sample: " + line);
         double value =
                 switch (sample.group(3)) {
                     case "+Inf" -> Double.POSITIVE_INFINITY;
@@ -100,7 +103,7 @@ final class PrometheusText {
             switch (name.substring(family.name.length())) {
                 case "_bucket" -> {
                     check(bound != null, "bucket without an le label: " + line);
-                    histogram.add(bound, value, line);
+                    histogram.addBucket(bound, value, line);
                     if (!family.bounds.contains(bound)) family.bounds.add(bound);
                 }
                 case "_sum" -> histogram.hasSum = true;
@@ -114,7 +117,7 @@ final class PrometheusText {
                     name.equals(family.name),
                     "sample does not belong to " + family.name + ": " + line);
         }
-        family.parseLabels.addAll(labels.keySet());
+        family.labelNames.addAll(labels.keySet());
     }
 
     private static Map<String, String> parseLabels(String text, String line) {
@@ -136,22 +139,23 @@ final class PrometheusText {
 
     /** The cumulative buckets of one series. */
     private static final class Histogram {
-        private double bound = Double.NEGATIVE_INFINITY;
+        private double lastBound = Double.NEGATIVE_INFINITY;
         private double lastValue;
         private double count = -1;
         private boolean hasSum;
 
-        void add(String text, double value, String line) {
-            double next = text.equals("+Inf") ? Double.POSITIVE_INFINITY : Double.parseDouble(text);
+        void addBucket(String text, double value, String line) {
+            double nextBound =
+                    text.equals("+Inf") ? Double.POSITIVE_INFINITY : Double.parseDouble(text);
             PrometheusText.check(
-                    next > bound && value >= lastValue, "buckets out of order: " + line);
-            bound = next;
+                    nextBound > lastBound && value >= lastValue, "buckets out of order: " + line);
+            lastBound = nextBound;
             lastValue = value;
         }
 
-        void check(String series) {
+        void assertConsistent(String series) {
             PrometheusText.check(
-                    bound == Double.POSITIVE_INFINITY && hasSum && count == lastValue,
+                    lastBound == Double.POSITIVE_INFINITY && hasSum && count == lastValue,
                     "buckets, sum and count are inconsistent: " + series);
         }
     }

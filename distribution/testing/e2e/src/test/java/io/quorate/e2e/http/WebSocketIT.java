@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
 @Timeout(120)
 final class WebSocketIT {
     private static final int TIMEOUT_SECONDS = 60;
-    private static final String CREATE = "{\"create_request\":{\"key\":\"Zm9v\"}}";
+    private static final String WATCH_CREATE_JSON = "{\"create_request\":{\"key\":\"Zm9v\"}}";
 
     /** Fields that differ between servers, and the optional spaces in etcd's JSON. */
     private static final Pattern VARIABLE_TEXT =
@@ -61,57 +61,57 @@ final class WebSocketIT {
     @Test
     @Tag("GW-13")
     void watchWithTokenInSubprotocolMatchesEtcd() throws Exception {
-        List<List<String>> transcript = new ArrayList<>();
+        List<List<String>> transcripts = new ArrayList<>();
         for (Path server : List.of(Binaries.etcd37(), Binaries.quorate())) {
-            transcript.add(runWatch(members.start("member", server)));
+            transcripts.add(runWatch(members.start("member", server)));
         }
-        assertEquals(transcript.getFirst(), transcript.getLast());
+        assertEquals(transcripts.getFirst(), transcripts.getLast());
         assertTrue(
-                transcript.getLast().get(1).contains("\"value\":\"YmFy\""), transcript::toString);
+                transcripts.getLast().get(1).contains("\"value\":\"YmFy\""), transcripts::toString);
         assertTrue(
-                transcript.getLast().getLast().contains("user name is empty"),
-                transcript::toString);
+                transcripts.getLast().getLast().contains("user name is empty"),
+                transcripts::toString);
     }
 
     private static List<String> runWatch(Member member) throws Exception {
-        String root = "{\"name\":\"root\",\"password\":\"pw\"}";
-        post(member, "auth/user/add", root);
+        String rootCredentials = "{\"name\":\"root\",\"password\":\"pw\"}";
+        post(member, "auth/user/add", rootCredentials);
         post(member, "auth/role/add", "{\"name\":\"root\"}");
         post(member, "auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
         post(member, "auth/enable", "{}");
         String token =
-                post(member, "auth/authenticate", root)
+                post(member, "auth/authenticate", rootCredentials)
                         .replaceAll("(?s).*\"token\": ?\"([^\"]*)\".*", "$1");
         List<String> transcript = new ArrayList<>();
-        HttpClient browser = HttpClient.newHttpClient();
+        HttpClient httpClient = HttpClient.newHttpClient();
         try {
-            MessageListener messages = new MessageListener();
-            WebSocket socket = open(browser, member, messages, "Bearer", token);
+            MessageListener listener = new MessageListener();
+            WebSocket socket = open(httpClient, member, listener, "Bearer", token);
             assertEquals("Bearer", socket.getSubprotocol());
-            socket.sendText(CREATE, true).join();
-            transcript.add(messages.next());
+            socket.sendText(WATCH_CREATE_JSON, true).join();
+            transcript.add(listener.next());
             post(member, "kv/put", "{\"key\":\"Zm9v\",\"value\":\"YmFy\"}", token);
-            transcript.add(messages.next());
+            transcript.add(listener.next());
             // A message may be fragmented, and one socket may carry several requests.
             socket.sendText("{\"create_request\":", false).join();
             socket.sendText("{\"key\":\"YmFy\"}}", true).join();
-            transcript.add(messages.next());
-            MessageListener anonymousMessages = new MessageListener();
-            WebSocket anonymous = open(browser, member, anonymousMessages);
-            anonymous.sendText(CREATE, true).join();
-            transcript.add(anonymousMessages.next());
+            transcript.add(listener.next());
+            MessageListener anonymousListener = new MessageListener();
+            WebSocket anonymousSocket = open(httpClient, member, anonymousListener);
+            anonymousSocket.sendText(WATCH_CREATE_JSON, true).join();
+            transcript.add(anonymousListener.next());
         } finally {
-            browser.shutdownNow();
+            httpClient.shutdownNow();
         }
         return transcript;
     }
 
     private static WebSocket open(
-            HttpClient browser, Member member, MessageListener messages, String... protocols) {
-        WebSocket.Builder socket = browser.newWebSocketBuilder();
-        if (protocols.length > 0) socket.subprotocols(protocols[0], protocols[1]);
+            HttpClient httpClient, Member member, MessageListener listener, String... protocols) {
+        WebSocket.Builder builder = httpClient.newWebSocketBuilder();
+        if (protocols.length > 0) builder.subprotocols(protocols[0], protocols[1]);
         URI url = URI.create("ws://" + member.endpoint() + "/v3/watch");
-        return socket.buildAsync(url, messages).join();
+        return builder.buildAsync(url, listener).join();
     }
 
     private static String post(Member member, String path, String body, String... token) {

@@ -45,8 +45,8 @@ import java.util.stream.Stream;
 final class DiskBoundIT {
     private static final int PUTS = Integer.getInteger("puts", 72_000);
     private static final int ROUNDS = 12;
-    private static final int KEYS = 64;
-    private static final int CLIENTS = 3;
+    private static final int KEY_COUNT = 64;
+    private static final int CLIENT_COUNT = 3;
     private static final int VALUE_BYTES = 4096;
     private static final int SNAPSHOT_COUNT = 2000;
 
@@ -72,25 +72,25 @@ final class DiskBoundIT {
                         Member.LONG_TIMEOUT_FLAG,
                         "--snapshot-count=" + SNAPSHOT_COUNT,
                         "--snapshot-catchup-entries=" + SNAPSHOT_COUNT);
-        List<Long> sizes = new ArrayList<>();
-        long[] writeCounts = new long[KEYS];
+        List<Long> sizesMib = new ArrayList<>();
+        long[] writeCounts = new long[KEY_COUNT];
         List<EtcdClient> clients = new ArrayList<>();
         try {
-            for (int i = 0; i < CLIENTS; i++) clients.add(new EtcdClient(member));
+            for (int i = 0; i < CLIENT_COUNT; i++) clients.add(new EtcdClient(member));
             for (int round = 0; round < ROUNDS; round++) {
                 overwrite(clients, PUTS / ROUNDS, seed, writeCounts);
                 compact(clients.getFirst());
-                sizes.add(directorySize(member.dataDir()) >> 20);
-                awaitWithinBound(member, () -> "MiB after each round: " + sizes);
+                sizesMib.add(directorySize(member.dataDir()) >> 20);
+                awaitWithinBound(member, () -> "MiB after each round: " + sizesMib);
             }
         } finally {
             clients.forEach(EtcdClient::close);
         }
-        System.out.println("disk bound test: MiB after each round: " + sizes);
+        System.out.println("disk bound test: MiB after each round: " + sizesMib);
         member.kill();
         member.start();
         try (EtcdClient client = new EtcdClient(member)) {
-            verify(client, seed, writeCounts);
+            assertLastWritesStored(client, seed, writeCounts);
         }
         long bytes = directorySize(member.dataDir());
         System.out.println("disk bound test: MiB after the restart: " + (bytes >> 20));
@@ -100,10 +100,10 @@ final class DiskBoundIT {
     /**
      * Polls, because obsolete files are deleted in the background and may lag on a slow machine.
      */
-    private static void awaitWithinBound(Member member, Supplier<String> sizes) {
+    private static void awaitWithinBound(Member member, Supplier<String> sizeSummary) {
         Cluster.await(
                 () -> directorySize(member.dataDir()) <= MAX_BYTES,
-                () -> sizes.get() + member.diagnostics());
+                () -> sizeSummary.get() + member.diagnostics());
     }
 
     /** Each key has one writer, so its last acknowledged value is its current value. */
@@ -111,7 +111,7 @@ final class DiskBoundIT {
             throws Exception {
         AtomicInteger remaining = new AtomicInteger(puts);
         List<CompletableFuture<Void>> completions = new ArrayList<>();
-        for (int key = 0; key < KEYS; key++) {
+        for (int key = 0; key < KEY_COUNT; key++) {
             CompletableFuture<Void> completion = new CompletableFuture<>();
             completions.add(completion);
             putNext(
@@ -160,19 +160,19 @@ final class DiskBoundIT {
     }
 
     private static void compact(EtcdClient client) {
-        RangeResponse current =
+        RangeResponse response =
                 client.kvBlocking.range(RangeRequest.newBuilder().setKey(key(0)).build());
         client.kvBlocking
                 .withDeadlineAfter(60, TimeUnit.SECONDS)
                 .compact(
                         CompactionRequest.newBuilder()
-                                .setRevision(current.getHeader().getRevision())
+                                .setRevision(response.getHeader().getRevision())
                                 .setPhysical(true)
                                 .build());
     }
 
-    private static void verify(EtcdClient client, long seed, long[] writeCounts) {
-        RangeResponse all =
+    private static void assertLastWritesStored(EtcdClient client, long seed, long[] writeCounts) {
+        RangeResponse response =
                 client.kvBlocking
                         .withDeadlineAfter(60, TimeUnit.SECONDS)
                         .withWaitForReady()
@@ -181,16 +181,16 @@ final class DiskBoundIT {
                                         .setKey(ByteString.copyFromUtf8("key-"))
                                         .setRangeEnd(ByteString.copyFromUtf8("key-~"))
                                         .build());
-        assertEquals(KEYS, all.getCount());
-        long total = 0;
-        for (int key = 0; key < KEYS; key++) {
-            KeyValue kv = all.getKvs(key);
+        assertEquals(KEY_COUNT, response.getCount());
+        long totalWrites = 0;
+        for (int key = 0; key < KEY_COUNT; key++) {
+            KeyValue kv = response.getKvs(key);
             assertEquals(key(key), kv.getKey());
             assertEquals(writeCounts[key], kv.getVersion(), "version of key " + key);
             assertEquals(value(seed, key, writeCounts[key]), kv.getValue(), "value of key " + key);
-            total += writeCounts[key];
+            totalWrites += writeCounts[key];
         }
-        assertEquals(1 + total, all.getHeader().getRevision());
+        assertEquals(1 + totalWrites, response.getHeader().getRevision());
     }
 
     private static ByteString key(int number) {

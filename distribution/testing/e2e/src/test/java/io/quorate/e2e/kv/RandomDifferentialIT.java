@@ -41,7 +41,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class RandomDifferentialIT {
     private static final int OPERATIONS = Integer.getInteger("operations", 4_000);
-    private static final int CHECKPOINT_EVERY = 2_000;
+    private static final int CHECKPOINT_INTERVAL = 2_000;
     private static final int CHECKPOINT_READS = 10;
     private static final int MAX_CONCURRENT_READS = 16;
     private static final int HISTORY_SIZE = 12;
@@ -131,33 +131,34 @@ final class RandomDifferentialIT {
     @Tag("SE-17")
     @Tag("SE-40")
     void randomRequestsGetSameResponsesAsEtcd() throws Exception {
-        compare(false);
+        compareRandomRequests(false);
     }
 
     /** Also uses leases, and compares the events of a watch on the whole key space. */
     @Test
     @Tag("SE-08")
     void randomRequestsWithLeasesProduceSameEventsAsEtcd() throws Exception {
-        compare(true);
+        compareRandomRequests(true);
     }
 
-    private void compare(boolean useLeases) throws Exception {
+    private void compareRandomRequests(boolean useLeases) throws Exception {
         seed = Long.getLong("seed", System.nanoTime());
         System.out.println("random differential: -Dseed=" + seed + " -Doperations=" + OPERATIONS);
         Member quorate = members.start("ours", Binaries.quorate());
-        Member etcd = members.start("real", reference());
+        Member etcd = members.start("real", referenceExecutable());
         try (EtcdClient quorateClient = new EtcdClient(quorate);
                 EtcdClient etcdClient = new EtcdClient(etcd)) {
-            compare(quorateClient, etcdClient, useLeases);
+            compareRandomRequests(quorateClient, etcdClient, useLeases);
         }
     }
 
-    private static java.nio.file.Path reference() {
+    private static java.nio.file.Path referenceExecutable() {
         String override = System.getProperty("reference", "");
         return override.isEmpty() ? Binaries.etcd37() : java.nio.file.Path.of(override);
     }
 
-    private void compare(EtcdClient quorate, EtcdClient etcd, boolean useLeases) throws Exception {
+    private void compareRandomRequests(EtcdClient quorate, EtcdClient etcd, boolean useLeases)
+            throws Exception {
         Watcher quorateWatcher = new Watcher();
         Watcher etcdWatcher = new Watcher();
         if (useLeases) {
@@ -172,43 +173,44 @@ final class RandomDifferentialIT {
             // Reads are sent concurrently; a write is sent alone, after the pending reads.
             if (next.isReadOnly() && batch.size() < MAX_CONCURRENT_READS) continue;
             if (!next.isReadOnly()) {
-                run(quorate, etcd, generator, batch.subList(0, batch.size() - 1));
+                sendAndCompare(quorate, etcd, generator, batch.subList(0, batch.size() - 1));
                 batch.subList(0, batch.size() - 1).clear();
             }
-            run(quorate, etcd, generator, batch);
+            sendAndCompare(quorate, etcd, generator, batch);
             batch.clear();
-            if (completedCount / CHECKPOINT_EVERY != (completedCount - 1) / CHECKPOINT_EVERY) {
+            if (completedCount / CHECKPOINT_INTERVAL
+                    != (completedCount - 1) / CHECKPOINT_INTERVAL) {
                 compareKeySpace(quorate, etcd, generator);
             }
         }
-        run(quorate, etcd, generator, batch);
+        sendAndCompare(quorate, etcd, generator, batch);
         compareKeySpace(quorate, etcd, generator);
         if (useLeases) {
-            PutRequest last = PutRequest.newBuilder().setKey(Watcher.LAST_KEY).build();
-            run(quorate, etcd, generator, List.of(new ApiOperation.Put(last)));
+            PutRequest lastPut = PutRequest.newBuilder().setKey(Watcher.LAST_KEY).build();
+            sendAndCompare(quorate, etcd, generator, List.of(new ApiOperation.Put(lastPut)));
             assertSameEvents(quorateWatcher.events(), etcdWatcher.events());
         }
         System.out.println("responses: " + outcomeCounts);
     }
 
     /** Sends the operations concurrently and compares the responses. */
-    private void run(
+    private void sendAndCompare(
             EtcdClient quorate,
             EtcdClient etcd,
             OperationGenerator generator,
             List<ApiOperation> operations) {
-        List<CompletableFuture<CanonicalResponse>> fromQuorate = new ArrayList<>();
-        List<CompletableFuture<CanonicalResponse>> fromEtcd = new ArrayList<>();
+        List<CompletableFuture<CanonicalResponse>> quorateResponses = new ArrayList<>();
+        List<CompletableFuture<CanonicalResponse>> etcdResponses = new ArrayList<>();
         for (ApiOperation operation : operations) {
-            fromQuorate.add(CanonicalResponse.send(quorate, operation));
-            fromEtcd.add(CanonicalResponse.send(etcd, operation));
+            quorateResponses.add(CanonicalResponse.send(quorate, operation));
+            etcdResponses.add(CanonicalResponse.send(etcd, operation));
         }
         for (int i = 0; i < operations.size(); i++) {
             ApiOperation operation = operations.get(i);
             CanonicalResponse expected =
-                    CanonicalResponse.await(fromEtcd.get(i), "etcd", operation);
+                    CanonicalResponse.await(etcdResponses.get(i), "etcd", operation);
             CanonicalResponse actual =
-                    CanonicalResponse.await(fromQuorate.get(i), "Quorate", operation);
+                    CanonicalResponse.await(quorateResponses.get(i), "Quorate", operation);
             recordExchange(operation, expected);
             if (!actual.equals(expected)) failOnMismatch(expected, actual);
             generator.observe(operation, expected);
@@ -234,9 +236,9 @@ final class RandomDifferentialIT {
                     new ApiOperation.HashKv(
                             HashKVRequest.newBuilder().setRevision(revision).build()));
         }
-        int before = completedCount;
-        run(quorate, etcd, generator, reads);
-        completedCount = before;
+        int savedCompletedCount = completedCount;
+        sendAndCompare(quorate, etcd, generator, reads);
+        completedCount = savedCompletedCount;
     }
 
     private void recordExchange(ApiOperation operation, CanonicalResponse response) {

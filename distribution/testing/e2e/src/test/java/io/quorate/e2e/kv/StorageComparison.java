@@ -27,7 +27,7 @@ public final class StorageComparison {
 
     private final long seed = Long.getLong("seed", System.nanoTime());
     private String referenceName;
-    private List<Exchange> expected;
+    private List<Exchange> referenceExchanges;
 
     public StorageComparison() {
         System.out.println("storage pairs: -Dseed=" + seed + " -Dpair.operations=" + OPERATIONS);
@@ -44,28 +44,28 @@ public final class StorageComparison {
      * @param persistent whether to kill and restart the member at each checkpoint
      */
     public void compare(String name, Member member, boolean persistent) {
-        List<Exchange> actual = run(member, persistent);
-        if (expected != null) {
+        List<Exchange> actual = collectExchanges(member, persistent);
+        if (referenceExchanges != null) {
             compare(name, actual);
             return;
         }
         referenceName = name;
-        expected = actual;
-        long hashes = expected.stream().filter(Exchange::isCheckpoint).count();
-        assertEquals(CHECKPOINTS * HASHES_PER_CHECKPOINT, hashes);
+        referenceExchanges = actual;
+        long hashCount = referenceExchanges.stream().filter(Exchange::isCheckpoint).count();
+        assertEquals(CHECKPOINTS * HASHES_PER_CHECKPOINT, hashCount);
         assertTrue(
-                expected.stream().filter(exchange -> exchange.response.ok()).count()
+                referenceExchanges.stream().filter(exchange -> exchange.response.ok()).count()
                         > OPERATIONS / 2);
     }
 
-    private List<Exchange> run(Member member, boolean persistent) {
+    private List<Exchange> collectExchanges(Member member, boolean persistent) {
         OperationGenerator generator = new OperationGenerator(seed, true);
         List<Exchange> exchanges = new ArrayList<>();
         EtcdClient client = new EtcdClient(member);
         try {
             for (int checkpoint = 0; checkpoint < CHECKPOINTS; checkpoint++) {
                 for (int i = 0; i < OPERATIONS / CHECKPOINTS; i++) {
-                    exchanges.add(call(client, generator.next(), generator, false));
+                    exchanges.add(sendAndRecord(client, generator.next(), generator, false));
                 }
                 if (persistent) {
                     client.close();
@@ -76,7 +76,8 @@ public final class StorageComparison {
                 for (int i = 0; i < HASHES_PER_CHECKPOINT; i++) {
                     long revision = i == 0 ? 0 : generator.hashableRevision();
                     HashKVRequest hash = HashKVRequest.newBuilder().setRevision(revision).build();
-                    exchanges.add(call(client, new ApiOperation.HashKv(hash), generator, true));
+                    exchanges.add(
+                            sendAndRecord(client, new ApiOperation.HashKv(hash), generator, true));
                 }
             }
             return exchanges;
@@ -85,7 +86,7 @@ public final class StorageComparison {
         }
     }
 
-    private static Exchange call(
+    private static Exchange sendAndRecord(
             EtcdClient client,
             ApiOperation operation,
             OperationGenerator generator,
@@ -98,8 +99,8 @@ public final class StorageComparison {
     }
 
     private void compare(String name, List<Exchange> actual) {
-        for (int i = 0; i < expected.size(); i++) {
-            if (expected.get(i).equals(actual.get(i))) continue;
+        for (int i = 0; i < referenceExchanges.size(); i++) {
+            if (referenceExchanges.get(i).equals(actual.get(i))) continue;
             fail(
                     "response %d differs; replay with -Dseed=%d%n%s%n%s: %s%n%s: %s"
                             .formatted(
@@ -107,7 +108,7 @@ public final class StorageComparison {
                                     seed,
                                     CanonicalResponse.format(actual.get(i).operation.request()),
                                     referenceName,
-                                    expected.get(i).response,
+                                    referenceExchanges.get(i).response,
                                     name,
                                     actual.get(i).response));
         }

@@ -42,7 +42,7 @@ import java.util.function.Consumer;
  */
 final class LiveMigrationIT {
     private static final int PUTS_PER_STEP = Integer.getInteger("migration.puts", 10);
-    private static final boolean TLS = !Boolean.getBoolean("migration.plain");
+    private static final boolean USE_PEER_TLS = !Boolean.getBoolean("migration.plain");
 
     /** Whether to replace all three members rather than one. */
     private static final boolean REPLACE_ALL = Boolean.getBoolean("migration.all");
@@ -50,17 +50,17 @@ final class LiveMigrationIT {
     /**
      * Whether membership changes must wait until all members have been connected for five seconds.
      */
-    private static final boolean STRICT = Boolean.getBoolean("migration.strict");
+    private static final boolean STRICT_RECONFIG_CHECK = Boolean.getBoolean("migration.strict");
 
-    @RegisterExtension final Members processes = Members.perTest();
+    @RegisterExtension final Members memberFactory = Members.perTest();
 
-    private final Path etcd = Binaries.etcd37();
-    private final boolean etcd35 =
-            Exec.run(List.of(etcd.toString(), "--version"), Map.of(), "")
+    private final Path etcdExecutable = Binaries.etcd37();
+    private final boolean referenceIsEtcd35 =
+            Exec.run(List.of(etcdExecutable.toString(), "--version"), Map.of(), "")
                     .stdout()
                     .contains("etcd Version: 3.5.");
     private final MixedCluster cluster =
-            new MixedCluster(processes, TLS ? "https" : "http", this::flags);
+            new MixedCluster(memberFactory, USE_PEER_TLS ? "https" : "http", this::flagsFor);
     private Certificates certificates;
     private MigrationLoad load;
 
@@ -79,9 +79,9 @@ final class LiveMigrationIT {
     @Tag("PE-06")
     @Tag("PE-08")
     void migratesFromEtcdAndBackUnderLoad() throws Exception {
-        certificates = new Certificates(processes.newDirectory("keys"));
+        certificates = new Certificates(memberFactory.newDirectory("keys"));
         certificates.issueForJdk("peer");
-        cluster.bootstrap(etcd, etcd, etcd);
+        cluster.bootstrap(etcdExecutable, etcdExecutable, etcdExecutable);
         writePastLogRetention();
         enableAuth();
         load = new MigrationLoad(cluster.members());
@@ -89,10 +89,10 @@ final class LiveMigrationIT {
 
         if (REPLACE_ALL) {
             replaceAllWith(Binaries.quorate());
-            replaceAllWith(etcd);
+            replaceAllWith(etcdExecutable);
         } else {
-            replace(cluster.members().getFirst(), Binaries.quorate(), this::verifyAsLeader);
-            replace(cluster.members().getLast(), etcd, this::verifyAsLeader);
+            replaceMember(cluster.members().getFirst(), Binaries.quorate(), this::verifyAsLeader);
+            replaceMember(cluster.members().getLast(), etcdExecutable, this::verifyAsLeader);
         }
 
         load.stopAndVerify();
@@ -102,20 +102,20 @@ final class LiveMigrationIT {
      * The first new member stays a follower, so that it forwards a promotion to the other
      * implementation.
      */
-    private void replaceAllWith(Path program) {
+    private void replaceAllWith(Path executable) {
         List<Member> oldMembers = cluster.members();
-        replace(
+        replaceMember(
                 oldMembers.get(0),
-                program,
+                executable,
                 newMember -> cluster.transferLeadership(oldMembers.get(2)));
-        replace(oldMembers.get(1), program, this::verifyAsLeader);
-        replace(oldMembers.get(2), program, newMember -> {});
+        replaceMember(oldMembers.get(1), executable, this::verifyAsLeader);
+        replaceMember(oldMembers.get(2), executable, newMember -> {});
     }
 
-    private void replace(Member oldMember, Path program, Consumer<Member> whenPromoted) {
+    private void replaceMember(Member oldMember, Path executable, Consumer<Member> whenPromoted) {
         List<Member> followers = new ArrayList<>(cluster.members());
         followers.remove(cluster.leader());
-        Member newMember = cluster.join(program);
+        Member newMember = cluster.addAndStartLearner(executable);
         assertTrue(newMember.log().contains("receiving database snapshot"));
         cluster.promote(newMember, followers.getLast());
         load.useMembers(cluster.members().stream().filter(member -> member != oldMember).toList());
@@ -138,10 +138,10 @@ final class LiveMigrationIT {
             hashes.put(member.name(), retry(() -> client.maintenance().hashKv(revision)).getHash());
         }
         assertEquals(1, Set.copyOf(hashes.values()).size(), step + ": " + hashes);
-        Member newest = cluster.members().getLast();
-        verifyPermissionsEnforced(newest);
-        Client client = cluster.client(newest);
-        retryUntilDoneOr(() -> client.kv().compact(revision, true), "has been compacted");
+        Member newestMember = cluster.members().getLast();
+        verifyPermissionsEnforced(newestMember);
+        Client client = cluster.client(newestMember);
+        retryUntilSuccessOrError(() -> client.kv().compact(revision, true), "has been compacted");
         assertEquals(
                 List.of(),
                 retry(() -> client.maintenance().alarm(AlarmRequest.getDefaultInstance()))
@@ -178,12 +178,15 @@ final class LiveMigrationIT {
     }
 
     private static void verifyPermissionsEnforced(Member member) {
-        try (Client user =
+        try (Client userClient =
                 Client.connect(
                         ClientConfig.of(member.endpoint())
                                 .withCredentials(MigrationLoad.USER, MixedCluster.PASSWORD))) {
-            retryUntilDoneOr(
-                    () -> fail("an unauthorized put succeeded: " + user.kv().put("other", "")),
+            retryUntilSuccessOrError(
+                    () ->
+                            fail(
+                                    "an unauthorized put succeeded: "
+                                            + userClient.kv().put("other", "")),
                     "permission denied");
         }
     }
@@ -195,7 +198,7 @@ final class LiveMigrationIT {
     private void writePastLogRetention() {
         Client client = cluster.client(cluster.leader());
         try (var writers = Executors.newFixedThreadPool(32)) {
-            for (int i = 0; i < (etcd35 ? 5500 : 800); i++) {
+            for (int i = 0; i < (referenceIsEtcd35 ? 5500 : 800); i++) {
                 String key = MigrationLoad.PREFIX + "old/" + i % 300;
                 writers.execute(() -> retry(() -> client.kv().put(key, key)));
             }
@@ -229,7 +232,7 @@ final class LiveMigrationIT {
     }
 
     /** Retries a request until it succeeds or fails with the given error. */
-    private static void retryUntilDoneOr(Runnable call, String acceptedError) {
+    private static void retryUntilSuccessOrError(Runnable call, String acceptedError) {
         retry(() -> {
             try {
                 call.run();
@@ -240,15 +243,15 @@ final class LiveMigrationIT {
         });
     }
 
-    private List<String> flags(Path program) {
-        boolean isEtcd35 = etcd35 && program.equals(etcd);
+    private List<String> flagsFor(Path executable) {
+        boolean isEtcd35 = referenceIsEtcd35 && executable.equals(etcdExecutable);
         List<String> flags = new ArrayList<>();
         flags.add("--bcrypt-cost=4");
-        flags.add("--strict-reconfig-check=" + STRICT);
+        flags.add("--strict-reconfig-check=" + STRICT_RECONFIG_CHECK);
         flags.add(isEtcd35 ? "--experimental-corrupt-check-time=1s" : "--corrupt-check-time=1s");
         flags.add("--snapshot-count=200");
         if (!isEtcd35) flags.add("--snapshot-catchup-entries=500");
-        if (TLS) {
+        if (USE_PEER_TLS) {
             flags.add("--peer-cert-file=" + certificates.certificate("peer"));
             flags.add("--peer-key-file=" + certificates.key("peer"));
             flags.add("--peer-trusted-ca-file=" + certificates.ca());

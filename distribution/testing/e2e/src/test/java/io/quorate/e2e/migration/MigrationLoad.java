@@ -48,16 +48,16 @@ final class MigrationLoad implements AutoCloseable {
 
     private final Client client;
     private final Watch watch;
-    private final LeaseKeepAlive lease;
+    private final LeaseKeepAlive leaseKeepAlive;
     private final List<Thread> workers = new ArrayList<>();
     private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
     private final Map<String, Long> acknowledgedRevisions = new ConcurrentHashMap<>();
     private final Map<String, Long> watchedRevisions = new ConcurrentHashMap<>();
-    private final BlockingQueue<Long> putNanos = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Long> putLatenciesNanos = new LinkedBlockingQueue<>();
     private final AtomicLong keyCounter = new AtomicLong();
     private final AtomicLong failedPuts = new AtomicLong();
     private final AtomicLong lockAcquisitions = new AtomicLong();
-    private final AtomicBoolean locked = new AtomicBoolean();
+    private final AtomicBoolean lockHeld = new AtomicBoolean();
     private volatile long watchedRevision;
     private volatile boolean stopped;
 
@@ -67,9 +67,11 @@ final class MigrationLoad implements AutoCloseable {
                         ClientConfig.of(members.getFirst().endpoint())
                                 .withCredentials(USER, MixedCluster.PASSWORD));
         useMembers(members);
-        lease = client.leases().keepAlive(retry(() -> client.leases().grant(60)).getID());
+        leaseKeepAlive = client.leases().keepAlive(retry(() -> client.leases().grant(60)).getID());
         var leasedPut =
-                PutRequest.newBuilder().setKey(Keys.of(PREFIX + "kept")).setLease(lease.id());
+                PutRequest.newBuilder()
+                        .setKey(Keys.of(PREFIX + "kept"))
+                        .setLease(leaseKeepAlive.id());
         watchedRevision = retry(() -> client.kv().put(leasedPut.build())).getHeader().getRevision();
         watch =
                 client.watch(
@@ -78,8 +80,8 @@ final class MigrationLoad implements AutoCloseable {
                                 .setRangeEnd(Keys.prefixEnd(Keys.of(PREFIX)))
                                 .setStartRevision(watchedRevision + 1)
                                 .build());
-        start(this::consumeWatch);
-        for (int i = 0; i < WRITERS; i++) startWorker(this::write);
+        startThread(this::consumeWatch);
+        for (int i = 0; i < WRITERS; i++) startWorker(this::putAndReadBack);
         for (int i = 0; i < 2; i++) startWorker(this::writeUnderLock);
     }
 
@@ -89,7 +91,7 @@ final class MigrationLoad implements AutoCloseable {
 
     /** Returns the lease that is kept alive, which has one key. */
     long leaseId() {
-        return lease.id();
+        return leaseKeepAlive.id();
     }
 
     /** Returns the last watched revision, up to which history may be compacted. */
@@ -108,7 +110,7 @@ final class MigrationLoad implements AutoCloseable {
     /** Summarizes the latencies of the puts since the last call, including failed ones. */
     String latencySummary() {
         List<Long> nanos = new ArrayList<>();
-        putNanos.drainTo(nanos);
+        putLatenciesNanos.drainTo(nanos);
         if (nanos.isEmpty()) return "no puts";
         Collections.sort(nanos);
         return "%5d puts, %d failed, median %.1f ms, 99%% %.1f ms, longest %.1f ms"
@@ -124,8 +126,8 @@ final class MigrationLoad implements AutoCloseable {
     void stopAndVerify() {
         stopped = true;
         await(() -> workers.stream().noneMatch(Thread::isAlive));
-        long last = Collections.max(acknowledgedRevisions.values());
-        await(() -> watchedRevision >= last);
+        long lastAcknowledgedRevision = Collections.max(acknowledgedRevisions.values());
+        await(() -> watchedRevision >= lastAcknowledgedRevision);
         Map<String, Long> storedRevisions =
                 retry(() -> client.kv().prefix(PREFIX)).stream()
                         .collect(
@@ -136,13 +138,15 @@ final class MigrationLoad implements AutoCloseable {
             assertEquals(revision, storedRevisions.get(key), "the stored revision of " + key);
             assertEquals(revision, watchedRevisions.get(key), "the watched revision of " + key);
         });
-        assertFalse(lease.completion().isDone(), () -> "the lease was lost: " + lease.completion());
+        assertFalse(
+                leaseKeepAlive.completion().isDone(),
+                () -> "the lease was lost: " + leaseKeepAlive.completion());
         System.out.printf(
                 "%d puts acknowledged, %d lock acquisitions, watched up to revision %d%n",
                 acknowledgedRevisions.size(), lockAcquisitions.get(), watchedRevision);
     }
 
-    private void write() {
+    private void putAndReadBack() {
         String key = PREFIX + "put/" + keyCounter.incrementAndGet();
         long start = System.nanoTime();
         try {
@@ -153,26 +157,28 @@ final class MigrationLoad implements AutoCloseable {
             System.out.println("put " + key + ": " + e.getMessage());
             return;
         } finally {
-            putNanos.add(System.nanoTime() - start);
+            putLatenciesNanos.add(System.nanoTime() - start);
         }
         assertTrue(retry(() -> client.kv().get(key)).isPresent(), "a stale read of " + key);
     }
 
     /** Each acquisition uses a new lease, so that a delayed request cannot affect a later one. */
     private void writeUnderLock() {
-        long id = retry(() -> client.leases().grant(600)).getID();
+        long leaseId = retry(() -> client.leases().grant(600)).getID();
         try {
-            client.locks().lock(Keys.of(PREFIX + "lock"), id);
-            assertFalse(locked.getAndSet(true), "two clients hold the lock");
-            write();
-            locked.set(false);
+            client.locks().lock(Keys.of(PREFIX + "lock"), leaseId);
+            assertFalse(lockHeld.getAndSet(true), "two clients hold the lock");
+            putAndReadBack();
+            lockHeld.set(false);
             lockAcquisitions.incrementAndGet();
         } catch (StatusRuntimeException e) {
             System.out.println("lock: " + e.getMessage());
         }
         retry(() -> {
-            if (client.leases().timeToLive(id, false).getTTL() >= 0) client.leases().revoke(id);
-            return id;
+            if (client.leases().timeToLive(leaseId, false).getTTL() >= 0) {
+                client.leases().revoke(leaseId);
+            }
+            return leaseId;
         });
     }
 
@@ -198,7 +204,7 @@ final class MigrationLoad implements AutoCloseable {
 
     private void startWorker(Runnable step) {
         workers.add(
-                start(() -> {
+                startThread(() -> {
                     while (!stopped) {
                         step.run();
                         LockSupport.parkNanos(INTERVAL_NANOS);
@@ -206,7 +212,7 @@ final class MigrationLoad implements AutoCloseable {
                 }));
     }
 
-    private Thread start(Runnable task) {
+    private Thread startThread(Runnable task) {
         return Thread.ofVirtual()
                 .uncaughtExceptionHandler((thread, failure) -> failures.add(failure))
                 .start(task);

@@ -29,39 +29,42 @@ import java.util.stream.Stream;
 final class MixedCluster implements AutoCloseable {
     static final String PASSWORD = "secret";
 
-    private final Members processes;
+    private final Members memberFactory;
     private final String peerScheme;
-    private final Function<Path, List<String>> flags;
+    private final Function<Path, List<String>> flagsForExecutable;
     private final Map<Member, Client> clients = new LinkedHashMap<>();
-    private final Map<Member, Long> ids = new HashMap<>();
+    private final Map<Member, Long> memberIds = new HashMap<>();
     private int createdCount;
 
     /**
      * Creates an empty cluster.
      *
-     * @param flags returns the flags for members that run a given binary
+     * @param flagsForExecutable returns the flags for members that run a given binary
      */
-    MixedCluster(Members processes, String peerScheme, Function<Path, List<String>> flags) {
-        this.processes = processes;
+    MixedCluster(
+            Members memberFactory,
+            String peerScheme,
+            Function<Path, List<String>> flagsForExecutable) {
+        this.memberFactory = memberFactory;
         this.peerScheme = peerScheme;
-        this.flags = flags;
+        this.flagsForExecutable = flagsForExecutable;
     }
 
     /** Bootstraps the cluster with one member per binary. */
-    void bootstrap(Path... programs) {
-        List<Member> initialMembers = Stream.of(programs).map(this::create).toList();
-        for (Member member : initialMembers) member.addFlags(initialCluster()).launch();
+    void bootstrap(Path... executables) {
+        List<Member> initialMembers = Stream.of(executables).map(this::createMember).toList();
+        for (Member member : initialMembers) member.addFlags(initialClusterFlag()).launch();
         for (Member member : initialMembers) {
             member.awaitLog("ready to serve client requests");
-            ids.put(member, status(member).getHeader().getMemberId());
+            memberIds.put(member, status(member).getHeader().getMemberId());
         }
     }
 
     /** Adds a learner and starts it. */
-    Member join(Path program) {
-        List<Member> others = members();
-        Client client = client(others.getLast());
-        Member member = create(program);
+    Member addAndStartLearner(Path executable) {
+        List<Member> existingMembers = members();
+        Client client = client(existingMembers.getLast());
+        Member member = createMember(executable);
         retry(() -> {
             if (findInMemberList(client, member).isEmpty()) {
                 client.cluster().add(List.of(peerUrl(member)), true);
@@ -70,12 +73,12 @@ final class MixedCluster implements AutoCloseable {
         });
         // The new member may contact any existing member, and exits if that one does not know it
         // yet.
-        for (Member other : others) {
-            ids.put(
+        for (Member other : existingMembers) {
+            memberIds.put(
                     member,
                     retry(() -> findInMemberList(client(other), member)).orElseThrow().getID());
         }
-        member.addFlags(initialCluster(), "--initial-cluster-state=existing").start();
+        member.addFlags(initialClusterFlag(), "--initial-cluster-state=existing").start();
         return member;
     }
 
@@ -83,10 +86,10 @@ final class MixedCluster implements AutoCloseable {
     void promote(Member learner, Member via) {
         retry(() -> {
             if (findInMemberList(client(via), learner).orElseThrow().getIsLearner()) {
-                // The leader validates the token, and does not know tokens issued before its
-                // snapshot.
+                // Use a new token: the leader validates it, and does not know tokens issued before
+                // its snapshot.
                 try (Client freshClient = Client.connect(client(via).config())) {
-                    freshClient.cluster().promote(ids.get(learner));
+                    freshClient.cluster().promote(memberIds.get(learner));
                 }
             }
             return learner;
@@ -97,7 +100,7 @@ final class MixedCluster implements AutoCloseable {
 
     /** Transfers leadership to a member. */
     void transferLeadership(Member transferee) {
-        retry(() -> client(leader()).maintenance().moveLeader(ids.get(transferee)));
+        retry(() -> client(leader()).maintenance().moveLeader(memberIds.get(transferee)));
     }
 
     /** Removes a member and waits for it to exit. */
@@ -106,7 +109,7 @@ final class MixedCluster implements AutoCloseable {
         Client client = client(members().getFirst());
         retry(() -> {
             if (findInMemberList(client, member).isPresent()) {
-                client.cluster().remove(ids.get(member));
+                client.cluster().remove(memberIds.get(member));
             }
             return member;
         });
@@ -116,7 +119,7 @@ final class MixedCluster implements AutoCloseable {
     Member leader() {
         return retry(() ->
                 members().stream()
-                        .filter(member -> status(member).getLeader() == ids.get(member))
+                        .filter(member -> status(member).getLeader() == memberIds.get(member))
                         .findAny()
                         .orElseThrow(Status.UNAVAILABLE::asRuntimeException));
     }
@@ -149,12 +152,15 @@ final class MixedCluster implements AutoCloseable {
         return response.get();
     }
 
-    private Member create(Path program) {
-        boolean isQuorate = program.equals(Binaries.quorate());
+    private Member createMember(Path executable) {
+        boolean isQuorate = executable.equals(Binaries.quorate());
         String name = (isQuorate ? "quorate" : "etcd") + ++createdCount;
         Member member =
-                processes
-                        .create(name, program, flags.apply(program).toArray(String[]::new))
+                memberFactory
+                        .create(
+                                name,
+                                executable,
+                                flagsForExecutable.apply(executable).toArray(String[]::new))
                         .asClusterMember();
         member.addFlags(
                 "--name=" + name,
@@ -168,7 +174,7 @@ final class MixedCluster implements AutoCloseable {
         return member;
     }
 
-    private String initialCluster() {
+    private String initialClusterFlag() {
         return members().stream()
                 .map(member -> member.name() + "=" + peerUrl(member))
                 .collect(Collectors.joining(",", "--initial-cluster=", ""));

@@ -43,8 +43,8 @@ import java.util.regex.Pattern;
  */
 final class MixedClusterSoakIT {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
-    private static final int SECONDS = Integer.getInteger("mixed.seconds", 0);
-    private static final int REQUESTS = Integer.getInteger("mixed.requests", 400);
+    private static final int DURATION_SECONDS = Integer.getInteger("mixed.seconds", 0);
+    private static final int REQUESTS_PER_FAULT = Integer.getInteger("mixed.requests", 400);
 
     private enum Fault {
         KILL,
@@ -77,22 +77,22 @@ final class MixedClusterSoakIT {
         assertCatchesUpBySnapshot(etcdNode, quorateNode);
         runRound(Fault.PARTITION, quorateNode);
         runRound(Fault.PAUSE, etcdNode);
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DURATION_SECONDS);
         while (System.nanoTime() - deadline < 0) {
-            transferLeadership(pick(cluster.nodes()));
-            runRound(pick(List.of(Fault.values())), pick(cluster.nodes()));
+            transferLeadership(pickRandom(cluster.nodes()));
+            runRound(pickRandom(List.of(Fault.values())), pickRandom(cluster.nodes()));
         }
 
         assertMigrationCheckReportsOnlyAlarm(etcdNode);
-        long succeeded = loads.values().stream().mapToLong(MixedLoad::succeeded).sum();
-        long rejected = loads.values().stream().mapToLong(MixedLoad::rejected).sum();
+        long succeeded = loads.values().stream().mapToLong(MixedLoad::succeededCount).sum();
+        long rejected = loads.values().stream().mapToLong(MixedLoad::rejectedCount).sum();
         System.out.printf(
                 "mixed cluster soak: %d faults in %d s, %d requests succeeded and %d rejected%n",
                 rounds,
                 TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start),
                 succeeded,
                 rejected);
-        assertTrue(succeeded > REQUESTS / 2, "almost all requests were rejected");
+        assertTrue(succeeded > REQUESTS_PER_FAULT / 2, "almost all requests were rejected");
     }
 
     /**
@@ -102,7 +102,7 @@ final class MixedClusterSoakIT {
     private void bootstrap() {
         Path etcd = Binaries.etcd37();
         cluster =
-                FaultInjectingCluster.mixed(
+                FaultInjectingCluster.startMixed(
                         members,
                         List.of(
                                 etcd,
@@ -117,12 +117,16 @@ final class MixedClusterSoakIT {
             loads.put(node, new MixedLoad(node.endpoint(), random.nextLong()));
         }
         eventually(() ->
-                loads.values().stream().allMatch(load -> load.root.auth().status().getEnabled()));
+                loads.values().stream()
+                        .allMatch(load -> load.rootClient.auth().status().getEnabled()));
     }
 
-    /** One round suffices unless leadership changes during it. */
+    /**
+     * Asserts that a killed member catches up from the leader's snapshot. Retries, because
+     * leadership may change during a round.
+     */
     private void assertCatchesUpBySnapshot(Node victim, Node leader) {
-        String leaderId = Long.toHexString(id(leader));
+        String leaderId = Long.toHexString(memberId(leader));
         Pattern snapshotReceivedPattern =
                 Pattern.compile("received (and saved )?database snapshot.*" + leaderId);
         for (int attempt = 0; attempt < 10; attempt++) {
@@ -135,36 +139,38 @@ final class MixedClusterSoakIT {
 
     private void runRound(Fault fault, Node victim) {
         rounds++;
-        var responses = new AtomicLong();
+        var responseCount = new AtomicLong();
         var stopped = new AtomicBoolean();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<CompletableFuture<Void>> clients =
+            List<CompletableFuture<Void>> loadTasks =
                     loads.values().stream()
                             .map(load ->
                                     CompletableFuture.runAsync(
                                             () -> {
                                                 while (!stopped.get()) {
-                                                    if (load.step()) responses.incrementAndGet();
+                                                    if (load.sendRandomRequest()) {
+                                                        responseCount.incrementAndGet();
+                                                    }
                                                 }
                                             },
                                             threads))
                             .toList();
             try {
-                awaitResponses(responses, REQUESTS / 4);
-                Runnable heal = inject(fault, victim);
-                awaitResponses(responses, REQUESTS);
+                awaitResponses(responseCount, REQUESTS_PER_FAULT / 4);
+                Runnable heal = injectFault(fault, victim);
+                awaitResponses(responseCount, REQUESTS_PER_FAULT);
                 heal.run();
-                awaitResponses(responses, REQUESTS / 4);
+                awaitResponses(responseCount, REQUESTS_PER_FAULT / 4);
             } finally {
                 stopped.set(true);
             }
-            clients.forEach(CompletableFuture::join);
+            loadTasks.forEach(CompletableFuture::join);
         }
         assertConverged(fault + " of " + victim.name);
     }
 
     /** Injects a fault and returns the action that heals it. */
-    private Runnable inject(Fault fault, Node victim) {
+    private Runnable injectFault(Fault fault, Node victim) {
         return switch (fault) {
             case KILL -> {
                 victim.kill();
@@ -181,12 +187,13 @@ final class MixedClusterSoakIT {
         };
     }
 
-    private void awaitResponses(AtomicLong responses, int count) {
-        long target = responses.get() + count;
+    private void awaitResponses(AtomicLong responseCount, int count) {
+        long target = responseCount.get() + count;
         // There is no overall timeout, so a slow machine passes as long as responses keep arriving.
-        while (responses.get() < target) {
-            long before = responses.get();
-            Cluster.await(() -> responses.get() > before, () -> ": no progress in round " + rounds);
+        while (responseCount.get() < target) {
+            long before = responseCount.get();
+            Cluster.await(
+                    () -> responseCount.get() > before, () -> ": no progress in round " + rounds);
         }
     }
 
@@ -197,7 +204,7 @@ final class MixedClusterSoakIT {
         Map<String, String> states = new TreeMap<>();
         Cluster.await(
                 () ->
-                        evaluate(() -> {
+                        checkIgnoringRpcErrors(() -> {
                             states.clear();
                             loads.forEach((node, load) -> states.put(node.name, stateOf(load)));
                             return Set.copyOf(states.values()).size() == 1;
@@ -207,14 +214,14 @@ final class MixedClusterSoakIT {
 
     private static String stateOf(MixedLoad load) {
         // AuthStatus goes through the Raft log, so the member is up to date afterwards.
-        long authRevision = load.root.auth().status().getAuthRevision();
-        HashKVResponse keys = load.root.maintenance().hashKv(0);
+        long authRevision = load.rootClient.auth().status().getAuthRevision();
+        HashKVResponse hashResponse = load.rootClient.maintenance().hashKv(0);
         return "hash %d of %d..%d, leases %s, auth %d %s %s, alarms %s, members %s%n"
                 .formatted(
-                        keys.getHash(),
-                        keys.getCompactRevision(),
-                        keys.getHeader().getRevision(),
-                        load.root.leases().list().getLeasesList().stream()
+                        hashResponse.getHash(),
+                        hashResponse.getCompactRevision(),
+                        hashResponse.getHeader().getRevision(),
+                        load.rootClient.leases().list().getLeasesList().stream()
                                 .map(lease -> lease.getID())
                                 .sorted()
                                 .toList(),
@@ -222,7 +229,7 @@ final class MixedClusterSoakIT {
                         load.users(),
                         load.permissions(),
                         load.alarm(AlarmRequest.AlarmAction.GET),
-                        load.root.cluster().list(false).getMembersList());
+                        load.rootClient.cluster().list(false).getMembersList());
     }
 
     private void assertMigrationCheckReportsOnlyAlarm(Node node) {
@@ -254,28 +261,31 @@ final class MixedClusterSoakIT {
     }
 
     private void transferLeadership(Node transferee) {
-        long id = id(transferee);
+        long id = memberId(transferee);
         // Only the leader accepts this request.
         eventually(() ->
                 loads.values().stream()
                         .anyMatch(load ->
-                                evaluate(() -> load.root.maintenance().moveLeader(id) != null)));
+                                checkIgnoringRpcErrors(() ->
+                                        load.rootClient.maintenance().moveLeader(id) != null)));
     }
 
-    private long id(Node node) {
+    private long memberId(Node node) {
         var id = new AtomicLong();
         eventually(() -> {
-            id.set(loads.get(node).root.maintenance().status().getHeader().getMemberId());
+            id.set(loads.get(node).rootClient.maintenance().status().getHeader().getMemberId());
             return true;
         });
         return id.get();
     }
 
     private void eventually(BooleanSupplier condition) {
-        Cluster.await(() -> evaluate(condition), () -> ": seed " + SEED + ", round " + rounds);
+        Cluster.await(
+                () -> checkIgnoringRpcErrors(condition),
+                () -> ": seed " + SEED + ", round " + rounds);
     }
 
-    private boolean evaluate(BooleanSupplier condition) {
+    private boolean checkIgnoringRpcErrors(BooleanSupplier condition) {
         for (Node node : cluster.nodes()) {
             assertTrue(node.isAlive(), () -> node.name + " exited" + node.process().diagnostics());
         }
@@ -286,7 +296,7 @@ final class MixedClusterSoakIT {
         }
     }
 
-    private <T> T pick(List<T> choices) {
+    private <T> T pickRandom(List<T> choices) {
         return choices.get(random.nextInt(choices.size()));
     }
 }

@@ -52,20 +52,20 @@ final class MixedLoad implements AutoCloseable {
     private static final Set<Status.Code> OUTCOME_UNKNOWN =
             Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED);
 
-    final Client root;
-    private final Client user;
+    final Client rootClient;
+    private final Client userClient;
     private final Random random;
-    private final OperationGenerator operations;
-    private long succeeded;
-    private long rejected;
+    private final OperationGenerator generator;
+    private long succeededCount;
+    private long rejectedCount;
 
     MixedLoad(String endpoint, long seed) {
         ClientConfig config =
                 ClientConfig.of(endpoint).withTimeouts(REQUEST_TIMEOUT, REQUEST_TIMEOUT);
-        root = Client.connect(config.withCredentials(ROOT, ROOT));
-        user = Client.connect(config.withCredentials(USER, USER));
+        rootClient = Client.connect(config.withCredentials(ROOT, ROOT));
+        userClient = Client.connect(config.withCredentials(USER, USER));
         random = new Random(seed);
-        operations = new OperationGenerator(random.nextLong(), true);
+        generator = new OperationGenerator(random.nextLong(), true);
     }
 
     /** Creates both users and enables auth. */
@@ -103,30 +103,30 @@ final class MixedLoad implements AutoCloseable {
                 method::getFullMethodName);
     }
 
-    long succeeded() {
-        return succeeded;
+    long succeededCount() {
+        return succeededCount;
     }
 
-    long rejected() {
-        return rejected;
+    long rejectedCount() {
+        return rejectedCount;
     }
 
     /** Sends one request, and returns false if its outcome is unknown. */
-    boolean step() {
+    boolean sendRandomRequest() {
         try {
             if (random.nextInt(12) == 0) sendAdminRequest();
-            else write(random.nextInt(4) == 0 ? user : root);
-            succeeded++;
+            else sendRandomWrite(random.nextInt(4) == 0 ? userClient : rootClient);
+            succeededCount++;
         } catch (StatusRuntimeException e) {
             if (OUTCOME_UNKNOWN.contains(e.getStatus().getCode())) return false;
-            rejected++;
+            rejectedCount++;
         }
         return true;
     }
 
-    private void write(Client client) {
+    private void sendRandomWrite(Client client) {
         ApiOperation next =
-                Stream.generate(operations::next)
+                Stream.generate(generator::next)
                         .filter(operation -> !operation.isReadOnly())
                         .findFirst()
                         .orElseThrow();
@@ -136,9 +136,10 @@ final class MixedLoad implements AutoCloseable {
                 switch (next) {
                     case ApiOperation.Put(var put) -> client.kv().put(put);
                     case ApiOperation.Delete(var delete) -> client.kv().delete(delete);
-                    case ApiOperation.Txn(var txn) -> root.kv().txn(withoutReadRevisions(txn));
-                    case ApiOperation.Compact(var to) ->
-                            root.kv().compact(Math.max(1, to.getRevision()), false);
+                    case ApiOperation.Txn(var txn) ->
+                            rootClient.kv().txn(withoutReadRevisions(txn));
+                    case ApiOperation.Compact(var compaction) ->
+                            rootClient.kv().compact(Math.max(1, compaction.getRevision()), false);
                     case ApiOperation.Grant(var grant) ->
                             client.leases()
                                     .grant(
@@ -151,7 +152,7 @@ final class MixedLoad implements AutoCloseable {
                 (ResponseHeader)
                         response.getField(
                                 response.getDescriptorForType().findFieldByName("header"));
-        operations.observe(
+        generator.observe(
                 next, new CanonicalResponse("OK", "header { revision: " + header.getRevision()));
     }
 
@@ -170,9 +171,9 @@ final class MixedLoad implements AutoCloseable {
         ByteString end = ByteString.copyFromUtf8(random.nextBoolean() ? "\0" : "b");
         String guest = "guest" + random.nextInt(3);
         switch (random.nextInt(8)) {
-            case 0, 1 -> grant(key, end);
+            case 0, 1 -> grantPermission(key, end);
             case 2 ->
-                    call(
+                    callAsRoot(
                             AuthGrpc.getRoleRevokePermissionMethod(),
                             AuthRoleRevokePermissionRequest.newBuilder()
                                     .setRole(USER)
@@ -180,14 +181,14 @@ final class MixedLoad implements AutoCloseable {
                                     .setRangeEnd(end)
                                     .build());
             case 3 ->
-                    call(
+                    callAsRoot(
                             AuthGrpc.getUserAddMethod(),
                             AuthUserAddRequest.newBuilder()
                                     .setName(guest)
                                     .setPassword(guest)
                                     .build());
             case 4 ->
-                    call(
+                    callAsRoot(
                             AuthGrpc.getUserDeleteMethod(),
                             AuthUserDeleteRequest.newBuilder().setName(guest).build());
             case 5 -> alarm(AlarmRequest.AlarmAction.GET);
@@ -203,14 +204,14 @@ final class MixedLoad implements AutoCloseable {
      * Keeps the role small; docs/operations/migrate-from-etcd.md describes the problem with a role
      * of 13 permissions.
      */
-    private void grant(ByteString key, ByteString end) {
+    private void grantPermission(ByteString key, ByteString end) {
         if (permissions().size() > 4) return;
         var permission =
                 Permission.newBuilder()
                         .setKey(key)
                         .setRangeEnd(end)
                         .setPermTypeValue(random.nextInt(3));
-        call(
+        callAsRoot(
                 AuthGrpc.getRoleGrantPermissionMethod(),
                 AuthRoleGrantPermissionRequest.newBuilder()
                         .setName(USER)
@@ -219,19 +220,20 @@ final class MixedLoad implements AutoCloseable {
     }
 
     List<Permission> permissions() {
-        return call(
+        return callAsRoot(
                         AuthGrpc.getRoleGetMethod(),
                         AuthRoleGetRequest.newBuilder().setRole(USER).build())
                 .getPermList();
     }
 
     List<String> users() {
-        return call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
+        return callAsRoot(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
                 .getUsersList();
     }
 
     List<AlarmMember> alarm(AlarmRequest.AlarmAction action) {
-        return root.maintenance()
+        return rootClient
+                .maintenance()
                 .alarm(
                         AlarmRequest.newBuilder()
                                 .setAction(action)
@@ -241,13 +243,13 @@ final class MixedLoad implements AutoCloseable {
                 .getAlarmsList();
     }
 
-    private <ReqT, RespT> RespT call(MethodDescriptor<ReqT, RespT> method, ReqT request) {
-        return root.call(method, request, RetryPolicy.NON_IDEMPOTENT);
+    private <ReqT, RespT> RespT callAsRoot(MethodDescriptor<ReqT, RespT> method, ReqT request) {
+        return rootClient.call(method, request, RetryPolicy.NON_IDEMPOTENT);
     }
 
     @Override
     public void close() {
-        root.close();
-        user.close();
+        rootClient.close();
+        userClient.close();
     }
 }

@@ -51,10 +51,10 @@ class SnapshotIT {
     @Tag("UT-07")
     void etcdRestoresQuorateSnapshot() throws IOException {
         Member quorate = members.start("ours", Binaries.quorate());
-        fill(quorate);
+        populate(quorate);
         Path file = members.newDirectory("files").resolve("ours.db");
-        save(quorate, file);
-        String hash = hash(quorate);
+        saveSnapshot(quorate, file);
+        String hash = kvHash(quorate);
         String keys = etcdctl(quorate, "get", "", "--prefix");
         quorate.stop();
 
@@ -78,7 +78,7 @@ class SnapshotIT {
         Member etcd = members.create("real", Binaries.etcd37());
         restore(Binaries.etcdutl37(), file, etcd);
         etcd.start();
-        assertEquals(hash, hash(etcd));
+        assertEquals(hash, kvHash(etcd));
         assertEquals(keys, etcdctl(etcd, "get", "", "--prefix"));
         etcdctl(etcd, "put", "after", "restore");
         etcd.stop();
@@ -98,10 +98,10 @@ class SnapshotIT {
     @Tag("UT-04")
     void quorateRestoresEtcdSnapshot() throws IOException {
         Member etcd = members.start("real", Binaries.etcd37());
-        fill(etcd);
+        populate(etcd);
         Path file = members.newDirectory("files").resolve("real.db");
-        save(etcd, file);
-        String hash = hash(etcd);
+        saveSnapshot(etcd, file);
+        String hash = kvHash(etcd);
         String keys = etcdctl(etcd, "get", "", "--prefix");
         etcd.stop();
 
@@ -116,7 +116,7 @@ class SnapshotIT {
                                 "json")
                         .contains(hash));
         quorate.start();
-        assertEquals(hash, hash(quorate));
+        assertEquals(hash, kvHash(quorate));
         assertEquals(keys, etcdctl(quorate, "get", "", "--prefix"));
         etcdctl(quorate, "put", "after", "restore");
         quorate.kill();
@@ -134,32 +134,33 @@ class SnapshotIT {
     @Tag("SD-40")
     void databaseFileOfStoppedEtcdRestoresWithSkipHashCheck() {
         Member etcd = members.start("real", Binaries.etcd37());
-        fill(etcd);
-        String hash = hash(etcd);
+        populate(etcd);
+        String hash = kvHash(etcd);
         etcd.stop();
         Path file = etcd.dataDir().resolve("member/snap/db");
         Member quorate = members.create("ours", Binaries.quorate());
 
-        Exec.Result rejected = tryRestore(Binaries.quorateEtcdutl(), file, quorate);
-        assertEquals(1, rejected.exitCode());
+        Exec.Result restoreResult = tryRestore(Binaries.quorateEtcdutl(), file, quorate);
+        assertEquals(1, restoreResult.exitCode());
         assertTrue(
-                rejected.stderr()
+                restoreResult
+                        .stderr()
                         .contains("Error: snapshot missing hash but --skip-hash-check=false"),
-                rejected.stderr());
+                restoreResult.stderr());
         assertFalse(Files.exists(quorate.dataDir()));
 
         restore(Binaries.quorateEtcdutl(), file, quorate, "--skip-hash-check");
         quorate.start();
-        assertEquals(hash, hash(quorate));
+        assertEquals(hash, kvHash(quorate));
     }
 
     @Test
     @Tag("UT-05")
     void bumpRevisionMatchesEtcd() {
         Member source = members.start("source", Binaries.quorate());
-        fill(source);
+        populate(source);
         Path file = source.dataDir().resolveSibling("bump.db");
-        save(source, file);
+        saveSnapshot(source, file);
         source.stop();
         List<String> hashes = new ArrayList<>();
         List<String> responses = new ArrayList<>();
@@ -175,7 +176,7 @@ class SnapshotIT {
         restore(Binaries.etcdutl37(), file, etcd, "--bump-revision", "1000", "--mark-compacted");
         for (Member member : List.of(quorate, etcd)) {
             member.start();
-            hashes.add(hash(member));
+            hashes.add(kvHash(member));
             etcdctl(member, "put", "after", "bump");
             responses.add(
                     etcdctl(member, "get", "after", "-w", "fields").replaceAll(".*ID.*\n", ""));
@@ -189,16 +190,16 @@ class SnapshotIT {
     @Tag("UT-04")
     void corruptSnapshotIsRejectedWithoutCreatingDataDirectory() throws IOException {
         Member source = members.start("source", Binaries.quorate());
-        fill(source);
+        populate(source);
         Path file = source.dataDir().resolveSibling("damaged.db");
-        save(source, file);
+        saveSnapshot(source, file);
         source.stop();
         byte[] original = Files.readAllBytes(file);
         Member quorate = members.create("ours", Binaries.quorate());
 
-        byte[] flipped = original.clone();
-        flipped[original.length / 2] ^= 1;
-        assertRestoreFails(quorate, Files.write(file, flipped), "Error: expected sha256 [");
+        byte[] corruptedBytes = original.clone();
+        corruptedBytes[original.length / 2] ^= 1;
+        assertRestoreFails(quorate, Files.write(file, corruptedBytes), "Error: expected sha256 [");
         assertRestoreFails(
                 quorate,
                 Files.write(file, Arrays.copyOf(original, original.length / 2)),
@@ -289,15 +290,15 @@ class SnapshotIT {
                         .withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
         quorate.start();
         try (EtcdClient client = new EtcdClient(quorate)) {
-            fill(client, megabytes);
+            populate(client, megabytes);
         }
         Path directory = members.newDirectory("files");
         Path file = directory.resolve("large.db");
-        timed("quorate: save", file, () -> save(quorate, file));
-        String hash = hash(quorate);
-        String keys = keyCount(quorate);
-        assertEquals(megabytes * 16, Integer.parseInt(keys));
-        timed(
+        runAndPrintThroughput("quorate: save", file, () -> saveSnapshot(quorate, file));
+        String hash = kvHash(quorate);
+        String expectedKeyCount = keyCount(quorate);
+        assertEquals(megabytes * 16, Integer.parseInt(expectedKeyCount));
+        runAndPrintThroughput(
                 "quorate: status",
                 file,
                 () ->
@@ -316,43 +317,45 @@ class SnapshotIT {
 
         Member etcd =
                 members.create("real", Binaries.etcd37(), "--quota-backend-bytes", "8589934592");
-        timed("etcd: restore", file, () -> restore(Binaries.etcdutl37(), file, etcd));
+        runAndPrintThroughput(
+                "etcd: restore", file, () -> restore(Binaries.etcdutl37(), file, etcd));
         etcd.start();
-        assertEquals(hash, hash(etcd));
-        assertEquals(keys, keyCount(etcd));
+        assertEquals(hash, kvHash(etcd));
+        assertEquals(expectedKeyCount, keyCount(etcd));
         Path etcdSnapshot = directory.resolve("back.db");
-        timed("etcd: save", file, () -> save(etcd, etcdSnapshot));
+        runAndPrintThroughput("etcd: save", file, () -> saveSnapshot(etcd, etcdSnapshot));
         etcd.stop();
 
-        Member restored =
+        Member restoredMember =
                 members.create("again", Binaries.quorate(), "--quota-backend-bytes", "8589934592")
                         .withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
-        timed(
+        runAndPrintThroughput(
                 "quorate: restore",
                 etcdSnapshot,
-                () -> restore(Binaries.quorateEtcdutl(), etcdSnapshot, restored));
-        restored.start();
-        assertEquals(hash, hash(restored));
-        assertEquals(keys, keyCount(restored));
+                () -> restore(Binaries.quorateEtcdutl(), etcdSnapshot, restoredMember));
+        restoredMember.start();
+        assertEquals(hash, kvHash(restoredMember));
+        assertEquals(expectedKeyCount, keyCount(restoredMember));
     }
 
     /** Returns the number of keys. */
     private static String keyCount(Member member) {
-        String count = etcdctl(member, "get", "", "--prefix", "--count-only", "-w", "fields");
-        return count.lines()
-                .filter(commandLine -> commandLine.startsWith("\"Count\" : "))
-                .map(commandLine -> commandLine.substring("\"Count\" : ".length()))
+        String output = etcdctl(member, "get", "", "--prefix", "--count-only", "-w", "fields");
+        return output.lines()
+                .filter(line -> line.startsWith("\"Count\" : "))
+                .map(line -> line.substring("\"Count\" : ".length()))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError(count));
+                .orElseThrow(() -> new AssertionError(output));
     }
 
     /** Writes with several threads, retrying puts that time out on a slow machine. */
-    private static void fill(EtcdClient client, int megabytes) {
+    private static void populate(EtcdClient client, int megabytes) {
         int writers = 8;
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < writers; i++) {
             int writer = i;
-            threads.add(Thread.ofVirtual().start(() -> fill(client, megabytes, writer, writers)));
+            threads.add(
+                    Thread.ofVirtual().start(() -> populate(client, megabytes, writer, writers)));
         }
         try {
             for (Thread thread : threads) thread.join();
@@ -361,7 +364,7 @@ class SnapshotIT {
         }
     }
 
-    private static void fill(EtcdClient client, int megabytes, int writer, int writers) {
+    private static void populate(EtcdClient client, int megabytes, int writer, int writers) {
         Random random = new Random(writer);
         byte[] value = new byte[64 << 10];
         for (int i = writer; i < megabytes * 16; i += writers) {
@@ -385,7 +388,7 @@ class SnapshotIT {
         }
     }
 
-    private static void timed(String label, Path file, Runnable task) {
+    private static void runAndPrintThroughput(String label, Path file, Runnable task) {
         long start = System.nanoTime();
         task.run();
         double seconds = (System.nanoTime() - start) / 1e9;
@@ -396,7 +399,7 @@ class SnapshotIT {
     }
 
     /** Writes keys with several versions, deletions, an empty value and a compaction. */
-    private static void fill(Member member) {
+    private static void populate(Member member) {
         for (int i = 0; i < 60; i++) etcdctl(member, "put", "key" + i % 40, "value" + i);
         etcdctl(member, "del", "key7");
         etcdctl(member, "put", "empty", "");
@@ -404,11 +407,11 @@ class SnapshotIT {
         etcdctl(member, "del", "key8");
     }
 
-    private static void save(Member member, Path file) {
+    private static void saveSnapshot(Member member, Path file) {
         etcdctl(member, "snapshot", "save", file.toString());
     }
 
-    private static String hash(Member member) {
+    private static String kvHash(Member member) {
         Matcher hash = HASH.matcher(etcdctl(member, "endpoint", "hashkv", "-w", "json"));
         assertTrue(hash.find());
         return hash.group(1);
@@ -426,31 +429,31 @@ class SnapshotIT {
         return result.stdout();
     }
 
-    private static String etcdutl(Path tool, String... args) {
-        Exec.Result result = run(tool, List.of(args));
+    private static String etcdutl(Path executable, String... args) {
+        Exec.Result result = run(executable, List.of(args));
         assertEquals(0, result.exitCode(), () -> List.of(args) + ": " + result.stderr());
         return result.stdout();
     }
 
-    private static void restore(Path tool, Path file, Member member, String... extraFlags) {
-        Exec.Result result = tryRestore(tool, file, member, extraFlags);
+    private static void restore(Path executable, Path file, Member member, String... extraFlags) {
+        Exec.Result result = tryRestore(executable, file, member, extraFlags);
         assertEquals(0, result.exitCode(), result::stderr);
     }
 
     private static Exec.Result tryRestore(
-            Path tool, Path file, Member member, String... extraFlags) {
-        String peer = "http://127.0.0.1:" + member.peerPort();
+            Path executable, Path file, Member member, String... extraFlags) {
+        String peerUrl = "http://127.0.0.1:" + member.peerPort();
         List<String> commandLine = new ArrayList<>();
         commandLine.addAll(List.of("snapshot", "restore", file.toString()));
         commandLine.addAll(List.of("--data-dir", member.dataDir().toString(), "--name", "m1"));
-        commandLine.addAll(List.of("--initial-cluster", "m1=" + peer));
-        commandLine.addAll(List.of("--initial-advertise-peer-urls", peer));
+        commandLine.addAll(List.of("--initial-cluster", "m1=" + peerUrl));
+        commandLine.addAll(List.of("--initial-advertise-peer-urls", peerUrl));
         commandLine.addAll(List.of(extraFlags));
-        return run(tool, commandLine);
+        return run(executable, commandLine);
     }
 
-    private static Exec.Result run(Path tool, List<String> args) {
-        List<String> command = new ArrayList<>(List.of(tool.toString()));
+    private static Exec.Result run(Path executable, List<String> args) {
+        List<String> command = new ArrayList<>(List.of(executable.toString()));
         command.addAll(args);
         return Exec.run(command, ENVIRONMENT, "");
     }

@@ -27,8 +27,8 @@ import java.util.regex.Pattern;
 @Timeout(300)
 final class V2MigrationIT {
     private static final Path GUIDE = Path.of("../../../docs/operations/migrate-v2-data.md");
-    private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
-    private static final Pattern COMMAND =
+    private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
+    private static final Pattern SUGGESTED_RESTORE_COMMAND =
             Pattern.compile("\\\\\"(etcdutl snapshot restore [^\\\\]*)\\\\\"");
 
     @RegisterExtension static final Members CLASS_MEMBERS = Members.perClass();
@@ -48,21 +48,22 @@ final class V2MigrationIT {
     }
 
     private static String etcdctlV2(Member member, String... args) {
-        List<String> withTimeouts =
+        List<String> argsWithTimeouts =
                 new ArrayList<>(List.of("--timeout=60s", "--total-timeout=60s"));
-        withTimeouts.addAll(List.of(args));
+        argsWithTimeouts.addAll(List.of(args));
         String url = "http://" + member.endpoint();
-        return etcdctl(Map.of("ETCDCTL_API", "2"), url, withTimeouts.toArray(new String[0]));
+        return etcdctl(Map.of("ETCDCTL_API", "2"), url, argsWithTimeouts.toArray(new String[0]));
     }
 
     private static String etcdctlV3(Member member, String... args) {
         return etcdctl(Map.of(), member.endpoint(), args);
     }
 
-    private static String etcdctl(Map<String, String> variables, String endpoint, String... args) {
+    private static String etcdctl(
+            Map<String, String> environment, String endpoint, String... args) {
         List<String> command = new ArrayList<>(List.of(args));
         command.addAll(0, List.of(Binaries.quorateEtcdctl().toString(), "--endpoints", endpoint));
-        Exec.Result result = Exec.run(command, variables, "");
+        Exec.Result result = Exec.run(command, environment, "");
         assertEquals(0, result.exitCode(), result::stderr);
         return result.stdout().strip();
     }
@@ -86,7 +87,7 @@ final class V2MigrationIT {
         Member member = members.createIn(etcd.directory(), "refused", Binaries.quorate());
         member.launch();
         assertEquals(1, member.awaitExit());
-        Matcher command = COMMAND.matcher(member.log());
+        Matcher command = SUGGESTED_RESTORE_COMMAND.matcher(member.log());
         assertTrue(command.find(), member::diagnostics);
         sh(command.group(1));
         member.addFlags("--data-dir", etcd.dataDir() + ".new").start();
@@ -102,7 +103,8 @@ final class V2MigrationIT {
     void guideCommandsMigrateData() throws IOException {
         Path directory = members.newDirectory("guide");
         List<String> blocks =
-                BLOCK.matcher(Files.readString(GUIDE))
+                SHELL_BLOCK
+                        .matcher(Files.readString(GUIDE))
                         .results()
                         .map(block ->
                                 block.group(1)

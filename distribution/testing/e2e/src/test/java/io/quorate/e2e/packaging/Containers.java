@@ -56,15 +56,16 @@ final class Containers implements AutoCloseable {
         this.root = root;
         this.config = config;
         this.directory = directory;
-        long bridge = newNetworkNamespace();
-        ReleaseArtifacts.sh(directory, "nsenter -t $1 -n ip link add net up type bridge", bridge);
+        long bridgeNamespacePid = newNetworkNamespace();
+        ReleaseArtifacts.sh(
+                directory, "nsenter -t $1 -n ip link add net up type bridge", bridgeNamespacePid);
         List<String> hosts = new ArrayList<>(List.of("127.0.0.1 localhost"));
         for (String name : names) {
             namespacePids.put(name, newNetworkNamespace());
             ReleaseArtifacts.sh(
                     directory,
                     CONNECT_SCRIPT,
-                    bridge,
+                    bridgeNamespacePid,
                     namespacePids.get(name),
                     namespacePids.size());
             hosts.add("10.0.0." + namespacePids.size() + " " + name);
@@ -85,10 +86,10 @@ final class Containers implements AutoCloseable {
     }
 
     /** Starts a container, with a volume of the same name mounted at the given path. */
-    Container run(String name, String mountPoint, List<String> variables, List<String> command)
+    Container run(String name, String mountPoint, List<String> environment, List<String> command)
             throws IOException {
         List<String> args =
-                split(
+                splitOnWhitespace(
                         "nsenter -n -t "
                                 + namespacePids.get(name)
                                 + " unshare --mount --pid --kill-child sh -ec");
@@ -100,7 +101,7 @@ final class Containers implements AutoCloseable {
                         directory + "/hosts",
                         directory + "/" + name,
                         mountPoint));
-        args.addAll(containerCommand(variables, command));
+        args.addAll(containerCommand(environment, command));
         Process process = new ProcessBuilder(args).redirectErrorStream(true).start();
         processes.add(process);
         return new Container(process);
@@ -111,21 +112,22 @@ final class Containers implements AutoCloseable {
         ReleaseArtifacts.sh(directory, "rm -r \"$1\"", name);
     }
 
-    private List<String> containerCommand(List<String> variables, List<String> command) {
-        List<String> args = split("chroot --userspec=" + ReleaseArtifacts.get(config, "User"));
+    private List<String> containerCommand(List<String> environment, List<String> command) {
+        List<String> args =
+                splitOnWhitespace("chroot --userspec=" + ReleaseArtifacts.valueAt(config, "User"));
         args.addAll(
                 List.of(
                         root.toString(),
                         "/usr/bin/env",
                         "-i",
-                        "--chdir=" + ReleaseArtifacts.get(config, "WorkingDir")));
-        args.addAll(ReleaseArtifacts.strings(config, "Env"));
-        args.addAll(variables);
+                        "--chdir=" + ReleaseArtifacts.valueAt(config, "WorkingDir")));
+        args.addAll(ReleaseArtifacts.stringsAt(config, "Env"));
+        args.addAll(environment);
         args.addAll(command);
         return args;
     }
 
-    static List<String> split(String line) {
+    static List<String> splitOnWhitespace(String line) {
         return new ArrayList<>(List.of(line.strip().split("\\s+")));
     }
 
@@ -179,7 +181,8 @@ final class Containers implements AutoCloseable {
 
         /** Like {@code docker exec}: runs a command that must succeed, and returns its output. */
         String exec(String... command) {
-            List<String> args = split("nsenter --mount --net --pid -t " + initProcess().pid());
+            List<String> args =
+                    splitOnWhitespace("nsenter --mount --net --pid -t " + initProcess().pid());
             args.addAll(
                     containerCommand(
                             List.of("ETCDCTL_DIAL_TIMEOUT=60s", "ETCDCTL_COMMAND_TIMEOUT=60s"),

@@ -32,7 +32,8 @@ import java.util.regex.Pattern;
  */
 @Tag("packaging")
 class CustomDistributionIT {
-    private static final String PACK = "quorate-*/bin/quorate-pack own.yml --formats tarball\n";
+    private static final String PACK_COMMAND =
+            "quorate-*/bin/quorate-pack own.yml --formats tarball\n";
 
     @RegisterExtension final Members members = Members.perTest();
     private Path directory;
@@ -43,7 +44,7 @@ class CustomDistributionIT {
         ReleaseArtifacts.sh(
                 directory,
                 "tar -xzf \"$1\"",
-                ReleaseArtifacts.file(ReleaseArtifacts.VERSION + ".tar.gz"));
+                ReleaseArtifacts.findBySuffix(ReleaseArtifacts.VERSION + ".tar.gz"));
     }
 
     @Test
@@ -73,13 +74,13 @@ class CustomDistributionIT {
                         home,
                         "bin/etcdctl --dial-timeout=60s --command-timeout=60s --endpoints=$1 put a"
                                 + " b",
-                        start(home).endpoint()));
+                        startMember(home).endpoint()));
     }
 
     @Test
     void serverAndRestoreUseDistributionDefaultStorage() throws IOException {
         Path home = pack("{name: own, defaults: {storage-state: xodus}}");
-        Member member = start(home);
+        Member member = startMember(home);
         String script =
                 """
                 "$3" --dial-timeout=60s --endpoints=$1 snapshot save my.db
@@ -102,7 +103,7 @@ class CustomDistributionIT {
             })
     void recipeThatCouldNotStartIsRejected(String line, String expected) throws IOException {
         Files.write(directory.resolve("own.yml"), List.of("name: own", line));
-        Exec.Result result = ReleaseArtifacts.trySh(directory, PACK);
+        Exec.Result result = ReleaseArtifacts.trySh(directory, PACK_COMMAND);
         assertEquals(1, result.exitCode(), result::stderr);
         assertTrue(result.stderr().contains(expected), result::stderr);
         assertEquals("", ReleaseArtifacts.sh(directory, "ls -A dist"));
@@ -112,11 +113,11 @@ class CustomDistributionIT {
         Files.writeString(directory.resolve("own.yml"), recipe);
         ReleaseArtifacts.sh(
                 directory,
-                PACK + "mkdir made; tar -xzf dist/*.tar.gz -C made --strip-components=1");
+                PACK_COMMAND + "mkdir made; tar -xzf dist/*.tar.gz -C made --strip-components=1");
         return directory.resolve("made");
     }
 
-    private Member start(Path home) {
+    private Member startMember(Path home) {
         Member member =
                 members.create("own", home.resolve("bin/etcd")).withEnv("QUORATE_AOT", "off");
         member.withEnv("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1").start();
@@ -125,13 +126,13 @@ class CustomDistributionIT {
 
     private static Set<Object> sbomChecksums(Path home) throws IOException {
         Object sbom = JsonReader.parse(Files.readString(home.resolve("sbom.cdx.json")));
-        Set<Object> sums = new HashSet<>();
-        for (Object component : (List<?>) ReleaseArtifacts.get(sbom, "components")) {
-            sums.add(
-                    ReleaseArtifacts.get(
-                            ((List<?>) ReleaseArtifacts.get(component, "hashes")).getFirst(),
+        Set<Object> checksums = new HashSet<>();
+        for (Object component : (List<?>) ReleaseArtifacts.valueAt(sbom, "components")) {
+            checksums.add(
+                    ReleaseArtifacts.valueAt(
+                            ((List<?>) ReleaseArtifacts.valueAt(component, "hashes")).getFirst(),
                             "content"));
         }
-        return sums;
+        return checksums;
     }
 }

@@ -52,12 +52,12 @@ class ImageIT {
                 skopeo inspect --config "docker-archive:$1:quorate:$2"
                 """;
         config =
-                ReleaseArtifacts.get(
+                ReleaseArtifacts.valueAt(
                         JsonReader.parse(
                                 ReleaseArtifacts.sh(
                                         directory,
                                         script,
-                                        ReleaseArtifacts.file("-image.tar"),
+                                        ReleaseArtifacts.findBySuffix("-image.tar"),
                                         ReleaseArtifacts.VERSION)),
                         "config");
         root = directory.resolve("root");
@@ -71,14 +71,14 @@ class ImageIT {
     @Tag("SD-37")
     @Tag("SD-68")
     void defaultCommandRunsAsNonRootWithAotCache() throws Exception {
-        try (Containers containers = containers("etcd")) {
+        try (Containers containers = createContainers("etcd")) {
             var etcd =
                     containers
                             .run(
                                     "etcd",
                                     "/var/lib/etcd",
                                     List.of(REQUIRE_AOT_CACHE),
-                                    ReleaseArtifacts.strings(config, "Cmd"))
+                                    ReleaseArtifacts.stringsAt(config, "Cmd"))
                             .awaitReady();
             assertEquals("etcd\n", etcd.exec("id", "-un"));
             assertTrue(
@@ -112,21 +112,23 @@ class ImageIT {
     @Tag("SD-58")
     void dataInVolumeSurvivesContainerRestart() throws Exception {
         List<String> command =
-                Containers.split(
+                Containers.splitOnWhitespace(
                         """
                         /usr/local/bin/etcd --data-dir=/etcd-data -name node1
                         --initial-advertise-peer-urls http://10.0.0.1:2380 --listen-peer-urls http://0.0.0.0:2380
                         -advertise-client-urls http://10.0.0.1:2379 -listen-client-urls http://0.0.0.0:2379
                         --initial-cluster node1=http://10.0.0.1:2380
                         """);
-        try (Containers containers = containers("node1")) {
-            var first = containers.run("node1", "/etcd-data", List.of(), command).awaitReady();
-            first.exec("etcdctl", "put", "foo", "bar");
-            assertEquals(0, first.stop());
-            var second = containers.run("node1", "/etcd-data", List.of(), command).awaitReady();
+        try (Containers containers = createContainers("node1")) {
+            var firstContainer =
+                    containers.run("node1", "/etcd-data", List.of(), command).awaitReady();
+            firstContainer.exec("etcdctl", "put", "foo", "bar");
+            assertEquals(0, firstContainer.stop());
+            var restartedContainer =
+                    containers.run("node1", "/etcd-data", List.of(), command).awaitReady();
             assertEquals(
                     "foo\nbar\n",
-                    second.exec("etcdctl", "--endpoints=10.0.0.1:2379", "get", "foo"));
+                    restartedContainer.exec("etcdctl", "--endpoints=10.0.0.1:2379", "get", "foo"));
         }
     }
 
@@ -137,32 +139,32 @@ class ImageIT {
     @Tag("SD-71")
     @Tag("SD-73")
     void composeFileFormsClusterAndSupportsMemberReplacement() throws Exception {
-        Object file =
+        Object composeFile =
                 new Load(LoadSettings.builder().build())
                         .loadFromString(
                                 Files.readString(root.resolve("opt/quorate/conf/compose.yml")));
         assertEquals(
                 "quorate:" + ReleaseArtifacts.VERSION,
-                ReleaseArtifacts.get(file, "x-member", "image"));
-        List<String> variables =
-                new ArrayList<>(ReleaseArtifacts.strings(file, "x-member", "environment"));
+                ReleaseArtifacts.valueAt(composeFile, "x-member", "image"));
+        List<String> environment =
+                new ArrayList<>(ReleaseArtifacts.stringsAt(composeFile, "x-member", "environment"));
         // Prevents leader changes on a busy machine.
-        variables.add("ETCD_ELECTION_TIMEOUT=5000");
+        environment.add("ETCD_ELECTION_TIMEOUT=5000");
         // Otherwise each membership change must wait until all members have been connected for 5 s.
-        variables.add("ETCD_STRICT_RECONFIG_CHECK=false");
-        try (Containers containers = containers("a", "b", "c")) {
+        environment.add("ETCD_STRICT_RECONFIG_CHECK=false");
+        try (Containers containers = createContainers("a", "b", "c")) {
             List<Containers.Container> runningContainers = new ArrayList<>();
             for (String name : List.of("a", "b", "c")) {
-                Object service = ReleaseArtifacts.get(file, "services", name);
+                Object service = ReleaseArtifacts.valueAt(composeFile, "services", name);
                 String mountPoint =
-                        ReleaseArtifacts.strings(service, "volumes").getFirst().split(":")[1];
+                        ReleaseArtifacts.stringsAt(service, "volumes").getFirst().split(":")[1];
                 runningContainers.add(
                         containers.run(
                                 name,
                                 mountPoint,
-                                variables,
-                                Containers.split(
-                                        (String) ReleaseArtifacts.get(service, "command"))));
+                                environment,
+                                Containers.splitOnWhitespace(
+                                        (String) ReleaseArtifacts.valueAt(service, "command"))));
             }
             runningContainers.forEach(Containers.Container::awaitReady);
             assertEquals("OK\n", runningContainers.getFirst().exec("etcdctl", "put", "foo", "bar"));
@@ -180,12 +182,14 @@ class ImageIT {
                             .filter(line -> line.contains(", started, "))
                             .count());
 
-            String command = (String) ReleaseArtifacts.get(file, "services", "c", "command");
+            String command =
+                    (String) ReleaseArtifacts.valueAt(composeFile, "services", "c", "command");
             replaceMember(runningContainers.getFirst(), runningContainers.getLast(), "c");
             containers.removeVolume("c");
-            variables.add("ETCD_INITIAL_CLUSTER_STATE=existing");
+            environment.add("ETCD_INITIAL_CLUSTER_STATE=existing");
             var replacement =
-                    containers.run("c", "/etcd-data", variables, Containers.split(command));
+                    containers.run(
+                            "c", "/etcd-data", environment, Containers.splitOnWhitespace(command));
             assertEquals("foo\nbar\n", replacement.awaitReady().exec("etcdctl", "get", "foo"));
         }
     }
@@ -205,16 +209,16 @@ class ImageIT {
         assertTrue(
                 survivor.exec("etcdctl", "member", "remove", id)
                         .contains(" removed from cluster "));
-        String added =
+        String addOutput =
                 survivor.exec(
                         "etcdctl", "member", "add", name, "--peer-urls=http://" + name + ":2380");
-        assertTrue(added.contains("ETCD_INITIAL_CLUSTER_STATE=\"existing\""), added);
+        assertTrue(addOutput.contains("ETCD_INITIAL_CLUSTER_STATE=\"existing\""), addOutput);
         assertTrue(survivor.exec("etcdctl", "member", "list").contains(", unstarted, "));
     }
 
     @Test
     void sbomListsSystemPackagesRuntimeAndShadedLibraries() throws IOException {
-        String sbom = Files.readString(ReleaseArtifacts.file("-image.tar.cdx.json"));
+        String sbom = Files.readString(ReleaseArtifacts.findBySuffix("-image.tar.cdx.json"));
         for (String part :
                 List.of(
                         "libc",
@@ -225,7 +229,7 @@ class ImageIT {
         }
     }
 
-    private static Containers containers(String... names) throws IOException {
+    private static Containers createContainers(String... names) throws IOException {
         return new Containers(root, config, DIRECTORIES.newDirectory("containers"), names);
     }
 }

@@ -51,8 +51,8 @@ class PackagesIT {
                 ReleaseArtifacts.sh(
                         directory,
                         script,
-                        ReleaseArtifacts.file(".deb"),
-                        ReleaseArtifacts.file(".rpm")));
+                        ReleaseArtifacts.findBySuffix(".deb"),
+                        ReleaseArtifacts.findBySuffix(".rpm")));
         Member member = members.create("deb", directory.resolve("deb/opt/quorate/bin/etcd"));
         member.withEnv("JAVA_HOME", System.getProperty("java.home")).start();
         assertEquals(
@@ -74,7 +74,7 @@ class PackagesIT {
                 ReleaseArtifacts.sh(
                         members.newDirectory("tarball"),
                         script,
-                        ReleaseArtifacts.file("-with-runtime.tar.gz"),
+                        ReleaseArtifacts.findBySuffix("-with-runtime.tar.gz"),
                         ReleaseArtifacts.VERSION);
         assertTrue(output.contains("/quorate-" + ReleaseArtifacts.VERSION + "/runtime\n"), output);
         assertTrue(output.contains("etcd Version: 3.7."), output);

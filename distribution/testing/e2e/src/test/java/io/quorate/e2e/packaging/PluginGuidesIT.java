@@ -42,7 +42,7 @@ class PluginGuidesIT {
         // All these processes are short-lived.
         environment.put("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
 
-        String output = VendorGuideIT.run(script(), directory, environment);
+        String output = VendorGuideIT.runScript(script(), directory, environment);
 
         for (String plugin : List.of("acme", "folder", "marked")) {
             assertTrue(output.contains("installed " + plugin + " 1.0.0"), output);
@@ -63,7 +63,7 @@ class PluginGuidesIT {
     private static String script() throws IOException {
         String guide = Files.readString(SOURCES.resolve("docs/extending/plugin-templates.md"));
         String commands =
-                VendorGuideIT.COMMANDS
+                VendorGuideIT.SHELL_BLOCK
                         .matcher(guide)
                         .results()
                         .map(block -> block.group(1))

@@ -47,7 +47,7 @@ class PluginsIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private static Exec.Result plugins(Path directory, String... args) {
+    private static Exec.Result runPluginsCommand(Path directory, String... args) {
         List<String> command = new ArrayList<>(List.of(Binaries.quorate().toString(), "plugins"));
         command.add("--plugins-dir=" + directory);
         command.addAll(List.of(args));
@@ -72,7 +72,7 @@ class PluginsIT {
     @Test
     void clusterRunsOnInstalledTransportPlugin() throws IOException {
         Path directory = members.newDirectory("plugins");
-        Exec.Result installResult = plugins(directory, "install", HAZELCAST.toString());
+        Exec.Result installResult = runPluginsCommand(directory, "install", HAZELCAST.toString());
         assertEquals(0, installResult.exitCode(), installResult::stderr);
         assertTrue(
                 installResult.stdout().startsWith("installed hazelcast "), installResult::stdout);
@@ -104,25 +104,26 @@ class PluginsIT {
                         members.newDirectory("built").resolve("acme"));
         String checksum = sha256(jar);
         assertRejected(
-                "checksum mismatch", plugins(directory, "install", "--sha256=00", jar.toString()));
-        Path text = Files.writeString(jar.resolveSibling("text.jar"), "no jar");
-        assertRejected("text.jar", plugins(directory, "install", text.toString()));
+                "checksum mismatch",
+                runPluginsCommand(directory, "install", "--sha256=00", jar.toString()));
+        Path textFile = Files.writeString(jar.resolveSibling("text.jar"), "no jar");
+        assertRejected("text.jar", runPluginsCommand(directory, "install", textFile.toString()));
         assertEquals(List.of(), installedEntries(directory));
         // Simulates the leftovers of a killed installation.
         Files.writeString(
                 Files.createDirectories(directory.resolve(".coming/plugin")).resolve("half.jar"),
                 "half");
         Exec.Result installResult =
-                plugins(directory, "install", "--sha256=" + checksum, jar.toString());
+                runPluginsCommand(directory, "install", "--sha256=" + checksum, jar.toString());
         assertEquals(0, installResult.exitCode(), installResult::stderr);
         assertEquals(List.of("acme"), installedEntries(directory));
-        assertRejected("remove acme", plugins(directory, "install", jar.toString()));
-        String json = plugins(directory, "-w", "json").stdout();
+        assertRejected("remove acme", runPluginsCommand(directory, "install", jar.toString()));
+        String json = runPluginsCommand(directory, "-w", "json").stdout();
         assertTrue(json.contains("{\"name\":\"acme\",\"kind\":\"storage (state)\""), json);
-        assertEquals("acme: OK\n", plugins(directory, "verify").stdout());
+        assertEquals("acme: OK\n", runPluginsCommand(directory, "verify").stdout());
         Files.write(directory.resolve("acme/acme.jar"), new byte[1], StandardOpenOption.APPEND);
-        assertRejected("acme.jar has changed", plugins(directory, "verify", "acme"));
-        assertEquals("removed acme\n", plugins(directory, "remove", "acme").stdout());
+        assertRejected("acme.jar has changed", runPluginsCommand(directory, "verify", "acme"));
+        assertEquals("removed acme\n", runPluginsCommand(directory, "remove", "acme").stdout());
         assertEquals(List.of(), installedEntries(directory));
     }
 
@@ -133,21 +134,28 @@ class PluginsIT {
         String jar =
                 StartupErrorIT.buildPluginWithMissingNativeLibrary(buildDirectory.resolve("acme"))
                         .toString();
-        String store = buildDirectory.resolve("keys.p12").toString();
+        String keyStore = buildDirectory.resolve("keys.p12").toString();
         runJdkTool(
                 "keytool -genkeypair -keyalg EC -alias acme -dname CN=Acme -storepass secret",
                 "-keystore",
-                store);
-        runJdkTool("jarsigner -storepass secret", "-keystore", store, jar, "acme");
-        Exec.Result installResult = plugins(directory, "install", jar);
+                keyStore);
+        runJdkTool("jarsigner -storepass secret", "-keystore", keyStore, jar, "acme");
+        Exec.Result installResult = runPluginsCommand(directory, "install", jar);
         assertTrue(installResult.stdout().endsWith("signed by CN=Acme\n"), installResult::toString);
-        Path added = Files.writeString(buildDirectory.resolve("added.txt"), "by somebody else");
-        String builtPath = buildDirectory.toString();
+        Path unsignedFile =
+                Files.writeString(buildDirectory.resolve("added.txt"), "by somebody else");
+        String buildDirectoryPath = buildDirectory.toString();
         StartupErrorIT.runJdkTool(
-                "jar", "--update", "--file", jar, "-C", builtPath, added.getFileName().toString());
+                "jar",
+                "--update",
+                "--file",
+                jar,
+                "-C",
+                buildDirectoryPath,
+                unsignedFile.getFileName().toString());
         assertRejected(
                 "contains the unsigned entry added.txt",
-                plugins(directory, "install", "--name=other", jar));
+                runPluginsCommand(directory, "install", "--name=other", jar));
         assertEquals(List.of("acme"), installedEntries(directory));
     }
 
@@ -170,18 +178,20 @@ class PluginsIT {
         HttpServer httpServer =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
-        serve(httpServer, "/acme.jar", content);
-        serve(httpServer, "/acme.jar.sha256", (sha256(jar) + "  acme.jar\n").getBytes());
+        serveFile(httpServer, "/acme.jar", content);
+        serveFile(httpServer, "/acme.jar.sha256", (sha256(jar) + "  acme.jar\n").getBytes());
         httpServer.start();
         try {
             String url = "http://127.0.0.1:" + httpServer.getAddress().getPort();
-            assertRejected("pass --sha256", plugins(directory, "install", url + "/acme.jar"));
+            assertRejected(
+                    "pass --sha256", runPluginsCommand(directory, "install", url + "/acme.jar"));
             assertRejected(
                     "checksum mismatch",
-                    plugins(directory, "install", "--sha256=00", url + "/acme.jar"));
+                    runPluginsCommand(directory, "install", "--sha256=00", url + "/acme.jar"));
             assertEquals(List.of(), installedEntries(directory));
             Exec.Result installResult =
-                    plugins(directory, "install", "--sha256=" + sha256(jar), url + "/acme.jar");
+                    runPluginsCommand(
+                            directory, "install", "--sha256=" + sha256(jar), url + "/acme.jar");
             assertEquals(0, installResult.exitCode(), installResult::stderr);
             assertEquals(List.of("acme"), installedEntries(directory));
         } finally {
@@ -194,10 +204,10 @@ class PluginsIT {
         Path jar =
                 StartupErrorIT.buildPluginWithMissingNativeLibrary(
                         members.newDirectory("built").resolve("acme"));
-        Path helper = jarWithoutClasses();
+        Path helperJar = jarWithoutClasses();
         Path repository = members.newDirectory("repository");
         publish(repository, "acme", jar, "helper");
-        publish(repository, "helper", helper, "");
+        publish(repository, "helper", helperJar, "");
         String file = "/com/acme/acme/1/acme-1.jar";
         Files.writeString(Path.of(repository + file + ".sha256"), sha256(jar));
 
@@ -229,7 +239,7 @@ class PluginsIT {
         try {
             String coordinates = "com.acme:acme:1";
             String mainChecksum = "--sha256=" + sha256(jar);
-            String allChecksums = mainChecksum + "," + sha256(helper);
+            String allChecksums = mainChecksum + "," + sha256(helperJar);
             Path cache = members.newDirectory("cache");
             assertRejected(
                     "pass --sha256",
@@ -299,7 +309,7 @@ class PluginsIT {
         Path cache = members.newDirectory("cache");
         Map<String, String> environment =
                 Map.of("QUORATE_JAVA_OPTS", "-Dmaven.repo.local=" + cache);
-        List<String> install =
+        List<String> installCommand =
                 List.of(
                         Binaries.quorate().toString(),
                         "plugins",
@@ -307,7 +317,7 @@ class PluginsIT {
                         "--plugins-dir=" + directory,
                         "--repository=" + repository.toUri(),
                         "com.acme:acme:1");
-        Exec.Result failedInstall = Exec.run(install, environment, "");
+        Exec.Result failedInstall = Exec.run(installCommand, environment, "");
         // The published file is not a jar, which the trial load detects.
         assertRejected("helper-1.jar", failedInstall);
         assertFalse(Files.exists(directory.resolve("acme")));
@@ -317,7 +327,7 @@ class PluginsIT {
         Path emptyCache = members.newDirectory("cache");
         Exec.Result installResult =
                 Exec.run(
-                        install,
+                        installCommand,
                         Map.of("QUORATE_JAVA_OPTS", "-Dmaven.repo.local=" + emptyCache),
                         "");
         assertEquals(0, installResult.exitCode(), installResult::stderr);
@@ -369,7 +379,7 @@ class PluginsIT {
         }
     }
 
-    private static void serve(HttpServer httpServer, String path, byte[] content) {
+    private static void serveFile(HttpServer httpServer, String path, byte[] content) {
         httpServer.createContext(
                 path,
                 exchange -> {

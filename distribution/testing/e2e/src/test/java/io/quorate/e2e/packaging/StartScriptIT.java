@@ -43,7 +43,7 @@ final class StartScriptIT {
                     "LC_ALL", "POSIX");
 
     /** State of a listening socket in {@code /proc/net/tcp}. */
-    private static final String LISTEN = "0A";
+    private static final String TCP_STATE_LISTEN = "0A";
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -51,7 +51,7 @@ final class StartScriptIT {
     void firstStartOpensOnlyConfiguredPortsAndStartsNoOtherProcess() throws Exception {
         Path home = members.newDirectory("fresh").resolve("quorate");
         shell("cp -r \"$1\" \"$2\" && rm -f \"$2\"/lib/*.aot*", Map.of(), Binaries.home(), home);
-        List<Path> installedFiles = files(home);
+        List<Path> installedFiles = listRecursively(home);
         // Every descendant inherits the marker, including one that detaches from its parent.
         String marker = UUID.randomUUID().toString();
         Map<String, String> environment = Map.of("MARKER", marker, "QUORATE_AOT", "");
@@ -65,11 +65,11 @@ final class StartScriptIT {
                 home,
                 member.endpoint());
 
-        assertEquals(List.of(member.pid()), processesWith(marker));
+        assertEquals(List.of(member.pid()), pidsWithEnvironmentMarker(marker));
         assertEquals(Set.of(member.clientPort(), member.peerPort()), listeningPorts(member.pid()));
         member.kill();
-        assertEquals(List.of(), processesWith(marker));
-        assertEquals(installedFiles, files(home));
+        assertEquals(List.of(), pidsWithEnvironmentMarker(marker));
+        assertEquals(installedFiles, listRecursively(home));
     }
 
     @Test
@@ -154,7 +154,10 @@ final class StartScriptIT {
         assertTrue(result.stderr().contains("use \"record\" or \"off\""), result.stderr());
     }
 
-    /** The data is larger than the heap, so default caches that ignore the heap size fill it. */
+    /**
+     * The data is larger than the heap, so the test fails if the default cache sizes ignore the
+     * heap size.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"file", "xodus"})
     void defaultCachesFitASmallContainer(String backend) throws Exception {
@@ -169,13 +172,13 @@ final class StartScriptIT {
                         .withEnv("QUORATE_JAVA_OPTS", "-XX:MaxRAM=512m");
         member.start();
         ByteString value = ByteString.copyFrom(new byte[100_000]);
-        int keys = 1_400;
+        int keyCount = 1_400;
         try (EtcdClient client = new EtcdClient(member)) {
-            for (int i = 0; i < keys; i++) {
+            for (int i = 0; i < keyCount; i++) {
                 ByteString key = ByteString.copyFromUtf8("key" + i);
                 client.kv.put(PutRequest.newBuilder().setKey(key).setValue(value).build()).get();
             }
-            for (int i = 0; i < keys; i++) {
+            for (int i = 0; i < keyCount; i++) {
                 ByteString key = ByteString.copyFromUtf8("key" + i);
                 RangeRequest range = RangeRequest.newBuilder().setKey(key).build();
                 assertEquals(value, client.kv.range(range).get().getKvs(0).getValue());
@@ -197,13 +200,13 @@ final class StartScriptIT {
         return result.stdout();
     }
 
-    private static List<Path> files(Path directory) throws IOException {
+    private static List<Path> listRecursively(Path directory) throws IOException {
         try (Stream<Path> tree = Files.walk(directory)) {
             return tree.sorted().toList();
         }
     }
 
-    private static List<Long> processesWith(String marker) {
+    private static List<Long> pidsWithEnvironmentMarker(String marker) {
         return ProcessHandle.allProcesses()
                 .map(ProcessHandle::pid)
                 .filter(pid -> environmentOf(pid).contains(marker))
@@ -228,7 +231,7 @@ final class StartScriptIT {
             for (String line : Files.readAllLines(file)) {
                 // Columns: slot, local address, remote address, state, ..., inode.
                 String[] columns = line.strip().split("\\s+");
-                if (columns[3].equals(LISTEN)
+                if (columns[3].equals(TCP_STATE_LISTEN)
                         && descriptors.contains("socket:[" + columns[9] + "]")) {
                     ports.add(Integer.parseInt(columns[1].split(":")[1], 16));
                 }

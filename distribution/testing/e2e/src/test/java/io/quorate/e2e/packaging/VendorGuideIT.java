@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  */
 @Tag("packaging")
 class VendorGuideIT {
-    static final Pattern COMMANDS =
+    static final Pattern SHELL_BLOCK =
             Pattern.compile("^```sh\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
     private static final List<String> INSTALLED_MODULES =
             List.of(
@@ -68,7 +68,7 @@ class VendorGuideIT {
     @Tag("T32")
     void guideCommandsBuildAndRunVendorDistribution() throws Exception {
         Path directory = members.newDirectory("vendor");
-        String output = run(script(), directory, environment(directory));
+        String output = runScript(guideScript(), directory, environment(directory));
         assertTrue(
                 Pattern.compile(
                                 "^rocks\\s+storage"
@@ -91,8 +91,9 @@ class VendorGuideIT {
         assertVendorBranding(project, output);
         Path executable = project.resolve("unpacked/bin/etcd");
         assertBehavesLikeFileBackend(executable);
-        boolean ran = FullDiskScenario.runScenario(members, executable, "file", "rocks");
-        Assumptions.assumeTrue(ran, "the full-disk scenario was skipped: mounting is not allowed");
+        boolean scenarioRan = FullDiskScenario.runScenario(members, executable, "file", "rocks");
+        Assumptions.assumeTrue(
+                scenarioRan, "the full-disk scenario was skipped: mounting is not allowed");
     }
 
     private static void assertVendorBranding(Path project, String output) {
@@ -137,16 +138,18 @@ class VendorGuideIT {
         assertTrue(pom.contains("<quorate.version>" + VERSION + "</quorate.version>"), VERSION);
     }
 
-    /** Returns the TCK classes that the example extends. */
+    /** Returns the names of the example's test classes, which extend the TCK classes. */
     private static Set<String> tckTestClasses(Path project) throws IOException {
-        return names(project.resolve("src/test/java/com/example/rocks"), "", ".java");
+        return fileNamesWithoutAffixes(
+                project.resolve("src/test/java/com/example/rocks"), "", ".java");
     }
 
     private static Set<String> reportedTestClasses(Path project) throws IOException {
-        return names(project.resolve("target/surefire-reports"), "TEST-com.example.rocks.", ".xml");
+        return fileNamesWithoutAffixes(
+                project.resolve("target/surefire-reports"), "TEST-com.example.rocks.", ".xml");
     }
 
-    private static Set<String> names(Path directory, String prefix, String suffix)
+    private static Set<String> fileNamesWithoutAffixes(Path directory, String prefix, String suffix)
             throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString())
@@ -156,35 +159,36 @@ class VendorGuideIT {
         }
     }
 
-    private static String script() throws IOException {
+    private static String guideScript() throws IOException {
         String guide = Files.readString(SOURCES.resolve("docs/extending/storage-plugin.md"));
         return "set -eu\n"
                 + "trap '[ -z \"${member-}\" ] || kill -9 $member 2>/dev/null || true' EXIT\n"
-                + COMMANDS.matcher(guide)
+                + SHELL_BLOCK
+                        .matcher(guide)
                         .results()
                         .map((MatchResult block) -> block.group(1))
                         .collect(Collectors.joining("\n"));
     }
 
     static Map<String, String> environment(Path directory) throws IOException {
-        String client = "http://127.0.0.1:" + Member.freePort();
-        String peer = "http://127.0.0.1:" + Member.freePort();
-        Path maven = Path.of(System.getProperty("maven.home", ""), "bin");
-        String repository =
+        String clientUrl = "http://127.0.0.1:" + Member.freePort();
+        String peerUrl = "http://127.0.0.1:" + Member.freePort();
+        Path mavenBinDirectory = Path.of(System.getProperty("maven.home", ""), "bin");
+        String repositoryOption =
                 "-Dmaven.repo.local=" + createRepository(directory.resolve("repository"));
         return Map.ofEntries(
                 Map.entry("SOURCES", SOURCES.toString()),
                 Map.entry("TARBALL", tarball().toString()),
                 Map.entry("JAVA_HOME", System.getProperty("java.home")),
-                Map.entry("PATH", maven + ":" + System.getenv("PATH")),
-                Map.entry("MAVEN_OPTS", repository + " -Dtest=" + TCK_TESTS),
+                Map.entry("PATH", mavenBinDirectory + ":" + System.getenv("PATH")),
+                Map.entry("MAVEN_OPTS", repositoryOption + " -Dtest=" + TCK_TESTS),
                 Map.entry("QUORATE_AOT", "off"),
-                Map.entry("ETCD_LISTEN_CLIENT_URLS", client),
-                Map.entry("ETCD_ADVERTISE_CLIENT_URLS", client),
-                Map.entry("ETCD_LISTEN_PEER_URLS", peer),
-                Map.entry("ETCD_INITIAL_ADVERTISE_PEER_URLS", peer),
-                Map.entry("ETCD_INITIAL_CLUSTER", "default=" + peer),
-                Map.entry("ETCDCTL_ENDPOINTS", client));
+                Map.entry("ETCD_LISTEN_CLIENT_URLS", clientUrl),
+                Map.entry("ETCD_ADVERTISE_CLIENT_URLS", clientUrl),
+                Map.entry("ETCD_LISTEN_PEER_URLS", peerUrl),
+                Map.entry("ETCD_INITIAL_ADVERTISE_PEER_URLS", peerUrl),
+                Map.entry("ETCD_INITIAL_CLUSTER", "default=" + peerUrl),
+                Map.entry("ETCDCTL_ENDPOINTS", clientUrl));
     }
 
     private static Path tarball() {
@@ -199,15 +203,16 @@ class VendorGuideIT {
         Path userRepository = Path.of(System.getProperty("maven.repository", ""));
         linkEntries(userRepository, repository, "io");
         linkEntries(userRepository.resolve("io"), repository.resolve("io"), "quorate");
-        install(repository, SOURCES.resolve("pom.xml"), "quorate");
+        installArtifact(repository, SOURCES.resolve("pom.xml"), "quorate");
         Path bom = SOURCES.resolve("distribution/bom/target/pom.xml");
-        install(repository, bom, "quorate-distribution-bom");
+        installArtifact(repository, bom, "quorate-distribution-bom");
         for (String module : INSTALLED_MODULES) {
             // Artifact IDs are quorate-TOP-LEAF; grouping directories are left out.
             String artifact = "quorate-" + module.replaceAll("/(.*/)?", "-");
-            install(repository, SOURCES.resolve(module).resolve("pom.xml"), artifact);
+            installArtifact(repository, SOURCES.resolve(module).resolve("pom.xml"), artifact);
             String jar = artifact + "-" + VERSION + ".jar";
-            install(repository, SOURCES.resolve(module).resolve("target").resolve(jar), artifact);
+            installArtifact(
+                    repository, SOURCES.resolve(module).resolve("target").resolve(jar), artifact);
         }
         return repository;
     }
@@ -225,7 +230,8 @@ class VendorGuideIT {
         }
     }
 
-    private static void install(Path repository, Path file, String artifact) throws IOException {
+    private static void installArtifact(Path repository, Path file, String artifact)
+            throws IOException {
         assertTrue(Files.exists(file), file + " is missing; run mvn verify");
         Path target = repository.resolve("io/quorate").resolve(artifact).resolve(VERSION);
         Files.createDirectories(target);
@@ -236,7 +242,7 @@ class VendorGuideIT {
         Files.copy(file, target.resolve(name));
     }
 
-    static String run(String script, Path directory, Map<String, String> environment)
+    static String runScript(String script, Path directory, Map<String, String> environment)
             throws IOException, InterruptedException {
         Path output = directory.resolve("output");
         ProcessBuilder builder = new ProcessBuilder("sh", "-c", script);

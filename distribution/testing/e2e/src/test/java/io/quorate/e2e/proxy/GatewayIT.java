@@ -30,7 +30,7 @@ import java.util.Map;
 /** Runs {@code etcd gateway} as a process and compares its resource use with etcd's. */
 @Timeout(300)
 final class GatewayIT {
-    private static final int ROUNDS = Integer.getInteger("gateway.rounds", 5_000);
+    private static final int ROUND_TRIPS = Integer.getInteger("gateway.rounds", 5_000);
     private static final long MAX_RSS_BYTES = 60_000_000;
 
     @RegisterExtension final Members members = Members.perTest();
@@ -38,17 +38,17 @@ final class GatewayIT {
     /** Records the AOT cache, so that the measurements reflect a start with the cache in place. */
     @BeforeAll
     static void recordAotCache() {
-        List<String> gateway = List.of(Binaries.quorate().toString(), "gateway");
-        assertEquals(0, Exec.run(gateway, Map.of("QUORATE_AOT", "record"), "").exitCode());
+        List<String> command = List.of(Binaries.quorate().toString(), "gateway");
+        assertEquals(0, Exec.run(command, Map.of("QUORATE_AOT", "record"), "").exitCode());
     }
 
     /** A gateway process on its own port. */
     private record Gateway(Process process, int port) implements AutoCloseable {
-        static Gateway start(Path program, int targetPort) throws IOException {
+        static Gateway start(Path executable, int targetPort) throws IOException {
             int port = Member.freePort();
             ProcessBuilder builder =
                     new ProcessBuilder(
-                            program.toString(),
+                            executable.toString(),
                             "gateway",
                             "start",
                             "--endpoints=127.0.0.1:" + targetPort,
@@ -60,7 +60,7 @@ final class GatewayIT {
             while (line != null && !line.contains("ready to proxy client requests")) {
                 line = log.readLine();
             }
-            assertTrue(line != null, "the gateway of " + program + " did not start");
+            assertTrue(line != null, "the gateway of " + executable + " did not start");
             return new Gateway(process, port);
         }
 
@@ -117,15 +117,15 @@ final class GatewayIT {
                 exchangeMessages(etcd);
                 List<Long> cpuMillis = new ArrayList<>(List.of(0L, 0L));
                 for (int round = 0; round < 3; round++) {
-                    cpuMillis.set(0, cpuMillis.getFirst() + measureCpu(quorate));
-                    cpuMillis.set(1, cpuMillis.getLast() + measureCpu(etcd));
+                    cpuMillis.set(0, cpuMillis.getFirst() + measureCpuMillis(quorate));
+                    cpuMillis.set(1, cpuMillis.getLast() + measureCpuMillis(etcd));
                 }
                 String summary =
                         "start-up: %d ms of CPU time, %d MB; %d round trips: %d ms, etcd %d ms"
                                 .formatted(
                                         startupCpuMillis,
                                         quorate.peakRssBytes() / 1_000_000,
-                                        3 * ROUNDS,
+                                        3 * ROUND_TRIPS,
                                         cpuMillis.getFirst(),
                                         cpuMillis.getLast());
                 System.out.println(summary);
@@ -137,7 +137,7 @@ final class GatewayIT {
         }
     }
 
-    private static long measureCpu(Gateway gateway) throws IOException {
+    private static long measureCpuMillis(Gateway gateway) throws IOException {
         long before = gateway.cpuMillis();
         exchangeMessages(gateway);
         return gateway.cpuMillis() - before;
@@ -147,7 +147,7 @@ final class GatewayIT {
         byte[] message = new byte[200];
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), gateway.port)) {
             client.setTcpNoDelay(true);
-            for (int round = 0; round < ROUNDS; round++) {
+            for (int round = 0; round < ROUND_TRIPS; round++) {
                 client.getOutputStream().write(message);
                 assertEquals(
                         message.length,

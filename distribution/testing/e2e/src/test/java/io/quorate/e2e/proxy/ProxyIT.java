@@ -45,7 +45,7 @@ import java.util.stream.Collectors;
  * <p>{@code -Dproxy.kills=30} makes a long run, and {@code -Dseed=N} repeats the kills.
  */
 final class ProxyIT {
-    private static final int KILLS = Integer.getInteger("proxy.kills", 3);
+    private static final int KILL_COUNT = Integer.getInteger("proxy.kills", 3);
     private static final long SEED = Long.getLong("seed", System.nanoTime());
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
     private static final long RECOVERY_SECONDS = 90;
@@ -81,13 +81,14 @@ final class ProxyIT {
                     "my-prefix/my-key\nabc\n",
                     etcdctl(member.endpoint(), "get", "my-prefix/my-key"));
             assertEquals("my-key\nabc\n", etcdctl(proxy.endpoint(), "get", "", "--from-key"));
-            String lease = etcdctl(proxy.endpoint(), "lease", "grant", "60").split(" ")[1];
-            assertEquals("OK\n", etcdctl(proxy.endpoint(), "put", "--lease=" + lease, "held", "x"));
-            String timeToLive = etcdctl(proxy.endpoint(), "lease", "timetolive", lease, "--keys");
+            String leaseId = etcdctl(proxy.endpoint(), "lease", "grant", "60").split(" ")[1];
+            assertEquals(
+                    "OK\n", etcdctl(proxy.endpoint(), "put", "--lease=" + leaseId, "held", "x"));
+            String timeToLive = etcdctl(proxy.endpoint(), "lease", "timetolive", leaseId, "--keys");
             assertTrue(timeToLive.endsWith("attached keys([held])\n"), timeToLive);
             assertEquals(
-                    "lease " + lease + " keepalived with TTL(60)\n",
-                    etcdctl(proxy.endpoint(), "lease", "keep-alive", "--once", lease));
+                    "lease " + leaseId + " keepalived with TTL(60)\n",
+                    etcdctl(proxy.endpoint(), "lease", "keep-alive", "--once", leaseId));
             assertTrue(
                     etcdctl(proxy.endpoint(), "lock", "l", "echo", "locked").endsWith("locked\n"));
             assertEquals("1\n", etcdctl(proxy.endpoint(), "del", "my-key"));
@@ -126,14 +127,17 @@ final class ProxyIT {
             // A plaintext client can reach the member only through the proxy.
             String memberAddress = member.endpoint().replace("https://", "");
             assertNotEquals(
-                    0, run(memberAddress, "endpoint", "status", "--command-timeout=2s").exitCode());
+                    0,
+                    tryEtcdctl(memberAddress, "endpoint", "status", "--command-timeout=2s")
+                            .exitCode());
             assertTrue(
                     etcdctl(plaintextProxy.endpoint(), "endpoint", "status")
                             .startsWith(plaintextProxy.endpoint()));
             // With --cluster, etcdctl checks the endpoints in the member list, which names the
             // proxy.
             String healthOutput =
-                    run(plaintextProxy.endpoint(), "endpoint", "health", "--cluster").stdout();
+                    tryEtcdctl(plaintextProxy.endpoint(), "endpoint", "health", "--cluster")
+                            .stdout();
             assertTrue(
                     healthOutput.startsWith(plaintextProxy.endpoint() + " is healthy"),
                     healthOutput);
@@ -143,11 +147,13 @@ final class ProxyIT {
             flags.add("--metrics-addr=" + metricsUrl);
             try (ProxyProcess tlsProxy =
                     new ProxyProcess(Binaries.quorate(), member.endpoint(), flags)) {
-                String[] list = {"member", "list"};
+                String[] memberListArgs = {"member", "list"};
                 Cluster.await(
-                        () -> etcdctl(plaintextProxy.endpoint(), list).lines().count() == 2,
+                        () ->
+                                etcdctl(plaintextProxy.endpoint(), memberListArgs).lines().count()
+                                        == 2,
                         () -> ": two proxies in the member list");
-                String memberList = etcdctl(plaintextProxy.endpoint(), list);
+                String memberList = etcdctl(plaintextProxy.endpoint(), memberListArgs);
                 for (ProxyProcess proxy : List.of(plaintextProxy, tlsProxy)) {
                     assertTrue(
                             memberList.contains(", , " + proxy.endpoint() + ", false\n"),
@@ -192,12 +198,12 @@ final class ProxyIT {
     }
 
     private static String etcdctl(String endpoint, String... args) {
-        Exec.Result result = run(endpoint, args);
+        Exec.Result result = tryEtcdctl(endpoint, args);
         assertEquals(0, result.exitCode(), result::stderr);
         return result.stdout();
     }
 
-    private static Exec.Result run(String endpoint, String... args) {
+    private static Exec.Result tryEtcdctl(String endpoint, String... args) {
         List<String> command =
                 new ArrayList<>(
                         List.of(
@@ -212,7 +218,7 @@ final class ProxyIT {
     @Tag("GP-04")
     @Tag("GP-05")
     void historyThroughProxyIsLinearizableWhileMembersAreKilled() throws Exception {
-        System.out.printf("proxy test: -Dseed=%d -Dproxy.kills=%d%n", SEED, KILLS);
+        System.out.printf("proxy test: -Dseed=%d -Dproxy.kills=%d%n", SEED, KILL_COUNT);
         List<Client> clients = new ArrayList<>();
         try (FaultInjectingCluster cluster =
                         new FaultInjectingCluster(members, "tcp", List.of("file", "file", "file"));
@@ -254,8 +260,8 @@ final class ProxyIT {
     }
 
     private void runUntilStopped(RegisterClient registerClient) {
-        Random delays = new Random();
-        while (!sleepUnlessStopped(delays.nextInt(12))) {
+        Random random = new Random();
+        while (!sleepUnlessStopped(random.nextInt(12))) {
             registerClient.runOperation();
         }
     }
@@ -270,7 +276,7 @@ final class ProxyIT {
 
     private void killMembers(FaultInjectingCluster cluster) {
         Random random = new Random(SEED);
-        for (int i = 0; i < KILLS; i++) {
+        for (int i = 0; i < KILL_COUNT; i++) {
             sleepUnlessStopped(500 + random.nextInt(1000));
             List<FaultInjectingCluster.Node> nodes = cluster.nodes();
             FaultInjectingCluster.Node randomNode = nodes.get(random.nextInt(nodes.size()));
@@ -305,18 +311,18 @@ final class ProxyIT {
                     .forEach((key, history) ->
                             histories.computeIfAbsent(key, k -> new ArrayList<>()).addAll(history));
         }
-        long completed = 0;
+        long completedCount = 0;
         for (Map.Entry<String, List<Operation<Input, Output>>> entry : histories.entrySet()) {
             List<Operation<Input, Output>> history = RegisterModel.prune(entry.getValue());
-            completed += history.stream().filter(Operation::hasKnownOutcome).count();
+            completedCount += history.stream().filter(Operation::hasKnownOutcome).count();
             var failure = LinearizabilityChecker.check(new RegisterModel(), history);
             assertTrue(
                     failure.isEmpty(),
                     () -> "seed " + SEED + ", " + entry.getKey() + ": " + failure.get());
         }
         assertTrue(
-                completed > 50,
-                "too few completed operations for a meaningful check: " + completed);
+                completedCount > 50,
+                "too few completed operations for a meaningful check: " + completedCount);
     }
 
     private static void verify(Map<WatchClient, Thread> watches) throws InterruptedException {

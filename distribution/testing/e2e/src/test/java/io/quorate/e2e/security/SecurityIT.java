@@ -66,10 +66,10 @@ final class SecurityIT {
     private static final int TIMEOUT_SECONDS = 60;
     private static final String OLD_AUTH_REVISION_ERROR =
             "etcdserver: revision of auth store is old";
-    private static final String PUT = "{\"key\":\"eA==\",\"value\":\"eA==\"}";
-    private static final String TXN = "{\"success\":[{\"request_put\":" + PUT + "}]}";
+    private static final String PUT_JSON = "{\"key\":\"eA==\",\"value\":\"eA==\"}";
+    private static final String TXN_JSON = "{\"success\":[{\"request_put\":" + PUT_JSON + "}]}";
 
-    private static final List<MethodDescriptor<?, ?>> RPCS =
+    private static final List<MethodDescriptor<?, ?>> ALL_RPCS =
             Stream.of(
                             KVGrpc.getServiceDescriptor(),
                             WatchGrpc.getServiceDescriptor(),
@@ -110,7 +110,7 @@ final class SecurityIT {
                         "--auth-token=jwt,sign-method=HS256,ttl=1h,priv-key=" + key);
         assertEquals(
                 servedRpcs(member),
-                RPCS.stream()
+                ALL_RPCS.stream()
                         .map(MethodDescriptor::getFullMethodName)
                         .collect(Collectors.toCollection(TreeSet::new)));
         enableAuth(member);
@@ -135,7 +135,7 @@ final class SecurityIT {
         }
         for (String token : List.of(changedUserToken, recreatedUserToken)) {
             for (ManagedChannel channel : channels) {
-                for (MethodDescriptor<?, ?> method : RPCS) {
+                for (MethodDescriptor<?, ?> method : ALL_RPCS) {
                     String name = method.getFullMethodName();
                     String result = new Rpc<>(channel, method, "token", token).send();
                     assertEquals(
@@ -150,7 +150,7 @@ final class SecurityIT {
             }
             for (String path : List.of("ask/support", "v3/maintenance/defragment")) {
                 String response =
-                        http(
+                        sendHttp(
                                 member.clientPort(),
                                 "POST /console/" + path,
                                 "{}",
@@ -161,17 +161,17 @@ final class SecurityIT {
             }
             assertContains(
                     OLD_AUTH_REVISION_ERROR,
-                    webSocket(member, "auth/user/list", token),
+                    sendOverWebSocket(member, "auth/user/list", token),
                     "WebSocket");
-            assertStatus(401, http(member.clientPort(), "GET /v2/members", "", authorization));
+            assertStatus(401, sendHttp(member.clientPort(), "GET /v2/members", "", authorization));
             assertStatus(
-                    500, http(member.peerPort(), "POST /members/promote/1", "", authorization));
+                    500, sendHttp(member.peerPort(), "POST /members/promote/1", "", authorization));
         }
         String freshToken = login(member, "changed", "new");
-        postExpectingOk(member, "kv/put", PUT, freshToken);
+        postExpectingOk(member, "kv/put", PUT_JSON, freshToken);
         assertStatus(
                 404,
-                http(
+                sendHttp(
                         member.peerPort(),
                         "POST /members/promote/1",
                         "",
@@ -218,10 +218,13 @@ final class SecurityIT {
         String missedToken = login(leader, "root", "new");
         follower.start();
         for (String token : List.of(oldToken, replayedToken, missedToken)) {
-            assertContains("invalid auth token", postV3(follower, "kv/put", PUT, token), token);
+            assertContains(
+                    "invalid auth token", postV3(follower, "kv/put", PUT_JSON, token), token);
         }
         String freshToken = login(leader, "root", "new");
-        for (String name : names) postExpectingOk(cluster.member(name), "kv/put", PUT, freshToken);
+        for (String name : names) {
+            postExpectingOk(cluster.member(name), "kv/put", PUT_JSON, freshToken);
+        }
     }
 
     @Test
@@ -244,56 +247,56 @@ final class SecurityIT {
                         .withEnv("QUORATE_JAVA_OPTS", "-Dsome.password=" + secret);
         member.start();
         int port = member.clientPort();
-        String before = stateOf(member);
+        String initialState = revisionAndV2Index(member);
 
         for (String origin : List.of("http://other.example", "null", "http://127.0.0.1:1", "*")) {
             assertForbidden(member, "Origin: " + origin);
         }
         String rebindingHost = "other.example:" + port;
         assertForbidden(member, "Origin: http://" + rebindingHost, "Host: " + rebindingHost);
-        assertStatus(403, http(port, "GET /discovery/new", "", "Sec-Fetch-Site: cross-site"));
+        assertStatus(403, sendHttp(port, "GET /discovery/new", "", "Sec-Fetch-Site: cross-site"));
         assertStatus(
                 403,
-                http(
+                sendHttp(
                         port,
                         "GET /discovery/new",
                         "",
                         "User-Agent: Mozilla/5.0",
                         "Accept-Language: en"));
         for (ManagedChannel channel : List.of(channel(member.endpoint()), proxyChannel(member))) {
-            for (MethodDescriptor<?, ?> method : RPCS) {
+            for (MethodDescriptor<?, ?> method : ALL_RPCS) {
                 String result = new Rpc<>(channel, method, "origin", "http://other.example").send();
                 assertContains("this origin", result, method.getFullMethodName());
             }
         }
-        assertStatus(404, http(metricsPort, "POST /v3/kv/put", PUT, "Origin: null"));
-        assertStatus(200, http(port, "GET /health", "", "Origin: http://other.example"));
-        assertEquals(before, stateOf(member));
+        assertStatus(404, sendHttp(metricsPort, "POST /v3/kv/put", PUT_JSON, "Origin: null"));
+        assertStatus(200, sendHttp(port, "GET /health", "", "Origin: http://other.example"));
+        assertEquals(initialState, revisionAndV2Index(member));
 
         String sameOriginHeader = "Origin: http://" + member.endpoint();
-        assertStatus(200, http(port, "POST /v3/kv/put", PUT));
-        assertStatus(200, http(port, "POST /v3/kv/put", PUT, sameOriginHeader));
+        assertStatus(200, sendHttp(port, "POST /v3/kv/put", PUT_JSON));
+        assertStatus(200, sendHttp(port, "POST /v3/kv/put", PUT_JSON, sameOriginHeader));
         assertStatus(
                 200,
-                http(
+                sendHttp(
                         port,
                         "POST /console/v3/kv/txn",
-                        TXN,
+                        TXN_JSON,
                         sameOriginHeader,
                         "X-Quorate-Console: 1"));
-        assertStatus(200, http(port, "GET /discovery/new", ""));
-        assertNotEquals(before, stateOf(member));
+        assertStatus(200, sendHttp(port, "GET /discovery/new", ""));
+        assertNotEquals(initialState, revisionAndV2Index(member));
 
-        String vars = http(port, "GET /debug/vars", "");
+        String vars = sendHttp(port, "GET /debug/vars", "");
         assertContains("\"--discovery-password\",\"***\"", vars, "/debug/vars");
         for (String response :
                 List.of(
                         vars,
-                        http(port, "GET /metrics", ""),
-                        http(metricsPort, "GET /metrics", ""),
-                        http(port, "GET /v2/members", ""),
-                        http(member.peerPort(), "GET /members", ""),
-                        http(
+                        sendHttp(port, "GET /metrics", ""),
+                        sendHttp(metricsPort, "GET /metrics", ""),
+                        sendHttp(port, "GET /v2/members", ""),
+                        sendHttp(member.peerPort(), "GET /members", ""),
+                        sendHttp(
                                 port,
                                 "POST /console/ask/support",
                                 "{}",
@@ -303,7 +306,7 @@ final class SecurityIT {
             assertFalse(
                     response.contains(secret) || response.contains("bootstrap-token"), response);
         }
-        assertStatus(404, http(port, "GET /debug/pprof/cmdline", ""));
+        assertStatus(404, sendHttp(port, "GET /debug/pprof/cmdline", ""));
         assertFalse(member.log().contains(secret), member::log);
     }
 
@@ -317,10 +320,10 @@ final class SecurityIT {
                         "--host-whitelist=127.0.0.1,db.example");
         int port = member.clientPort();
         String allowedOriginHeader = "Origin: https://ui.example";
-        String response = http(port, "POST /v3/kv/put", PUT, allowedOriginHeader);
+        String response = sendHttp(port, "POST /v3/kv/put", PUT_JSON, allowedOriginHeader);
         assertStatus(200, response);
         assertContains("Access-Control-Allow-Origin: https://ui.example\r\n", response, "CORS");
-        assertStatus(201, http(port, "PUT /v2/keys/a?value=1", "", allowedOriginHeader));
+        assertStatus(201, sendHttp(port, "PUT /v2/keys/a?value=1", "", allowedOriginHeader));
         assertEquals(
                 "OK",
                 new Rpc<>(
@@ -331,38 +334,41 @@ final class SecurityIT {
                         .send());
         assertStatus(
                 200,
-                http(
+                sendHttp(
                         port,
                         "POST /v3/kv/put",
-                        PUT,
+                        PUT_JSON,
                         "Origin: http://db.example",
                         "Host: db.example"));
-        for (String similar :
+        for (String similarOrigin :
                 List.of("http://ui.example", "https://ui.example:444", "https://ui.example.org")) {
-            assertStatus(403, http(port, "POST /v3/kv/put", PUT, "Origin: " + similar));
+            assertStatus(
+                    403, sendHttp(port, "POST /v3/kv/put", PUT_JSON, "Origin: " + similarOrigin));
         }
         assertStatus(
                 403,
-                http(
+                sendHttp(
                         port,
                         "POST /console/v3/kv/txn",
-                        TXN,
+                        TXN_JSON,
                         allowedOriginHeader,
                         "X-Quorate-Console: 1"));
     }
 
     @Test
-    void explicitWildcardListsAllOriginsExceptForTheConsole() throws Exception {
+    void explicitWildcardAllowsAllOriginsExceptForTheConsole() throws Exception {
         int port = members.start("m", Binaries.quorate(), "--cors=*").clientPort();
         String origin = "Origin: https://any.example";
-        assertStatus(200, http(port, "POST /v3/kv/put", PUT, origin));
+        assertStatus(200, sendHttp(port, "POST /v3/kv/put", PUT_JSON, origin));
         assertStatus(
-                403, http(port, "POST /console/v3/kv/txn", TXN, origin, "X-Quorate-Console: 1"));
+                403,
+                sendHttp(
+                        port, "POST /console/v3/kv/txn", TXN_JSON, origin, "X-Quorate-Console: 1"));
     }
 
     private static void assertForbidden(Member member, String... headers) throws IOException {
         int port = member.clientPort();
-        for (String request :
+        for (String methodAndPath :
                 List.of(
                         "POST /v3/kv/txn",
                         "POST /v3beta/kv/txn",
@@ -378,12 +384,12 @@ final class SecurityIT {
                         "POST /discovery/new",
                         "GET /discovery/new",
                         "POST /debug/vars")) {
-            String body = request.startsWith("GET") ? "" : TXN;
+            String body = methodAndPath.startsWith("GET") ? "" : TXN_JSON;
             assertStatus(
                     403,
-                    http(
+                    sendHttp(
                             port,
-                            request,
+                            methodAndPath,
                             body,
                             concat(headers, "Content-Type: text/plain", "X-Quorate-Console: 1")));
         }
@@ -397,24 +403,24 @@ final class SecurityIT {
         try (Socket socket = send(port, "GET /v3/kv/put", "", handshake)) {
             assertStatus(403, new String(socket.getInputStream().readNBytes(12), UTF_8));
         }
-        for (String request : List.of("POST /members/promote/1", "POST /leases")) {
-            assertStatus(403, http(member.peerPort(), request, "", headers));
+        for (String methodAndPath : List.of("POST /members/promote/1", "POST /leases")) {
+            assertStatus(403, sendHttp(member.peerPort(), methodAndPath, "", headers));
         }
     }
 
     /** Returns the v3 revision and the v2 index. */
-    private static String stateOf(Member member) throws IOException {
-        String both =
+    private static String revisionAndV2Index(Member member) throws IOException {
+        String responses =
                 postExpectingOk(member, "kv/range", "{\"key\":\"eA==\"}", "")
-                        + http(member.clientPort(), "GET /v2/keys/", "");
-        List<String> found =
+                        + sendHttp(member.clientPort(), "GET /v2/keys/", "");
+        List<String> revisionAndIndex =
                 Pattern.compile("(?i)\"revision\":\"\\d+|X-Etcd-Index: \\d+")
-                        .matcher(both)
+                        .matcher(responses)
                         .results()
                         .map(match -> match.group())
                         .toList();
-        assertEquals(2, found.size(), both);
-        return found.toString();
+        assertEquals(2, revisionAndIndex.size(), responses);
+        return revisionAndIndex.toString();
     }
 
     /**
@@ -551,10 +557,11 @@ final class SecurityIT {
             throws IOException {
         String[] headers =
                 token.isEmpty() ? new String[0] : new String[] {"Authorization: " + token};
-        return http(member.clientPort(), "POST /v3/" + path, body, headers);
+        return sendHttp(member.clientPort(), "POST /v3/" + path, body, headers);
     }
 
-    private static String webSocket(Member member, String path, String token) throws Exception {
+    private static String sendOverWebSocket(Member member, String path, String token)
+            throws Exception {
         CompletableFuture<String> message = new CompletableFuture<>();
         var listener =
                 new WebSocket.Listener() {
@@ -588,21 +595,22 @@ final class SecurityIT {
      * Returns the whole response. Uses a raw socket because the JDK's client does not allow a
      * custom Host header.
      */
-    private static String http(int port, String request, String body, String... headers)
+    private static String sendHttp(int port, String methodAndPath, String body, String... headers)
             throws IOException {
-        try (Socket socket = send(port, request, body, headers)) {
+        try (Socket socket = send(port, methodAndPath, body, headers)) {
             return readResponse(socket);
         }
     }
 
     private static Socket send(int port, String request, String body, String... headers)
             throws IOException {
-        String fields = Stream.of(headers).map(line -> line + "\r\n").collect(Collectors.joining());
-        if (!fields.contains("Host: ")) fields += "Host: 127.0.0.1:" + port + "\r\n";
-        if (!fields.contains("Connection: ")) fields += "Connection: close\r\n";
+        String headerLines =
+                Stream.of(headers).map(line -> line + "\r\n").collect(Collectors.joining());
+        if (!headerLines.contains("Host: ")) headerLines += "Host: 127.0.0.1:" + port + "\r\n";
+        if (!headerLines.contains("Connection: ")) headerLines += "Connection: close\r\n";
         String message =
                 "%s HTTP/1.1\r\n%sContent-Length: %d\r\n\r\n%s"
-                        .formatted(request, fields, body.length(), body);
+                        .formatted(request, headerLines, body.length(), body);
         var socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setSoTimeout(TIMEOUT_SECONDS * 1000);
         socket.getOutputStream().write(message.getBytes(UTF_8));

@@ -51,18 +51,18 @@ final class TlsIT {
     @Tag("HT-21")
     @Tag("SD-09")
     void mutualTlsRejectsUntrustedClientsAndPeers(String transport) throws Exception {
-        Certificates trusted = new Certificates(members.newDirectory("ours"));
-        trusted.issue("server");
-        trusted.issue("client");
-        Certificates untrusted = new Certificates(members.newDirectory("theirs"));
-        untrusted.issue("stranger");
-        String[] flags = tlsFlags(trusted, "server", transport);
+        Certificates trustedCa = new Certificates(members.newDirectory("ours"));
+        trustedCa.issue("server");
+        trustedCa.issue("client");
+        Certificates untrustedCa = new Certificates(members.newDirectory("theirs"));
+        untrustedCa.issue("stranger");
+        String[] flags = tlsFlags(trustedCa, "server", transport);
         Cluster cluster =
                 new Cluster(members, Binaries.quorate())
                         .withTls(
-                                "--cacert=" + trusted.ca(),
-                                "--cert=" + trusted.certificate("client"),
-                                "--key=" + trusted.key("client"))
+                                "--cacert=" + trustedCa.ca(),
+                                "--cert=" + trustedCa.certificate("client"),
+                                "--key=" + trustedCa.key("client"))
                         .withMember("a", flags)
                         .withMember("b", flags)
                         .withMember("c", flags)
@@ -75,15 +75,15 @@ final class TlsIT {
         assertEquals(3, countOccurrences("https://127.0.0.1", status.stdout()), status::stderr);
 
         Member a = cluster.member("a");
-        String caFlag = "--cacert=" + trusted.ca();
+        String caFlag = "--cacert=" + trustedCa.ca();
         assertClientRejected(a, "https://", caFlag);
         assertClientRejected(
                 a,
                 "https://",
                 caFlag,
-                "--cert=" + untrusted.certificate("stranger"),
-                "--key=" + untrusted.key("stranger"));
-        assertClientRejected(a, "https://", "--cacert=" + untrusted.ca());
+                "--cert=" + untrustedCa.certificate("stranger"),
+                "--key=" + untrustedCa.key("stranger"));
+        assertClientRejected(a, "https://", "--cacert=" + untrustedCa.ca());
         assertClientRejected(a, "http://");
         a.awaitLog("rejected connection on client endpoint");
         a.awaitLog("x509: certificate signed by unknown authority");
@@ -93,7 +93,10 @@ final class TlsIT {
         // A member with a certificate from another CA is rejected and cannot fetch cluster
         // information.
         Member untrustedMember =
-                members.create("d", Binaries.quorate(), tlsFlags(untrusted, "stranger", transport))
+                members.create(
+                                "d",
+                                Binaries.quorate(),
+                                tlsFlags(untrustedCa, "stranger", transport))
                         .asClusterMember()
                         .withTls();
         untrustedMember
@@ -129,11 +132,12 @@ final class TlsIT {
     @ValueSource(strings = {"tcp", "http2"})
     @Tag("TL-20")
     void bothPeersLogWhyCertificateIsRejected(String transport) throws Exception {
-        Certificates trusted = new Certificates(members.newDirectory("ours"));
-        trusted.issue("good");
-        trusted.issue("narrow", "CN=narrow", "serverAuth");
-        Member a = members.create("a", Binaries.quorate(), tlsFlags(trusted, "good", transport));
-        Member b = members.create("b", Binaries.quorate(), tlsFlags(trusted, "narrow", transport));
+        Certificates trustedCa = new Certificates(members.newDirectory("ours"));
+        trustedCa.issue("good");
+        trustedCa.issue("narrow", "CN=narrow", "serverAuth");
+        Member a = members.create("a", Binaries.quorate(), tlsFlags(trustedCa, "good", transport));
+        Member b =
+                members.create("b", Binaries.quorate(), tlsFlags(trustedCa, "narrow", transport));
         String initialCluster = "a=" + a.asClusterMember().withTls().peerUrl();
         initialCluster += ",b=" + b.asClusterMember().withTls().peerUrl();
         CompletableFuture<String> serverLogged =
@@ -148,8 +152,8 @@ final class TlsIT {
     }
 
     /**
-     * Without a configured CA, any trusted authority could sign for a host, so the certificate must
-     * match the SRV domain.
+     * Without a configured CA, any CA that the JVM trusts could issue a certificate for a peer's
+     * host, so the certificate must also match the SRV domain.
      */
     @Test
     @Tag("DN-07")
@@ -175,12 +179,14 @@ final class TlsIT {
                         .addFlags("--discovery-setting=dns.name-server=" + dns.url())
                         .withEnv("QUORATE_JAVA_OPTS", certificates.jvmOptions());
             }
-            CompletableFuture<String> rejected =
+            CompletableFuture<String> rejectionLogged =
                     a.whenLogged("rejected connection on peer endpoint");
             withPeerCertificate(certificates, "outside", a).launch();
             withPeerCertificate(certificates, "inside", b).launch();
-            a.await(rejected);
-            assertTrue(rejected.join().contains("\"server-name\":\"example.com\""), rejected::join);
+            a.await(rejectionLogged);
+            assertTrue(
+                    rejectionLogged.join().contains("\"server-name\":\"example.com\""),
+                    rejectionLogged::join);
 
             a.kill();
             CompletableFuture<String> ready = b.whenReady();
@@ -204,10 +210,10 @@ final class TlsIT {
     @Tag("SE-104")
     @Tag("SE-106")
     void certificateCommonNameAuthenticatesUser() throws Exception {
-        Certificates trusted = new Certificates(members.newDirectory("ours"));
-        for (String name : List.of("server", "root", "alice", "nobody")) trusted.issue(name);
+        Certificates trustedCa = new Certificates(members.newDirectory("ours"));
+        for (String name : List.of("server", "root", "alice", "nobody")) trustedCa.issue(name);
         Path auditFile = members.newDirectory("audit").resolve("audit.log");
-        List<String> flags = new ArrayList<>(List.of(tlsFlags(trusted, "server", "tcp")));
+        List<String> flags = new ArrayList<>(List.of(tlsFlags(trustedCa, "server", "tcp")));
         flags.add("--audit-log=" + auditFile);
         Cluster cluster =
                 new Cluster(members, Binaries.quorate())
@@ -215,13 +221,14 @@ final class TlsIT {
                         .withMember("a", flags.toArray(String[]::new))
                         .start();
         Member member = cluster.member("a");
-        runAs("root", trusted, cluster, member, "user", "add", "root:secret");
-        runAs("root", trusted, cluster, member, "user", "add", "alice", "--no-password");
-        runAs("root", trusted, cluster, member, "user", "grant-role", "root", "root");
-        runAs("root", trusted, cluster, member, "role", "add", "hers");
-        runAs(
+        assertSucceedsAs("root", trustedCa, cluster, member, "user", "add", "root:secret");
+        assertSucceedsAs(
+                "root", trustedCa, cluster, member, "user", "add", "alice", "--no-password");
+        assertSucceedsAs("root", trustedCa, cluster, member, "user", "grant-role", "root", "root");
+        assertSucceedsAs("root", trustedCa, cluster, member, "role", "add", "hers");
+        assertSucceedsAs(
                 "root",
-                trusted,
+                trustedCa,
                 cluster,
                 member,
                 "role",
@@ -229,25 +236,33 @@ final class TlsIT {
                 "hers",
                 "readwrite",
                 "hers");
-        runAs("root", trusted, cluster, member, "user", "grant-role", "alice", "hers");
-        runAs("nobody", trusted, cluster, member, "put", "before", "auth");
-        runAs("root", trusted, cluster, member, "auth", "enable");
+        assertSucceedsAs("root", trustedCa, cluster, member, "user", "grant-role", "alice", "hers");
+        assertSucceedsAs("nobody", trustedCa, cluster, member, "put", "before", "auth");
+        assertSucceedsAs("root", trustedCa, cluster, member, "auth", "enable");
 
-        runAs("alice", trusted, cluster, member, "put", "hers", "value");
+        assertSucceedsAs("alice", trustedCa, cluster, member, "put", "hers", "value");
         assertEquals(
                 "value\n",
-                runAs("alice", trusted, cluster, member, "get", "hers", "--print-value-only")
+                assertSucceedsAs(
+                                "alice",
+                                trustedCa,
+                                cluster,
+                                member,
+                                "get",
+                                "hers",
+                                "--print-value-only")
                         .stdout());
-        runAs("root", trusted, cluster, member, "put", "roots", "value");
+        assertSucceedsAs("root", trustedCa, cluster, member, "put", "roots", "value");
         assertDenied(
-                "permission denied", "alice", trusted, cluster, member, "put", "roots", "other");
-        assertDenied("permission denied", "alice", trusted, cluster, member, "user", "list");
-        assertDenied("permission denied", "nobody", trusted, cluster, member, "get", "hers");
-        runAs("alice", trusted, cluster, member, "put", "roots", "other", "--user=root:secret");
+                "permission denied", "alice", trustedCa, cluster, member, "put", "roots", "other");
+        assertDenied("permission denied", "alice", trustedCa, cluster, member, "user", "list");
+        assertDenied("permission denied", "nobody", trustedCa, cluster, member, "get", "hers");
+        assertSucceedsAs(
+                "alice", trustedCa, cluster, member, "put", "roots", "other", "--user=root:secret");
         assertDenied(
                 "authentication failed",
                 "root",
-                trusted,
+                trustedCa,
                 cluster,
                 member,
                 "put",
@@ -262,45 +277,45 @@ final class TlsIT {
         assertFalse(auditLog.contains("secret") || auditLog.contains("wrong"), auditLog);
     }
 
-    private static Exec.Result runAs(
-            String name,
+    private static Exec.Result assertSucceedsAs(
+            String commonName,
             Certificates certificates,
             Cluster cluster,
             Member member,
             String... args) {
-        Exec.Result result = etcdctlAs(name, certificates, cluster, member, args);
+        Exec.Result result = etcdctlAs(commonName, certificates, cluster, member, args);
         assertEquals(0, result.exitCode(), () -> result.stderr() + member.diagnostics());
         return result;
     }
 
     private static void assertDenied(
-            String expected,
-            String name,
+            String expectedError,
+            String commonName,
             Certificates certificates,
             Cluster cluster,
             Member member,
             String... args) {
-        Exec.Result result = etcdctlAs(name, certificates, cluster, member, args);
+        Exec.Result result = etcdctlAs(commonName, certificates, cluster, member, args);
         assertNotEquals(0, result.exitCode());
-        assertTrue(result.stderr().contains(expected), result::stderr);
+        assertTrue(result.stderr().contains(expectedError), result::stderr);
     }
 
     private static Exec.Result etcdctlAs(
-            String name,
+            String commonName,
             Certificates certificates,
             Cluster cluster,
             Member member,
             String... args) {
         List<String> allArgs = new ArrayList<>(List.of(args));
         allArgs.add("--cacert=" + certificates.ca());
-        allArgs.add("--cert=" + certificates.certificate(name));
-        allArgs.add("--key=" + certificates.key(name));
+        allArgs.add("--cert=" + certificates.certificate(commonName));
+        allArgs.add("--key=" + certificates.key(commonName));
         return cluster.etcdctlAt(member, allArgs.toArray(String[]::new));
     }
 
     /**
-     * etcd's gateway would make every request as the user of its own certificate, so it rejects
-     * client certificates that have a Common Name.
+     * etcd's gateway would send every request as the user named in the gateway's own certificate,
+     * so it rejects client certificates that have a Common Name.
      */
     @Test
     @Tag("GW-14")
@@ -325,10 +340,10 @@ final class TlsIT {
             member.start();
             List<String> transcript = new ArrayList<>();
             transcripts.add(transcript);
-            String root = "{\"name\":\"root\",\"password\":\"pw\"}";
-            String put = "{\"key\":\"aw==\"}";
-            transcript.add(postJson("alice", certificates, member, "kv/put", put));
-            postJson("alice", certificates, member, "auth/user/add", root);
+            String rootCredentials = "{\"name\":\"root\",\"password\":\"pw\"}";
+            String putBody = "{\"key\":\"aw==\"}";
+            transcript.add(postJson("alice", certificates, member, "kv/put", putBody));
+            postJson("alice", certificates, member, "auth/user/add", rootCredentials);
             postJson("alice", certificates, member, "auth/role/add", "{\"name\":\"root\"}");
             postJson(
                     "alice",
@@ -337,10 +352,11 @@ final class TlsIT {
                     "auth/user/grant",
                     "{\"user\":\"root\",\"role\":\"root\"}");
             transcript.add(postJson("alice", certificates, member, "auth/enable", "{}"));
-            transcript.add(postJson("alice", certificates, member, "auth/authenticate", root));
-            transcript.add(postJson("nameless", certificates, member, "kv/put", put));
+            transcript.add(
+                    postJson("alice", certificates, member, "auth/authenticate", rootCredentials));
+            transcript.add(postJson("nameless", certificates, member, "kv/put", putBody));
             String token =
-                    postJson("nameless", certificates, member, "auth/authenticate", root)
+                    postJson("nameless", certificates, member, "auth/authenticate", rootCredentials)
                             .replaceAll("(?s).*\"token\": ?\"([^\"]*)\".*", "$1");
             transcript.add(
                     postJson(
@@ -348,7 +364,7 @@ final class TlsIT {
                             certificates,
                             member,
                             "kv/put",
-                            put,
+                            putBody,
                             "Authorization: " + token));
         }
         transcripts.forEach(transcript ->
@@ -361,7 +377,7 @@ final class TlsIT {
     }
 
     private static String postJson(
-            String name,
+            String certificateName,
             Certificates certificates,
             Member member,
             String path,
@@ -370,7 +386,11 @@ final class TlsIT {
         List<String> command = new ArrayList<>(List.of("curl", "-s", "-d", body));
         command.addAll(List.of("--cacert", certificates.ca(), "-w", " %{http_code}"));
         command.addAll(
-                List.of("--cert", certificates.certificate(name), "--key", certificates.key(name)));
+                List.of(
+                        "--cert",
+                        certificates.certificate(certificateName),
+                        "--key",
+                        certificates.key(certificateName)));
         for (String header : headers) command.addAll(List.of("-H", header));
         command.add(member.endpoint() + "/v3/" + path);
         return Exec.run(command, Map.of(), "").stdout();
@@ -429,7 +449,7 @@ final class TlsIT {
         cluster.put("key", "value");
         Member a = cluster.member("a");
         // Skipping verification implies TLS, without any other flag.
-        List<String> get =
+        List<String> getWithoutVerification =
                 List.of(
                         Binaries.quorateEtcdctl().toString(),
                         "--endpoints=" + a.endpoint(),
@@ -438,36 +458,37 @@ final class TlsIT {
                         "--command-timeout=60s",
                         "get",
                         "key");
-        assertEquals("key\nvalue\n", Exec.run(get, Map.of(), "").stdout());
-        Path fixtures = a.dataDir().resolve("fixtures/client");
-        byte[] generatedCertificate = Files.readAllBytes(fixtures.resolve("cert.pem"));
+        assertEquals("key\nvalue\n", Exec.run(getWithoutVerification, Map.of(), "").stdout());
+        Path autoTlsDirectory = a.dataDir().resolve("fixtures/client");
+        byte[] generatedCertificate = Files.readAllBytes(autoTlsDirectory.resolve("cert.pem"));
         a.stop();
         a.start();
         assertTrue(
                 Arrays.equals(
-                        generatedCertificate, Files.readAllBytes(fixtures.resolve("cert.pem"))));
+                        generatedCertificate,
+                        Files.readAllBytes(autoTlsDirectory.resolve("cert.pem"))));
         List<String> getCommand =
                 List.of(
                         Binaries.etcdctl37().toString(),
                         "--endpoints=" + a.endpoint(),
-                        "--cacert=" + fixtures.resolve("cert.pem"),
+                        "--cacert=" + autoTlsDirectory.resolve("cert.pem"),
                         "--command-timeout=30s",
                         "get",
                         "key",
                         "--print-value-only");
         assertEquals("value", Exec.run(getCommand, Map.of(), "").stdout().strip());
-        Certificates renewed = new Certificates(members.newDirectory("renewed"));
-        renewed.issue("server");
+        Certificates renewedCa = new Certificates(members.newDirectory("renewed"));
+        renewedCa.issue("server");
         Files.copy(
-                Path.of(renewed.certificate("server")),
-                fixtures.resolve("cert.pem"),
+                Path.of(renewedCa.certificate("server")),
+                autoTlsDirectory.resolve("cert.pem"),
                 StandardCopyOption.REPLACE_EXISTING);
         Files.copy(
-                Path.of(renewed.key("server")),
-                fixtures.resolve("key.pem"),
+                Path.of(renewedCa.key("server")),
+                autoTlsDirectory.resolve("key.pem"),
                 StandardCopyOption.REPLACE_EXISTING);
         List<String> getWithNewCa = new ArrayList<>(getCommand);
-        getWithNewCa.set(2, "--cacert=" + renewed.ca());
+        getWithNewCa.set(2, "--cacert=" + renewedCa.ca());
         Exec.Result result = Exec.run(getWithNewCa, Map.of(), "");
         assertEquals("value", result.stdout().strip(), () -> result.stderr() + a.diagnostics());
     }

@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
 @Timeout(300)
 final class TlsTransferIT {
     /** About 1 MB, far above the 64 KiB that a client may send before the server's SETTINGS. */
-    private static final String VALUE =
+    private static final String LARGE_VALUE =
             IntStream.range(0, 150_000)
                     .mapToObj(Integer::toString)
                     .collect(Collectors.joining(","));
@@ -46,15 +46,18 @@ final class TlsTransferIT {
         createMember()
                 .addFlags("--listen-client-http-urls=https://127.0.0.1:" + Member.freePort())
                 .start();
-        assertRoundTrip();
+        assertLargeValueRoundTrips();
         etcdctl("", "user", "add", "root", "--no-password");
         etcdctl("", "user", "grant-role", "root", "root");
         etcdctl("", "auth", "enable");
-        assertRoundTrip();
+        assertLargeValueRoundTrips();
         assertNoReverseLookup();
     }
 
-    /** A reverse DNS lookup would delay every handshake; here it would log "localhost". */
+    /**
+     * Asserts that the log names the client by IP address. A reverse DNS lookup, which would delay
+     * every handshake, would log "localhost" instead.
+     */
     private void assertNoReverseLookup() throws IOException {
         try (Socket plaintextSocket = new Socket("127.0.0.1", member.clientPort())) {
             plaintextSocket
@@ -77,7 +80,7 @@ final class TlsTransferIT {
         createMember()
                 .withEnv("QUORATE_JAVA_OPTS", "-Djava.security.properties=" + securityFile)
                 .start();
-        assertRoundTrip();
+        assertLargeValueRoundTrips();
     }
 
     private Member createMember() throws Exception {
@@ -92,12 +95,12 @@ final class TlsTransferIT {
         return member;
     }
 
-    private void assertRoundTrip() {
-        etcdctl(VALUE, "put", "key");
+    private void assertLargeValueRoundTrips() {
+        etcdctl(LARGE_VALUE, "put", "key");
         String actualValue = etcdctl("", "get", "key", "--print-value-only").strip();
         assertTrue(
-                VALUE.equals(actualValue),
-                "read " + actualValue.length() + " of " + VALUE.length());
+                LARGE_VALUE.equals(actualValue),
+                "read " + actualValue.length() + " of " + LARGE_VALUE.length());
     }
 
     private String etcdctl(String stdin, String... arguments) {

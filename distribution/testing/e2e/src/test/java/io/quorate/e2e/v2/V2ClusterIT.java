@@ -31,7 +31,7 @@ final class V2ClusterIT {
                 new Cluster(members, Binaries.quorate()).withMember("a").withMember("b").start();
         // Retry, because the leader may change at any time.
         cluster.await(() -> {
-            String followerUrl = cluster.otherThan(cluster.awaitLeader()).endpoint();
+            String followerUrl = cluster.anyMemberExcept(cluster.awaitLeader()).endpoint();
             return curl(followerUrl + "/v2/keys/q", "-d", "value=1").endsWith(" 201")
                     && curl(followerUrl + "/v2/stats/leader")
                             .equals("{\"message\":\"not current leader\"} 403");
@@ -55,20 +55,20 @@ final class V2ClusterIT {
         String baseUrl = member.endpoint() + "/v2";
         assertEquals(
                 201,
-                put(
+                putAs(
                         certificates,
                         "root",
                         baseUrl + "/auth/users/root",
                         "{\"user\":\"root\",\"password\":\"p\"}"));
-        assertEquals(200, put(certificates, "root", baseUrl + "/auth/enable", ""));
+        assertEquals(200, putAs(certificates, "root", baseUrl + "/auth/enable", ""));
         for (String key : List.of("/keys/plain", "/keys/with%20escape")) {
-            assertEquals(401, put(certificates, "other", baseUrl + key, "value=1"));
-            assertEquals(201, put(certificates, "root", baseUrl + key, "value=1"));
+            assertEquals(401, putAs(certificates, "other", baseUrl + key, "value=1"));
+            assertEquals(201, putAs(certificates, "root", baseUrl + key, "value=1"));
         }
     }
 
     /** Sends a PUT and returns the status code. */
-    private static int put(Certificates certificates, String user, String url, String body) {
+    private static int putAs(Certificates certificates, String user, String url, String body) {
         String response =
                 curl(
                         url,

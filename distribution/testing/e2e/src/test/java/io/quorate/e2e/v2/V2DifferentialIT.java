@@ -33,9 +33,9 @@ import java.util.regex.Pattern;
 @Timeout(3600)
 final class V2DifferentialIT {
     private static final int REQUESTS = Integer.getInteger("v2.requests", 4000);
-    private static final int CHECKPOINT_INTERVAL = 250;
-    private static final int EXPIRY_INTERVAL = 2000;
-    private static final int HISTORY_SIZE = 12;
+    private static final int REQUESTS_PER_STATE_CHECK = 250;
+    private static final int REQUESTS_PER_EXPIRY_CHECK = 2000;
+    private static final int MAX_RECENT_EXCHANGES = 12;
     private static final Pattern ERROR_CODE = Pattern.compile("\"errorCode\":(\\d+)");
     private static final int MAX_DIFFERENCES = Integer.getInteger("v2.differences", 5);
 
@@ -80,7 +80,7 @@ final class V2DifferentialIT {
                 return V2Response.read(request, connection);
             } catch (EOFException e) {
                 reconnect();
-                return V2Response.of(request, "none");
+                return V2Response.normalize(request, "none");
             }
         }
 
@@ -169,20 +169,20 @@ final class V2DifferentialIT {
     @Tag("VE-24")
     void randomRequestsGetSameResponsesAsEtcd() throws Exception {
         System.out.println("v2 differential: -Dseed=" + seed + " -Dv2.requests=" + REQUESTS);
-        etcd = new Server(start("real", Binaries.etcd34(), "--enable-v2"));
-        quorate = new Server(start("ours", Binaries.quorate()));
+        etcd = new Server(startServer("real", Binaries.etcd34(), "--enable-v2"));
+        quorate = new Server(startServer("ours", Binaries.quorate()));
         for (int i = 1; i <= REQUESTS; i++) {
-            compare(generator.next());
-            if (generator.oneIn(25)) startWatches();
-            if (i % CHECKPOINT_INTERVAL == 0) checkpoint(i);
-            if (i % EXPIRY_INTERVAL == 0) compareExpiry();
+            sendAndCompare(generator.next());
+            if (generator.oneIn(25)) startWatchPair();
+            if (i % REQUESTS_PER_STATE_CHECK == 0) compareWatchesAndState(i);
+            if (i % REQUESTS_PER_EXPIRY_CHECK == 0) compareExpiry();
         }
         assertNoDifferences();
         System.out.println(
                 "v2 differential: " + REQUESTS + " requests matched; responses: " + outcomeCounts);
     }
 
-    private Member start(String name, java.nio.file.Path executable, String... flags) {
+    private Member startServer(String name, java.nio.file.Path executable, String... flags) {
         Member member =
                 members.create(
                         name,
@@ -201,27 +201,33 @@ final class V2DifferentialIT {
         }
     }
 
-    private V2Response compare(V2Request request) throws IOException {
+    private V2Response sendAndCompare(V2Request request) throws IOException {
         etcd.send(request);
         quorate.send(request);
         V2Response expected = etcd.receive(request);
         V2Response actual = quorate.receive(request);
         recordExchange(request, expected.text());
         if (!actual.matches(expected)) recordDifference(expected.toString(), actual.toString());
-        generator.observe(request, expected);
-        lastIndex = Math.max(lastIndex, expected.index());
+        generator.recordResponse(request, expected);
+        lastIndex = Math.max(lastIndex, expected.modifiedIndex());
         return expected;
     }
 
     private void recordExchange(V2Request request, String response) {
-        Matcher code = ERROR_CODE.matcher(response);
-        String kind = request.method() + " " + response.split(" ", 2)[0];
-        outcomeCounts.merge(kind + (code.find() ? " " + code.group(1) : ""), 1, Integer::sum);
+        Matcher errorCodeMatcher = ERROR_CODE.matcher(response);
+        String methodAndStatus = request.method() + " " + response.split(" ", 2)[0];
+        outcomeCounts.merge(
+                methodAndStatus + (errorCodeMatcher.find() ? " " + errorCodeMatcher.group(1) : ""),
+                1,
+                Integer::sum);
         recentExchanges.addLast(truncate(request.toString()) + "\n    -> " + truncate(response));
-        if (recentExchanges.size() > HISTORY_SIZE) recentExchanges.removeFirst();
+        if (recentExchanges.size() > MAX_RECENT_EXCHANGES) recentExchanges.removeFirst();
     }
 
-    /** Collects several differences before failing, because one often explains the next. */
+    /**
+     * Records a difference. The test fails only after collecting several, because one difference
+     * often explains the next.
+     */
     private void recordDifference(String expected, String actual) {
         differences.add(
                 "%s%nexpected: %s%nactual:   %s"
@@ -243,14 +249,14 @@ final class V2DifferentialIT {
     }
 
     /** Starts the same watch on both servers, which register it before the next request. */
-    private void startWatches() throws Exception {
+    private void startWatchPair() throws Exception {
         boolean stream = generator.oneIn(3);
-        boolean root = generator.oneIn(8);
+        boolean watchRoot = generator.oneIn(8);
         // The root itself never changes, so only a recursive watch on it fires.
-        boolean recursive = root || generator.oneIn(2);
-        String path = root ? "/" : generator.simplePath();
+        boolean recursive = watchRoot || generator.oneIn(2);
+        String path = watchRoot ? "/" : generator.randomWatchPath();
         // In etcd, a streaming watch that starts in the past ends after its first event.
-        long waitIndex = stream ? 0 : generator.waitIndex(lastIndex);
+        long waitIndex = stream ? 0 : generator.randomWaitIndex(lastIndex);
         V2Request request =
                 V2Request.get(
                         path,
@@ -259,9 +265,9 @@ final class V2DifferentialIT {
         V2Watch etcdWatch = new V2Watch(etcd.member, request, endMarker(path));
         V2Watch quorateWatch = new V2Watch(quorate.member, request, endMarker(path));
         watches.add(new WatchPair(request, path, waitIndex, etcdWatch, quorateWatch));
-        recordExchange(request, etcdWatch.head);
-        if (!etcdWatch.head.equals(quorateWatch.head)) {
-            recordDifference(etcdWatch.head, quorateWatch.head);
+        recordExchange(request, etcdWatch.statusAndIndex);
+        if (!etcdWatch.statusAndIndex.equals(quorateWatch.statusAndIndex)) {
+            recordDifference(etcdWatch.statusAndIndex, quorateWatch.statusAndIndex);
         }
     }
 
@@ -273,25 +279,26 @@ final class V2DifferentialIT {
      * Triggers every pending watch, then compares the events, the contents and the statistics of
      * both servers.
      */
-    private void checkpoint(int requestCount) throws Exception {
+    private void compareWatchesAndState(int requestCount) throws Exception {
         for (WatchPair watch : watches) {
             String topLevelPath = watch.path.replaceAll("(?<=.)/.*", "");
             if (!topLevelPath.equals("/")) {
-                compare(V2Request.delete(topLevelPath, "recursive=true"));
+                sendAndCompare(V2Request.delete(topLevelPath, "recursive=true"));
             }
             String key = watch.path.equals("/") ? "/last" : watch.path;
             do {
-                compare(V2Request.put(key, "value=" + endMarker(watch.path).replace("\"", "")));
+                sendAndCompare(
+                        V2Request.put(key, "value=" + endMarker(watch.path).replace("\"", "")));
             } while (lastIndex < watch.waitIndex);
         }
         for (WatchPair watch : watches) {
-            List<V2Response> expected = events(watch.request, watch.etcdWatch);
-            List<V2Response> actual = events(watch.request, watch.quorateWatch);
-            boolean same = expected.size() == actual.size();
-            for (int i = 0; same && i < expected.size(); i++) {
-                same = expected.get(i).matches(actual.get(i));
+            List<V2Response> expected = awaitNormalizedEvents(watch.request, watch.etcdWatch);
+            List<V2Response> actual = awaitNormalizedEvents(watch.request, watch.quorateWatch);
+            boolean eventsMatch = expected.size() == actual.size();
+            for (int i = 0; eventsMatch && i < expected.size(); i++) {
+                eventsMatch = expected.get(i).matches(actual.get(i));
             }
-            if (!same) {
+            if (!eventsMatch) {
                 recordExchange(watch.request, "");
                 recordDifference(expected.toString(), actual.toString());
             }
@@ -299,14 +306,15 @@ final class V2DifferentialIT {
             watch.close();
         }
         watches.clear();
-        compare(V2Request.get("/", "recursive=true"));
+        sendAndCompare(V2Request.get("/", "recursive=true"));
         String expected = storeStats(etcd);
         String actual = storeStats(quorate);
         if (!actual.equals(expected)) recordDifference(expected, actual);
     }
 
     /**
-     * Omits the per-operation counters, because etcd counts some rejected requests as successful.
+     * Returns the store statistics without the per-operation counters, because etcd counts some
+     * rejected requests as successful.
      */
     private static String storeStats(Server server) throws IOException {
         V2Request request = new V2Request("GET", "/v2/stats/store", "", "");
@@ -314,17 +322,21 @@ final class V2DifferentialIT {
         return server.receive(request).text().replaceAll("\\{.*(?=\"expireCount\")", "");
     }
 
-    private static List<V2Response> events(V2Request request, V2Watch watch) throws Exception {
-        return watch.events().stream().map(event -> V2Response.of(request, event)).toList();
+    private static List<V2Response> awaitNormalizedEvents(V2Request request, V2Watch watch)
+            throws Exception {
+        return watch.awaitEvents().stream()
+                .map(event -> V2Response.normalize(request, event))
+                .toList();
     }
 
     /** Lets a key and then a directory expire, with no other activity. */
     private void compareExpiry() throws IOException {
-        compare(V2Request.delete("/a", "recursive=true"));
-        compare(V2Request.put("/a/b/c", "value=1"));
-        compare(V2Request.put("/a/f", "value=1&ttl=1"));
-        compare(V2Request.get("/a", "recursive=true&wait=true&waitIndex=" + (lastIndex + 1)));
-        compare(V2Request.put("/a/b", "dir=true&prevExist=true&ttl=1"));
-        compare(V2Request.get("/a/b/c", "wait=true&waitIndex=" + (lastIndex + 1)));
+        sendAndCompare(V2Request.delete("/a", "recursive=true"));
+        sendAndCompare(V2Request.put("/a/b/c", "value=1"));
+        sendAndCompare(V2Request.put("/a/f", "value=1&ttl=1"));
+        sendAndCompare(
+                V2Request.get("/a", "recursive=true&wait=true&waitIndex=" + (lastIndex + 1)));
+        sendAndCompare(V2Request.put("/a/b", "dir=true&prevExist=true&ttl=1"));
+        sendAndCompare(V2Request.get("/a/b/c", "wait=true&waitIndex=" + (lastIndex + 1)));
     }
 }

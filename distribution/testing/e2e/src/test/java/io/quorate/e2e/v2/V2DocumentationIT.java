@@ -62,21 +62,22 @@ final class V2DocumentationIT {
     @ParameterizedTest
     @ValueSource(strings = {"v2-manuals", "v2-cluster"})
     @Tag("SD-57")
-    void documentedCommandsMatchEtcd(String session) {
+    void documentedCommandsMatchEtcd(String scriptName) {
         Member etcd = startServer("real", Binaries.etcd34());
         Member quorate = startServer("ours", Binaries.quorate());
         List<Executable> checks = new ArrayList<>();
-        for (SessionScript.Command command : SessionScript.read(session).commands()) {
+        for (SessionScript.Command command : SessionScript.read(scriptName).commands()) {
             // Run both concurrently, because some commands are slow.
-            var expected = CompletableFuture.supplyAsync(() -> run(etcd, command.text()));
-            Exec.Result actual = run(quorate, command.text());
+            var expected =
+                    CompletableFuture.supplyAsync(() -> runShellCommand(etcd, command.text()));
+            Exec.Result actual = runShellCommand(quorate, command.text());
             checks.add(() -> assertEquals(expected.join(), actual, command.text()));
             expected.join();
         }
         assertAll(checks);
     }
 
-    /** The guide's examples assume a new server. */
+    /** Uses a new server, as the guide's examples assume. */
     @Test
     void guideExamplesProduceDocumentedOutput() throws IOException {
         Member member = startServer("guide", Binaries.quorate());
@@ -88,13 +89,16 @@ final class V2DocumentationIT {
             Matcher example = EXAMPLE.matcher(blocks.group(1));
             while (example.find()) {
                 responses.add(
-                        "$ " + example.group(1) + "\n" + run(member, example.group(1)).stdout());
+                        "$ "
+                                + example.group(1)
+                                + "\n"
+                                + runShellCommand(member, example.group(1)).stdout());
             }
         }
         assertEquals(normalize(member, expected), String.join("", responses));
     }
 
-    private static Exec.Result run(Member member, String line) {
+    private static Exec.Result runShellCommand(Member member, String line) {
         String etcdctlDirectory = Binaries.etcdctl34().getParent().toString();
         Map<String, String> environment =
                 Map.of(

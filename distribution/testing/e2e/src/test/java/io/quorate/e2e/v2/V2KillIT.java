@@ -37,11 +37,11 @@ final class V2KillIT {
     /** Acknowledged writes between two faults. */
     private static final int WRITES_PER_PHASE = Integer.getInteger("v2.stage", 200);
 
-    private static final Pattern VALUE = Pattern.compile("\"value\":\"([^\"]*)\"");
+    private static final Pattern VALUE_PATTERN = Pattern.compile("\"value\":\"([^\"]*)\"");
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private final AtomicInteger acknowledged = new AtomicInteger();
+    private final AtomicInteger acknowledgedCount = new AtomicInteger();
     private volatile boolean stopped;
 
     /** Sets its own keys to increasing numbers, and appends the same numbers to a queue. */
@@ -65,7 +65,11 @@ final class V2KillIT {
                 String key = "/" + name + "/k" + i % KEYS;
                 if (trySend(V2Request.put(key, "value=" + i))) lastAcknowledged.put(key, i);
                 V2Request enqueueRequest =
-                        new V2Request("POST", "/v2/keys/q" + name, V2Request.FORM, "value=" + i);
+                        new V2Request(
+                                "POST",
+                                "/v2/keys/q" + name,
+                                V2Request.FORM_CONTENT_TYPE,
+                                "value=" + i);
                 if (trySend(enqueueRequest)) enqueuedValues.add(i);
             }
         }
@@ -82,7 +86,7 @@ final class V2KillIT {
                 int status = request.exchange(connection).status();
                 connection.readBody();
                 boolean succeeded = status == 200 || status == 201;
-                if (succeeded) acknowledged.incrementAndGet();
+                if (succeeded) acknowledgedCount.incrementAndGet();
                 else failOver();
                 return succeeded;
             } catch (IOException e) {
@@ -101,21 +105,21 @@ final class V2KillIT {
             connection = null;
         }
 
-        void verify(RawHttpConnection reader) throws IOException {
+        void assertAcknowledgedWritesPresent(RawHttpConnection reader) throws IOException {
             for (var entry : lastAcknowledged.entrySet()) {
-                int value = Integer.parseInt(values(reader, entry.getKey()).getFirst());
+                int value = Integer.parseInt(readValues(reader, entry.getKey()).getFirst());
                 // A later write may have been applied without being acknowledged.
                 assertTrue(value >= entry.getValue(), entry + " is " + value);
             }
-            List<String> queueValues = values(reader, "/q" + name);
+            List<String> queueValues = readValues(reader, "/q" + name);
             assertEquals(
                     new HashSet<>(queueValues).size(),
                     queueValues.size(),
                     "no value may be enqueued twice");
-            Set<String> missing = new HashSet<>();
-            enqueuedValues.forEach(value -> missing.add(value.toString()));
-            queueValues.forEach(missing::remove);
-            assertEquals(Set.of(), missing);
+            Set<String> missingValues = new HashSet<>();
+            enqueuedValues.forEach(value -> missingValues.add(value.toString()));
+            queueValues.forEach(missingValues::remove);
+            assertEquals(Set.of(), missingValues);
         }
     }
 
@@ -135,40 +139,45 @@ final class V2KillIT {
             nodes.getFirst().start();
             awaitMoreWrites();
             Cluster.await(
-                    () -> cluster.replace(nodes.get(1)), () -> ": replacing the second member");
+                    () -> cluster.tryReplace(nodes.get(1)), () -> ": replacing the second member");
             awaitMoreWrites();
             stopped = true;
             for (Thread thread : threads) thread.join();
 
             Cluster.await(
-                    () -> dumps(nodes).distinct().count() == 1, () -> ": " + formatDumps(nodes));
+                    () -> dumpStores(nodes).distinct().count() == 1,
+                    () -> ": " + formatDumps(nodes));
             try (RawHttpConnection connection = new RawHttpConnection(nodes.get(1).clientPort())) {
-                for (Writer writer : writers) writer.verify(connection);
+                for (Writer writer : writers) writer.assertAcknowledgedWritesPresent(connection);
             }
         }
     }
 
     private void awaitMoreWrites() {
-        int target = acknowledged.get() + WRITES_PER_PHASE;
-        Cluster.await(() -> acknowledged.get() >= target, () -> ": " + acknowledged);
+        int targetCount = acknowledgedCount.get() + WRITES_PER_PHASE;
+        Cluster.await(() -> acknowledgedCount.get() >= targetCount, () -> ": " + acknowledgedCount);
     }
 
-    private static List<String> values(RawHttpConnection connection, String path)
+    private static List<String> readValues(RawHttpConnection connection, String path)
             throws IOException {
         V2Request.get(path, "recursive=true&quorum=true").exchange(connection);
-        return VALUE.matcher(connection.readBody()).results().map(match -> match.group(1)).toList();
+        return VALUE_PATTERN
+                .matcher(connection.readBody())
+                .results()
+                .map(match -> match.group(1))
+                .toList();
     }
 
     private static String formatDumps(List<FaultInjectingCluster.Node> nodes) {
-        return String.join("\n", dumps(nodes).toList());
+        return String.join("\n", dumpStores(nodes).toList());
     }
 
     /** Returns each member's index and keys, or the error if it is not reachable yet. */
-    private static Stream<String> dumps(List<FaultInjectingCluster.Node> nodes) {
+    private static Stream<String> dumpStores(List<FaultInjectingCluster.Node> nodes) {
         return nodes.stream()
                 .map(node -> {
                     try (RawHttpConnection connection = new RawHttpConnection(node.clientPort())) {
-                        RawHttpConnection.Head head =
+                        RawHttpConnection.ResponseHead head =
                                 V2Request.get("/", "recursive=true&quorum=true")
                                         .exchange(connection);
                         return head.header("x-etcd-index") + connection.readBody();

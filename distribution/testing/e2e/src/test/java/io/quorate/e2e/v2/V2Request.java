@@ -12,23 +12,24 @@ import java.io.IOException;
  * @param body one character per byte
  */
 public record V2Request(String method, String target, String contentType, String body) {
-    static final String FORM = "application/x-www-form-urlencoded";
-    private static final String KEYS = "/v2/keys";
+    static final String FORM_CONTENT_TYPE = "application/x-www-form-urlencoded";
+    private static final String KEYS_PATH = "/v2/keys";
 
     public static V2Request get(String path, String query) {
-        return new V2Request("GET", KEYS + path + "?" + query, "", "");
+        return new V2Request("GET", KEYS_PATH + path + "?" + query, "", "");
     }
 
     static V2Request put(String path, String form) {
-        return new V2Request("PUT", KEYS + path, FORM, form);
+        return new V2Request("PUT", KEYS_PATH + path, FORM_CONTENT_TYPE, form);
     }
 
     static V2Request delete(String path, String query) {
-        return new V2Request("DELETE", KEYS + path + "?" + query, "", "");
+        return new V2Request("DELETE", KEYS_PATH + path + "?" + query, "", "");
     }
 
     /** Sends the request and reads the response's status and headers. */
-    public RawHttpConnection.Head exchange(RawHttpConnection connection) throws IOException {
+    public RawHttpConnection.ResponseHead exchange(RawHttpConnection connection)
+            throws IOException {
         send(connection);
         return connection.readHead();
     }
@@ -38,8 +39,11 @@ public record V2Request(String method, String target, String contentType, String
         connection.send(method, target, headers, body);
     }
 
-    /** Returns whether the response is sorted. The first {@code sorted} parameter wins. */
-    boolean isSorted() {
+    /**
+     * Returns whether the request asks for a sorted response. Only the first {@code sorted}
+     * parameter counts.
+     */
+    boolean requestsSortedResponse() {
         int first = target.indexOf("sorted=");
         return first >= 0 && target.startsWith("sorted=true", first);
     }

@@ -57,7 +57,7 @@ final class V2RequestGenerator {
     private final Random random;
 
     /** The last modified index observed for each path. */
-    private final Map<String, Long> indexes = new HashMap<>();
+    private final Map<String, Long> modifiedIndexes = new HashMap<>();
 
     V2RequestGenerator(long seed) {
         random = new Random(seed);
@@ -65,17 +65,17 @@ final class V2RequestGenerator {
 
     V2Request next() {
         int roll = random.nextInt(100);
-        if (roll < 50) return request("PUT", putParameters());
-        if (roll < 70) return request("GET", getParameters());
-        if (roll < 85) return request("DELETE", deleteParameters());
-        if (roll < 95) return request("POST", postParameters());
-        if (roll < 98) return request("HEAD", getParameters());
-        return request(pick(List.of("PATCH", "OPTIONS", "BREW")), List.of());
+        if (roll < 50) return buildRequest("PUT", putParameters());
+        if (roll < 70) return buildRequest("GET", getParameters());
+        if (roll < 85) return buildRequest("DELETE", deleteParameters());
+        if (roll < 95) return buildRequest("POST", postParameters());
+        if (roll < 98) return buildRequest("HEAD", getParameters());
+        return buildRequest(pick(List.of("PATCH", "OPTIONS", "BREW")), List.of());
     }
 
     /** Records a response, so that later conditional requests can match. */
-    void observe(V2Request request, V2Response response) {
-        indexes.put(path(request), response.index());
+    void recordResponse(V2Request request, V2Response response) {
+        modifiedIndexes.put(path(request), response.modifiedIndex());
     }
 
     private static String path(V2Request request) {
@@ -91,13 +91,13 @@ final class V2RequestGenerator {
     }
 
     /** Returns a path to watch. */
-    String simplePath() {
+    String randomWatchPath() {
         String path = "/" + pick(NAMES);
         return random.nextBoolean() ? path : path + "/" + pick(NAMES);
     }
 
-    /** Returns a {@code waitIndex}: none, one in the past, or one in the future. */
-    long waitIndex(long lastIndex) {
+    /** Returns a {@code randomWaitIndex}: none, one in the past, or one in the future. */
+    long randomWaitIndex(long lastIndex) {
         return switch (random.nextInt(4)) {
             case 0 -> Math.max(1, lastIndex - random.nextInt(1100));
             case 1 -> lastIndex + 1 + random.nextInt(10);
@@ -113,7 +113,7 @@ final class V2RequestGenerator {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    private V2Request request(String method, List<String> parameters) {
+    private V2Request buildRequest(String method, List<String> parameters) {
         String path = oneIn(30) ? pick(List.of("", "/", "/a/")) : path();
         List<String> queryParameters = new ArrayList<>();
         List<String> bodyParameters = new ArrayList<>();
@@ -121,20 +121,24 @@ final class V2RequestGenerator {
         for (String parameter : parameters) {
             boolean sendInBody = hasFormBody && !oneIn(10);
             (sendInBody ? bodyParameters : queryParameters)
-                    .add(withValue(parameter, "/v2/keys" + path));
+                    .add(withRandomValue(parameter, "/v2/keys" + path));
             // Sometimes put the parameter in both the query and the body, to test precedence.
-            if (oneIn(50)) queryParameters.add(withValue(parameter, ""));
+            if (oneIn(50)) queryParameters.add(withRandomValue(parameter, ""));
         }
         Collections.shuffle(queryParameters, random);
         String target =
-                "/v2/keys" + path + (queryParameters.isEmpty() ? "" : "?" + join(queryParameters));
-        String body = join(bodyParameters);
-        String type =
-                body.isEmpty() ? "" : oneIn(40) ? pick(UNUSUAL_CONTENT_TYPES) : V2Request.FORM;
-        return new V2Request(method, target, type, body);
+                "/v2/keys"
+                        + path
+                        + (queryParameters.isEmpty() ? "" : "?" + joinParameters(queryParameters));
+        String body = joinParameters(bodyParameters);
+        String contentType =
+                body.isEmpty()
+                        ? ""
+                        : oneIn(40) ? pick(UNUSUAL_CONTENT_TYPES) : V2Request.FORM_CONTENT_TYPE;
+        return new V2Request(method, target, contentType, body);
     }
 
-    private String join(List<String> parameters) {
+    private String joinParameters(List<String> parameters) {
         return String.join(oneIn(100) ? "&&" : "&", parameters).replace(" ", "%20");
     }
 
@@ -142,7 +146,7 @@ final class V2RequestGenerator {
      * Appends a random value to a parameter of the form {@code name=}. Returns any other parameter
      * unchanged.
      */
-    private String withValue(String parameter, String path) {
+    private String withRandomValue(String parameter, String path) {
         if (!parameter.endsWith("=")) return parameter;
         return parameter
                 + switch (parameter) {
@@ -155,7 +159,9 @@ final class V2RequestGenerator {
                     case "prevIndex=" ->
                             oneIn(8)
                                     ? pick(UNUSUAL_NUMBERS)
-                                    : "" + (indexes.getOrDefault(path, 5L) + (oneIn(4) ? 1 : 0));
+                                    : ""
+                                            + (modifiedIndexes.getOrDefault(path, 5L)
+                                                    + (oneIn(4) ? 1 : 0));
                     case "waitIndex=" -> pick(UNUSUAL_NUMBERS);
                     default -> oneIn(15) ? pick(UNUSUAL_BOOLEANS) : oneIn(3) ? "false" : "true";
                 };

@@ -26,27 +26,27 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
     private static final Pattern EXPIRATION = Pattern.compile("\"expiration\":\"([^\"]*)\"");
     private static final Pattern TTL = Pattern.compile("\"ttl\":(-?\\d+)");
     private static final Pattern INDEX = Pattern.compile("\"modifiedIndex\":(\\d+)");
-    private static final String NODES = "\"nodes\":[";
+    private static final String NODES_ARRAY_START = "\"nodes\":[";
 
     /** Reads the response to a request that was just sent. */
     static V2Response read(V2Request request, RawHttpConnection connection) throws IOException {
-        RawHttpConnection.Head head = connection.readHead();
-        String fields =
+        RawHttpConnection.ResponseHead head = connection.readHead();
+        String headerValues =
                 List.of("content-type", "x-etcd-index", "x-etcd-cluster-id", "location", "allow")
                         .stream()
                         .map(head::header)
                         .collect(Collectors.joining(" "));
-        return of(request, head.status() + " " + fields + " " + connection.readBody());
+        return normalize(request, head.status() + " " + headerValues + " " + connection.readBody());
     }
 
-    static V2Response of(V2Request request, String response) {
-        String text = request.isSorted() ? response : sortNodes(response);
+    static V2Response normalize(V2Request request, String response) {
+        String text = request.requestsSortedResponse() ? response : sortNodes(response);
         List<Instant> expirations =
                 EXPIRATION.matcher(text).results().map(V2Response::parseExpiration).toList();
         List<Long> ttls =
                 TTL.matcher(text).results().map(match -> Long.valueOf(match.group(1))).toList();
-        String masked = EXPIRATION.matcher(text).replaceAll("\"expiration\":T");
-        return new V2Response(TTL.matcher(masked).replaceAll("\"ttl\":N"), expirations, ttls);
+        String maskedText = EXPIRATION.matcher(text).replaceAll("\"expiration\":T");
+        return new V2Response(TTL.matcher(maskedText).replaceAll("\"ttl\":N"), expirations, ttls);
     }
 
     private static Instant parseExpiration(MatchResult match) {
@@ -54,7 +54,7 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
     }
 
     /** Returns the first {@code modifiedIndex} in the response, or 0 if there is none. */
-    long index() {
+    long modifiedIndex() {
         Matcher index = INDEX.matcher(text);
         return index.find() ? Long.parseLong(index.group(1)) : 0;
     }
@@ -63,12 +63,12 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
         return text.equals(other.text)
                 && expirations.size() == other.expirations.size()
                 && ttls.size() == other.ttls.size()
-                && zip(expirations, other.expirations).allMatch(V2Response::isNear)
+                && zip(expirations, other.expirations).allMatch(V2Response::isWithinClockTolerance)
                 && zip(ttls, other.ttls)
                         .allMatch(pair -> Math.abs(pair.getFirst() - pair.getLast()) <= 1);
     }
 
-    private static boolean isNear(List<Instant> pair) {
+    private static boolean isWithinClockTolerance(List<Instant> pair) {
         Duration difference = Duration.between(pair.getFirst(), pair.getLast()).abs();
         return difference.compareTo(CLOCK_TOLERANCE) <= 0;
     }
@@ -80,9 +80,9 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
 
     /** Sorts the child nodes by their JSON text, recursively. */
     private static String sortNodes(String json) {
-        int start = json.indexOf(NODES);
+        int start = json.indexOf(NODES_ARRAY_START);
         if (start < 0) return json;
-        int offset = start + NODES.length();
+        int offset = start + NODES_ARRAY_START.length();
         List<String> nodes = new ArrayList<>();
         while (json.charAt(offset) != ']') {
             int end = endOfObject(json, offset);
@@ -91,20 +91,20 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
         }
         Collections.sort(nodes);
         return json.substring(0, start)
-                + NODES
+                + NODES_ARRAY_START
                 + String.join(",", nodes)
                 + sortNodes(json.substring(offset));
     }
 
     private static int endOfObject(String json, int start) {
         int depth = 0;
-        boolean quoted = false;
+        boolean inString = false;
         for (int i = start; ; i++) {
             switch (json.charAt(i)) {
                 case '\\' -> i++;
-                case '"' -> quoted = !quoted;
-                case '{' -> depth += quoted ? 0 : 1;
-                case '}' -> depth -= quoted ? 0 : 1;
+                case '"' -> inString = !inString;
+                case '{' -> depth += inString ? 0 : 1;
+                case '}' -> depth -= inString ? 0 : 1;
                 default -> {}
             }
             if (depth == 0) return i + 1;

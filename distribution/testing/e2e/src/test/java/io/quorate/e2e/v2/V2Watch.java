@@ -17,7 +17,7 @@ final class V2Watch implements AutoCloseable {
     private final CompletableFuture<List<String>> eventsFuture = new CompletableFuture<>();
 
     /** The response's status code and {@code X-Etcd-Index} header, separated by a space. */
-    final String head;
+    final String statusAndIndex;
 
     /**
      * Starts the watch, and returns once the server has registered it.
@@ -26,12 +26,12 @@ final class V2Watch implements AutoCloseable {
      */
     V2Watch(Member member, V2Request request, String endMarker) throws IOException {
         connection = new RawHttpConnection(member.clientPort());
-        RawHttpConnection.Head response = request.exchange(connection);
-        head = response.status() + " " + response.header("x-etcd-index");
-        Thread.ofVirtual().start(() -> read(endMarker));
+        RawHttpConnection.ResponseHead response = request.exchange(connection);
+        statusAndIndex = response.status() + " " + response.header("x-etcd-index");
+        Thread.ofVirtual().start(() -> readEvents(endMarker));
     }
 
-    private void read(String endMarker) {
+    private void readEvents(String endMarker) {
         List<String> events = new ArrayList<>();
         try {
             String event;
@@ -41,12 +41,13 @@ final class V2Watch implements AutoCloseable {
             } while (!event.isEmpty() && !event.contains(endMarker));
             eventsFuture.complete(events);
         } catch (IOException e) {
-            eventsFuture.completeExceptionally(new IOException("after " + events, e));
+            eventsFuture.completeExceptionally(
+                    new IOException("the watch failed after receiving " + events, e));
         }
     }
 
     /** Waits for the watch to end and returns its events. */
-    List<String> events() throws Exception {
+    List<String> awaitEvents() throws Exception {
         return eventsFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 

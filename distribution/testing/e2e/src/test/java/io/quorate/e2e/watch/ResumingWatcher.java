@@ -33,28 +33,28 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class ResumingWatcher implements Runnable {
     private static final long TIMEOUT_SECONDS = 120;
-    private static final long PROGRESS_MILLIS = 100;
+    private static final long PROGRESS_REQUEST_INTERVAL_MILLIS = 100;
 
     /**
      * What to watch.
      *
      * @param key the start of the range
-     * @param end the end of the range, or empty for a single key
-     * @param start the start revision; at least 1
+     * @param rangeEnd the end of the range, or empty for a single key
+     * @param startRevision the start revision; at least 1
      */
     record Spec(
             String name,
             String key,
-            String end,
-            long start,
-            boolean puts,
-            boolean deletes,
+            String rangeEnd,
+            long startRevision,
+            boolean includePuts,
+            boolean includeDeletes,
             boolean prevKv,
             boolean fragments) {
         private boolean covers(String candidate) {
-            return end.isEmpty()
+            return rangeEnd.isEmpty()
                     ? candidate.equals(key)
-                    : candidate.compareTo(key) >= 0 && candidate.compareTo(end) < 0;
+                    : candidate.compareTo(key) >= 0 && candidate.compareTo(rangeEnd) < 0;
         }
     }
 
@@ -77,13 +77,13 @@ final class ResumingWatcher implements Runnable {
     private final Gate gate;
     private final AtomicLong nextRevision;
     private final List<Session> sessions = new ArrayList<>();
-    private volatile long lastRevision = Long.MAX_VALUE;
+    private volatile long stopRevision = Long.MAX_VALUE;
 
     ResumingWatcher(Member member, Spec spec, Gate gate) {
         this.member = member;
         this.spec = spec;
         this.gate = gate;
-        this.nextRevision = new AtomicLong(spec.start);
+        this.nextRevision = new AtomicLong(spec.startRevision);
     }
 
     String name() {
@@ -92,7 +92,7 @@ final class ResumingWatcher implements Runnable {
 
     /** Makes the watcher stop once it has received everything up to this revision. */
     void stopAfter(long revision) {
-        lastRevision = revision;
+        stopRevision = revision;
     }
 
     /** Returns the first revision that has not been received. */
@@ -108,7 +108,7 @@ final class ResumingWatcher implements Runnable {
     @Override
     public void run() {
         try {
-            while (nextRevision.get() <= lastRevision) runOneStream();
+            while (nextRevision.get() <= stopRevision) runOneStream();
         } catch (InterruptedException e) {
             // Interrupted to simulate a client that disconnects.
         }
@@ -116,38 +116,44 @@ final class ResumingWatcher implements Runnable {
 
     private void runOneStream() throws InterruptedException {
         List<Response> received = new ArrayList<>();
-        long start = nextRevision.get();
-        Request request = new Request(spec::covers, start, spec.puts, spec.deletes, spec.prevKv);
+        long startRevision = nextRevision.get();
+        Request request =
+                new Request(
+                        spec::covers,
+                        startRevision,
+                        spec.includePuts,
+                        spec.includeDeletes,
+                        spec.prevKv);
         sessions.add(new Session(request, received));
         try (EtcdClient client = new EtcdClient(member)) {
             ManualFlowStream stream = new ManualFlowStream();
             client.watch.withWaitForReady().watch(stream);
-            stream.requests.onNext(createRequest(start));
+            stream.requests.onNext(createRequest(startRevision));
             List<ObservedEvent> fragments = new ArrayList<>();
-            while (nextRevision.get() <= lastRevision) {
+            while (nextRevision.get() <= stopRevision) {
                 gate.awaitOpen();
                 Optional<WatchResponse> message = stream.take();
                 if (message.isEmpty()) return;
-                record(message.get(), fragments, received);
+                recordResponse(message.get(), fragments, received);
             }
         }
     }
 
-    private WatchRequest createRequest(long start) {
+    private WatchRequest createRequest(long startRevision) {
         WatchCreateRequest.Builder create =
                 WatchCreateRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(spec.key))
-                        .setRangeEnd(ByteString.copyFromUtf8(spec.end))
-                        .setStartRevision(start)
+                        .setRangeEnd(ByteString.copyFromUtf8(spec.rangeEnd))
+                        .setStartRevision(startRevision)
                         .setPrevKv(spec.prevKv)
                         .setFragment(spec.fragments)
                         .setProgressNotify(true);
-        if (!spec.puts) create.addFilters(WatchCreateRequest.FilterType.NOPUT);
-        if (!spec.deletes) create.addFilters(WatchCreateRequest.FilterType.NODELETE);
+        if (!spec.includePuts) create.addFilters(WatchCreateRequest.FilterType.NOPUT);
+        if (!spec.includeDeletes) create.addFilters(WatchCreateRequest.FilterType.NODELETE);
         return WatchRequest.newBuilder().setCreateRequest(create).build();
     }
 
-    private void record(
+    private void recordResponse(
             WatchResponse message, List<ObservedEvent> fragments, List<Response> received) {
         if (message.getCanceled()) {
             throw new AssertionError(spec.name + " was canceled: " + message);
@@ -174,7 +180,7 @@ final class ResumingWatcher implements Runnable {
         private final LinkedBlockingQueue<Optional<WatchResponse>> responses =
                 new LinkedBlockingQueue<>();
         private ClientCallStreamObserver<WatchRequest> requests;
-        private boolean requested;
+        private boolean responseRequested;
 
         @Override
         public void beforeStart(ClientCallStreamObserver<WatchRequest> stream) {
@@ -187,14 +193,14 @@ final class ResumingWatcher implements Runnable {
          * waits.
          */
         Optional<WatchResponse> take() throws InterruptedException {
-            if (!requested) requests.request(1);
-            requested = true;
+            if (!responseRequested) requests.request(1);
+            responseRequested = true;
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
             while (true) {
                 Optional<WatchResponse> message =
-                        responses.poll(PROGRESS_MILLIS, TimeUnit.MILLISECONDS);
+                        responses.poll(PROGRESS_REQUEST_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
                 if (message != null) {
-                    requested = false;
+                    responseRequested = false;
                     return message;
                 }
                 if (System.nanoTime() > deadline) {

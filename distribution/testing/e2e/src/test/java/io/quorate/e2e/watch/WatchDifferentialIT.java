@@ -1,7 +1,7 @@
 package io.quorate.e2e.watch;
 
-import static io.quorate.e2e.watch.WatchStream.key;
-import static io.quorate.e2e.watch.WatchStream.range;
+import static io.quorate.e2e.watch.WatchStream.keyRequest;
+import static io.quorate.e2e.watch.WatchStream.rangeRequest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -45,7 +45,7 @@ final class WatchDifferentialIT {
     private final List<EtcdClient> clients = new ArrayList<>();
 
     @BeforeEach
-    void start() {
+    void startServers() {
         String[] flags = {
             "--initial-advertise-peer-urls=" + PEER_URL, "--initial-cluster=m1=" + PEER_URL
         };
@@ -54,7 +54,7 @@ final class WatchDifferentialIT {
     }
 
     @AfterEach
-    void stop() {
+    void closeClients() {
         clients.forEach(EtcdClient::close);
     }
 
@@ -83,18 +83,24 @@ final class WatchDifferentialIT {
         put(client, "\0", "zero");
         compact(client, 4);
         long revision = put(client, "b", "1");
-        for (long start : new long[] {-1, 0, 1, 3, 4, 5, 6}) {
+        for (long startRevision : new long[] {-1, 0, 1, 3, 4, 5, 6}) {
             transcript.addAll(
-                    watchHistory(client, range("a", "z").setStartRevision(start), revision));
+                    watchHistory(
+                            client,
+                            rangeRequest("a", "z").setStartRevision(startRevision),
+                            revision));
         }
-        transcript.addAll(watchHistory(client, key("").setStartRevision(4), revision));
-        transcript.addAll(watchHistory(client, range("", "\0").setStartRevision(4), revision));
-        transcript.addAll(watchHistory(client, range("b", "a"), revision));
-        transcript.addAll(watchHistory(client, range("b", "b").setStartRevision(-5), revision));
+        transcript.addAll(watchHistory(client, keyRequest("").setStartRevision(4), revision));
         transcript.addAll(
-                watchHistory(client, key("a").setStartRevision(4).setPrevKv(true), revision));
+                watchHistory(client, rangeRequest("", "\0").setStartRevision(4), revision));
+        transcript.addAll(watchHistory(client, rangeRequest("b", "a"), revision));
         transcript.addAll(
-                watchHistory(client, key("b").setWatchId(99).setStartRevision(4), revision));
+                watchHistory(client, rangeRequest("b", "b").setStartRevision(-5), revision));
+        transcript.addAll(
+                watchHistory(
+                        client, keyRequest("a").setStartRevision(4).setPrevKv(true), revision));
+        transcript.addAll(
+                watchHistory(client, keyRequest("b").setWatchId(99).setStartRevision(4), revision));
         transcript.addAll(watchFutureRevision(client, revision));
         transcript.addAll(runWatchIdCases(client));
         return transcript;
@@ -103,22 +109,24 @@ final class WatchDifferentialIT {
     /** Covers explicit, assigned, duplicate, canceled and unknown watch IDs. */
     private static List<String> runWatchIdCases(EtcdClient client) {
         try (WatchStream stream = new WatchStream(client)) {
-            for (long id : new long[] {1, 0, 0, 2, 5, 0}) stream.create(key("x").setWatchId(id));
-            stream.cancel(77);
-            stream.cancel(5);
-            stream.cancel(5);
-            stream.create(key("x").setWatchId(5));
-            stream.create(key("end").setWatchId(1000));
-            stream.await(message -> message.getWatchId() == 1000);
+            for (long id : new long[] {1, 0, 0, 2, 5, 0}) {
+                stream.createWatch(keyRequest("x").setWatchId(id));
+            }
+            stream.cancelWatch(77);
+            stream.cancelWatch(5);
+            stream.cancelWatch(5);
+            stream.createWatch(keyRequest("x").setWatchId(5));
+            stream.createWatch(keyRequest("end").setWatchId(1000));
+            stream.awaitResponse(message -> message.getWatchId() == 1000);
             return format(stream);
         }
     }
 
     private static List<String> watchHistory(
             EtcdClient client, WatchCreateRequest.Builder request, long revision) {
-        try (WatchStream stream = new WatchStream(client).create(request)) {
+        try (WatchStream stream = new WatchStream(client).createWatch(request)) {
             // etcd may send a progress response before it acknowledges the creation.
-            stream.await(WatchResponse::getCreated);
+            stream.awaitResponse(WatchResponse::getCreated);
             stream.awaitProgress(revision);
             return format(stream);
         }
@@ -127,8 +135,9 @@ final class WatchDifferentialIT {
     /** Starts a watch at a future revision: that of the second write that follows. */
     private static List<String> watchFutureRevision(EtcdClient client, long revision) {
         try (WatchStream stream =
-                new WatchStream(client).create(key("f").setStartRevision(revision + 2))) {
-            stream.await(WatchResponse::getCreated);
+                new WatchStream(client)
+                        .createWatch(keyRequest("f").setStartRevision(revision + 2))) {
+            stream.awaitResponse(WatchResponse::getCreated);
             put(client, "f", "early");
             stream.awaitProgress(put(client, "f", "seen"));
             return format(stream);
@@ -145,13 +154,13 @@ final class WatchDifferentialIT {
     @Tag("WA-26")
     void randomWatchesMatchEtcd() {
         long seed = Long.getLong("seed", new Random().nextLong());
-        List<List<String>> transcript =
+        List<List<String>> transcripts =
                 clients.stream().map(client -> runRandomWatches(client, seed)).toList();
-        for (int i = 0; i < transcript.getFirst().size(); i++) {
+        for (int i = 0; i < transcripts.getFirst().size(); i++) {
             assertEquals(
-                    transcript.getFirst().get(i), transcript.getLast().get(i), "-Dseed=" + seed);
+                    transcripts.getFirst().get(i), transcripts.getLast().get(i), "-Dseed=" + seed);
         }
-        assertEquals(transcript.getFirst().size(), transcript.getLast().size());
+        assertEquals(transcripts.getFirst().size(), transcripts.getLast().size());
     }
 
     /**
@@ -163,16 +172,18 @@ final class WatchDifferentialIT {
         List<WatchStream> streams = new ArrayList<>();
         long revision = 1;
         for (int i = 0; i < WATCHES / 2; i++) {
-            streams.add(new WatchStream(client).create(randomWatch(random).setStartRevision(0)));
-            streams.getLast().await(WatchResponse::getCreated);
+            streams.add(
+                    new WatchStream(client).createWatch(randomWatch(random).setStartRevision(0)));
+            streams.getLast().awaitResponse(WatchResponse::getCreated);
         }
         for (int i = 0; i < WRITES; i++) revision = randomWrite(client, random, revision);
         for (WatchStream stream : streams) stream.awaitProgress(revision);
         compact(client, revision / 4);
         for (int i = 0; i < WATCHES / 2; i++) {
-            long start = 1 + random.nextInt((int) revision + 2);
+            long startRevision = 1 + random.nextInt((int) revision + 2);
             streams.add(
-                    new WatchStream(client).create(randomWatch(random).setStartRevision(start)));
+                    new WatchStream(client)
+                            .createWatch(randomWatch(random).setStartRevision(startRevision)));
         }
         revision = put(client, "k0", "end");
         revision = put(client, "k0", "end");
@@ -192,8 +203,10 @@ final class WatchDifferentialIT {
 
     private static WatchCreateRequest.Builder randomWatch(Random random) {
         WatchCreateRequest.Builder request =
-                random.nextBoolean() ? key(randomKey(random)) : range("k", randomKey(random));
-        if (random.nextInt(4) == 0) request = range(randomKey(random), "\0");
+                random.nextBoolean()
+                        ? keyRequest(randomKey(random))
+                        : rangeRequest("k", randomKey(random));
+        if (random.nextInt(4) == 0) request = rangeRequest(randomKey(random), "\0");
         if (random.nextInt(4) == 0) request.addFilters(FilterType.NOPUT);
         if (random.nextInt(4) == 0) request.addFilters(FilterType.NODELETE);
         return request.setPrevKv(random.nextBoolean()).setFragment(random.nextBoolean());
@@ -231,11 +244,11 @@ final class WatchDifferentialIT {
         return client.kvBlocking.put(putRequest(key, value)).getHeader().getRevision();
     }
 
-    private static long delete(EtcdClient client, String key, String end) {
+    private static long delete(EtcdClient client, String key, String rangeEnd) {
         DeleteRangeRequest request =
                 DeleteRangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(key))
-                        .setRangeEnd(ByteString.copyFromUtf8(end))
+                        .setRangeEnd(ByteString.copyFromUtf8(rangeEnd))
                         .build();
         return client.kvBlocking.deleteRange(request).getHeader().getRevision();
     }
@@ -246,7 +259,7 @@ final class WatchDifferentialIT {
     }
 
     private static List<String> format(WatchStream stream) {
-        return stream.received().stream()
+        return stream.responses().stream()
                 .filter(message -> !WatchStream.isProgress(message))
                 .map(WatchDifferentialIT::format)
                 .toList();

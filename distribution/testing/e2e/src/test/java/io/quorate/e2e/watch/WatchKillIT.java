@@ -1,6 +1,6 @@
 package io.quorate.e2e.watch;
 
-import static io.quorate.e2e.watch.WatchStream.range;
+import static io.quorate.e2e.watch.WatchStream.rangeRequest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -63,10 +63,10 @@ final class WatchKillIT {
         for (int kill = 0; kill < KILLS; kill++) {
             Thread killer = Thread.ofVirtual().unstarted(member::kill);
             try (EtcdClient client = new EtcdClient(member)) {
-                int killAt = random.nextInt(WRITES_PER_KILL);
+                int killAtWrite = random.nextInt(WRITES_PER_KILL);
                 for (int i = 0; i < WRITES_PER_KILL; i++) {
-                    if (i == killAt) killer.start();
-                    if (!write(client, kill + "/" + i)) break;
+                    if (i == killAtWrite) killer.start();
+                    if (!tryWrite(client, kill + "/" + i)) break;
                 }
             }
             // Wait for the kill to finish, or it could hit the restarted process.
@@ -75,10 +75,10 @@ final class WatchKillIT {
             member.start();
         }
         try (EtcdClient client = new EtcdClient(member)) {
-            write(client, "end");
+            tryWrite(client, "end");
             stopped.set(true);
             for (Thread thread : threads) thread.join(120_000);
-            List<Event> history = history(client);
+            List<Event> history = readHistory(client);
             Set<String> values = new HashSet<>();
             for (Event event : history) values.add(event.getKv().getValue().toStringUtf8());
             assertTrue(
@@ -94,7 +94,7 @@ final class WatchKillIT {
      * Writes two keys in one transaction, so that a split revision is visible. Returns false if it
      * was not acknowledged.
      */
-    private boolean write(EtcdClient client, String value) {
+    private boolean tryWrite(EtcdClient client, String value) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (String key : List.of("k1", "k2")) {
             PutRequest put =
@@ -113,9 +113,9 @@ final class WatchKillIT {
         }
     }
 
-    private List<Event> history(EtcdClient client) {
+    private List<Event> readHistory(EtcdClient client) {
         try (WatchStream stream =
-                new WatchStream(client).create(range("k", "l").setStartRevision(1))) {
+                new WatchStream(client).createWatch(rangeRequest("k", "l").setStartRevision(1))) {
             stream.awaitProgress(lastRevision.get());
             return stream.events();
         }
@@ -136,9 +136,11 @@ final class WatchKillIT {
                 try (EtcdClient client = new EtcdClient(member);
                         WatchStream stream =
                                 new WatchStream(client)
-                                        .create(range("k", "l").setStartRevision(nextRevision()))) {
-                    stream.await(message -> hasEndMarker(message));
-                    for (WatchResponse message : stream.received()) record(message);
+                                        .createWatch(
+                                                rangeRequest("k", "l")
+                                                        .setStartRevision(nextRevision()))) {
+                    stream.awaitResponse(message -> hasEndMarker(message));
+                    for (WatchResponse message : stream.responses()) recordResponse(message);
                 }
             }
         }
@@ -152,7 +154,7 @@ final class WatchKillIT {
             return events.isEmpty() ? 1 : events.getLast().getKv().getModRevision() + 1;
         }
 
-        private void record(WatchResponse message) {
+        private void recordResponse(WatchResponse message) {
             if (message.getEventsCount() % 2 != 0) {
                 throw new AssertionError("a revision was split: " + message);
             }

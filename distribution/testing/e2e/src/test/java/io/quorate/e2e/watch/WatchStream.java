@@ -23,7 +23,7 @@ final class WatchStream implements AutoCloseable {
     private final StreamObserver<WatchRequest> requests;
 
     /** Guarded by {@code this}, as is {@link #closeCause}. */
-    private final List<WatchResponse> received = new ArrayList<>();
+    private final List<WatchResponse> responses = new ArrayList<>();
 
     private Throwable closeCause;
 
@@ -35,7 +35,7 @@ final class WatchStream implements AutoCloseable {
                                 new StreamObserver<>() {
                                     @Override
                                     public void onNext(WatchResponse message) {
-                                        add(message);
+                                        recordResponse(message);
                                     }
 
                                     @Override
@@ -52,16 +52,16 @@ final class WatchStream implements AutoCloseable {
                                 });
     }
 
-    static WatchCreateRequest.Builder key(String key) {
+    static WatchCreateRequest.Builder keyRequest(String key) {
         return WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
     }
 
-    static WatchCreateRequest.Builder range(String key, String end) {
-        return key(key).setRangeEnd(ByteString.copyFromUtf8(end));
+    static WatchCreateRequest.Builder rangeRequest(String key, String end) {
+        return keyRequest(key).setRangeEnd(ByteString.copyFromUtf8(end));
     }
 
-    private synchronized void add(WatchResponse message) {
-        received.add(message);
+    private synchronized void recordResponse(WatchResponse message) {
+        responses.add(message);
         notifyAll();
     }
 
@@ -70,12 +70,12 @@ final class WatchStream implements AutoCloseable {
         notifyAll();
     }
 
-    WatchStream create(WatchCreateRequest.Builder request) {
+    WatchStream createWatch(WatchCreateRequest.Builder request) {
         requests.onNext(WatchRequest.newBuilder().setCreateRequest(request).build());
         return this;
     }
 
-    void cancel(long id) {
+    void cancelWatch(long id) {
         var cancel = WatchCancelRequest.newBuilder().setWatchId(id);
         requests.onNext(WatchRequest.newBuilder().setCancelRequest(cancel).build());
     }
@@ -85,8 +85,8 @@ final class WatchStream implements AutoCloseable {
         requests.onNext(WatchRequest.newBuilder().setProgressRequest(progress).build());
     }
 
-    synchronized List<WatchResponse> received() {
-        return List.copyOf(received);
+    synchronized List<WatchResponse> responses() {
+        return List.copyOf(responses);
     }
 
     /** Returns whether the stream is closed. */
@@ -95,14 +95,14 @@ final class WatchStream implements AutoCloseable {
     }
 
     /** Waits for a matching response. Returns false if the stream closes first. */
-    synchronized boolean await(Predicate<WatchResponse> predicate) {
+    synchronized boolean awaitResponse(Predicate<WatchResponse> predicate) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         try {
-            while (received.stream().noneMatch(predicate)) {
+            while (responses.stream().noneMatch(predicate)) {
                 if (closeCause != null) return false;
                 long remaining = deadline - System.nanoTime();
                 if (remaining <= 0) {
-                    throw new AssertionError("no match among " + received.size() + " responses");
+                    throw new AssertionError("no match among " + responses.size() + " responses");
                 }
                 TimeUnit.NANOSECONDS.timedWait(this, remaining);
             }
@@ -113,8 +113,8 @@ final class WatchStream implements AutoCloseable {
     }
 
     /**
-     * Waits until the server reports progress up to a revision or cancels the watch. The request is
-     * repeated, because a server that is still catching up ignores it.
+     * Waits until the server reports progress up to a revision or cancels the watch. The progress
+     * request is repeated, because a server ignores it while the watch is still catching up.
      */
     void awaitProgress(long revision) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
@@ -135,7 +135,7 @@ final class WatchStream implements AutoCloseable {
     }
 
     private boolean hasReached(long revision) {
-        return received().stream()
+        return responses().stream()
                 .anyMatch(message ->
                         message.getCanceled()
                                 || isProgress(message)
@@ -148,7 +148,7 @@ final class WatchStream implements AutoCloseable {
 
     /** Returns all events in arrival order. */
     List<Event> events() {
-        return received().stream().flatMap(message -> message.getEventsList().stream()).toList();
+        return responses().stream().flatMap(message -> message.getEventsList().stream()).toList();
     }
 
     @Override

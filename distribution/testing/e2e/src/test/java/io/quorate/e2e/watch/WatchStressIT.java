@@ -1,7 +1,7 @@
 package io.quorate.e2e.watch;
 
-import static io.quorate.e2e.watch.WatchStream.key;
-import static io.quorate.e2e.watch.WatchStream.range;
+import static io.quorate.e2e.watch.WatchStream.keyRequest;
+import static io.quorate.e2e.watch.WatchStream.rangeRequest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -74,7 +74,7 @@ final class WatchStressIT {
     private final Map<Long, List<Change>> acknowledgedWrites = new ConcurrentSkipListMap<>();
     private final List<ResumingWatcher> fastWatchers = new ArrayList<>();
     private final List<ResumingWatcher> slowWatchers = new ArrayList<>();
-    private final Gate slowGate = new Gate();
+    private final Gate slowWatcherGate = new Gate();
 
     @Test
     @Tag("T5")
@@ -100,7 +100,7 @@ final class WatchStressIT {
         List<Thread> threads = startWatchers(member);
         long finalRevision = 1;
         for (int incarnation = 0; incarnation <= KILLS; incarnation++) {
-            slowGate.setOpen(false);
+            slowWatcherGate.setOpen(false);
             write(member, incarnation, random, incarnation < KILLS);
             if (incarnation < KILLS) {
                 member.kill();
@@ -115,11 +115,11 @@ final class WatchStressIT {
                 assertTrue(watcher.nextRevision() <= lastRevision);
             }
             finalRevision = lastRevision;
-            slowGate.setOpen(true);
+            slowWatcherGate.setOpen(true);
         }
         for (ResumingWatcher watcher : allWatchers()) watcher.stopAfter(finalRevision);
         for (Thread thread : threads) thread.join();
-        verify(history(member, finalRevision), finalRevision, seed);
+        assertWatchersMatchHistory(readHistory(member, finalRevision), finalRevision, seed);
         assertTrue(member.isAlive());
     }
 
@@ -139,7 +139,7 @@ final class WatchStressIT {
         }
         for (int i = 0; i < 3; i++) {
             Spec spec = new Spec("slow " + i, "k", "l", 1, true, true, i > 0, i > 1);
-            slowWatchers.add(new ResumingWatcher(member, spec, slowGate));
+            slowWatchers.add(new ResumingWatcher(member, spec, slowWatcherGate));
         }
         return allWatchers().stream().map(Thread.ofVirtual()::start).toList();
     }
@@ -152,7 +152,7 @@ final class WatchStressIT {
     private void write(Member member, int incarnation, Random random, boolean kill)
             throws Exception {
         int killAt = kill ? 1 + random.nextInt(WRITERS * WRITES / 2) : -1;
-        AtomicInteger acknowledgements = new AtomicInteger();
+        AtomicInteger acknowledgedCount = new AtomicInteger();
         Thread killer = Thread.ofVirtual().unstarted(member::kill);
         List<Thread> writers = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) {
@@ -168,7 +168,7 @@ final class WatchStressIT {
                                                 writer,
                                                 incarnation + "/" + writer + "/" + n,
                                                 writerRandom);
-                                        if (acknowledgements.incrementAndGet() == killAt) {
+                                        if (acknowledgedCount.incrementAndGet() == killAt) {
                                             killer.start();
                                         }
                                     }
@@ -180,14 +180,14 @@ final class WatchStressIT {
         for (Thread writer : writers) writer.join();
         // Wait for the kill to finish, or it could hit the restarted process.
         if (kill) killer.join();
-        if (!kill) assertEquals(WRITERS * WRITES, acknowledgements.get(), member::diagnostics);
+        if (!kill) assertEquals(WRITERS * WRITES, acknowledgedCount.get(), member::diagnostics);
     }
 
     private void write(EtcdClient client, int writer, String value, Random random) {
         String key = "k/" + writer + "/" + random.nextInt(KEYS);
         int choice = random.nextInt(10);
         if (choice < 6) {
-            var response = client.kvBlocking.put(put(key, value));
+            var response = client.kvBlocking.put(putRequest(key, value));
             recordAcknowledged(
                     response.getHeader().getRevision(), new Change(key, value + PADDING));
         } else if (choice < 8) {
@@ -205,8 +205,11 @@ final class WatchStressIT {
             String sharedKey = "k/shared/" + random.nextInt(KEYS);
             TxnRequest txn =
                     TxnRequest.newBuilder()
-                            .addSuccess(RequestOp.newBuilder().setRequestPut(put(key, value)))
-                            .addSuccess(RequestOp.newBuilder().setRequestPut(put(sharedKey, value)))
+                            .addSuccess(
+                                    RequestOp.newBuilder().setRequestPut(putRequest(key, value)))
+                            .addSuccess(
+                                    RequestOp.newBuilder()
+                                            .setRequestPut(putRequest(sharedKey, value)))
                             .build();
             recordAcknowledged(
                     client.kvBlocking.txn(txn).getHeader().getRevision(),
@@ -215,7 +218,7 @@ final class WatchStressIT {
         }
     }
 
-    private static PutRequest put(String key, String value) {
+    private static PutRequest putRequest(String key, String value) {
         return PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8(key))
                 .setValue(ByteString.copyFromUtf8(value + PADDING))
@@ -229,7 +232,7 @@ final class WatchStressIT {
     /** Writes a marker key and returns its revision. */
     private long writeMarker(Member member, String value) {
         try (EtcdClient client = new EtcdClient(member)) {
-            var response = client.kvBlocking.withWaitForReady().put(put("k/last", value));
+            var response = client.kvBlocking.withWaitForReady().put(putRequest("k/last", value));
             long revision = response.getHeader().getRevision();
             recordAcknowledged(revision, new Change("k/last", value + PADDING));
             return revision;
@@ -243,11 +246,12 @@ final class WatchStressIT {
     }
 
     /** Returns all revisions as a new watch reports them. */
-    private static Map<Long, List<Change>> history(Member member, long lastRevision) {
+    private static Map<Long, List<Change>> readHistory(Member member, long lastRevision) {
         Map<Long, List<Change>> history = new TreeMap<>();
         try (EtcdClient client = new EtcdClient(member);
                 WatchStream stream =
-                        new WatchStream(client).create(range("k", "l").setStartRevision(1))) {
+                        new WatchStream(client)
+                                .createWatch(rangeRequest("k", "l").setStartRevision(1))) {
             stream.awaitProgress(lastRevision);
             for (Event event : stream.events()) {
                 boolean delete = event.getType() == Event.EventType.DELETE;
@@ -261,7 +265,8 @@ final class WatchStressIT {
         return history;
     }
 
-    private void verify(Map<Long, List<Change>> history, long lastRevision, long seed) {
+    private void assertWatchersMatchHistory(
+            Map<Long, List<Change>> history, long lastRevision, long seed) {
         acknowledgedWrites.forEach((revision, changes) ->
                 assertEquals(
                         changes,
@@ -284,7 +289,7 @@ final class WatchStressIT {
         Member member = members.start("ours", Binaries.quorate());
         long deleteRevision;
         try (EtcdClient client = new EtcdClient(member)) {
-            client.kvBlocking.put(put("k", "1"));
+            client.kvBlocking.put(putRequest("k", "1"));
             deleteRevision =
                     client.kvBlocking
                             .deleteRange(
@@ -309,16 +314,18 @@ final class WatchStressIT {
 
     private static void assertDeletionDelivered(EtcdClient client, long deleteRevision) {
         try (WatchStream atCompactRevision =
-                new WatchStream(client).create(key("k").setStartRevision(deleteRevision))) {
-            assertTrue(atCompactRevision.await(message -> message.getEventsCount() > 0));
+                new WatchStream(client)
+                        .createWatch(keyRequest("k").setStartRevision(deleteRevision))) {
+            assertTrue(atCompactRevision.awaitResponse(message -> message.getEventsCount() > 0));
             Event event = atCompactRevision.events().getFirst();
             assertEquals(Event.EventType.DELETE, event.getType());
             assertEquals(deleteRevision, event.getKv().getModRevision());
         }
         try (WatchStream beforeCompactRevision =
-                new WatchStream(client).create(key("k").setStartRevision(deleteRevision - 1))) {
-            assertTrue(beforeCompactRevision.await(WatchResponse::getCanceled));
-            WatchResponse cancellation = beforeCompactRevision.received().getLast();
+                new WatchStream(client)
+                        .createWatch(keyRequest("k").setStartRevision(deleteRevision - 1))) {
+            assertTrue(beforeCompactRevision.awaitResponse(WatchResponse::getCanceled));
+            WatchResponse cancellation = beforeCompactRevision.responses().getLast();
             assertEquals(deleteRevision, cancellation.getCompactRevision());
             assertEquals(List.of(), beforeCompactRevision.events());
         }
@@ -341,22 +348,23 @@ final class WatchStressIT {
                 // Half of the watches share one key, and the rest each have their own.
                 for (int n = 0; n < WATCHERS / streamCount; n++) {
                     WatchCreateRequest.Builder request =
-                            n % 2 == 0 ? key("hot") : key("own/" + i + "/" + n);
-                    stream.create(request);
+                            n % 2 == 0 ? keyRequest("hot") : keyRequest("own/" + i + "/" + n);
+                    stream.createWatch(request);
                 }
             }
             Cluster.await(
                     () -> member.metric("etcd_debugging_mvcc_watcher_total") == WATCHERS,
                     member::diagnostics);
             int rounds = 5;
-            long nanos = 0;
+            long totalPutNanos = 0;
             for (int round = 0; round < rounds; round++) {
                 long start = System.nanoTime();
-                client.kvBlocking.put(put("hot", "round " + round));
-                nanos += System.nanoTime() - start;
+                client.kvBlocking.put(putRequest("hot", "round " + round));
+                totalPutNanos += System.nanoTime() - start;
             }
-            System.out.printf("put with %d watchers: %.1f ms%n", WATCHERS, nanos / 1e6 / rounds);
-            client.kvBlocking.put(put("own/3/1", "mine"));
+            System.out.printf(
+                    "put with %d watchers: %.1f ms%n", WATCHERS, totalPutNanos / 1e6 / rounds);
+            client.kvBlocking.put(putRequest("own/3/1", "mine"));
             long expectedEvents = (long) rounds * WATCHERS / 2 + 1;
             Cluster.await(
                     () ->
@@ -375,7 +383,7 @@ final class WatchStressIT {
     void disconnectedClientsLeakNoSocketsOrThreads() throws Exception {
         Member member = members.start("ours", Binaries.quorate());
         try (EtcdClient client = new EtcdClient(member)) {
-            client.kvBlocking.put(put("k", "1"));
+            client.kvBlocking.put(putRequest("k", "1"));
         }
         abandonStreams(member, 20);
         awaitNoWatchStreams(member);
@@ -396,7 +404,7 @@ final class WatchStressIT {
     private static void abandonStreams(Member member, int streamCount) throws InterruptedException {
         EtcdClient client = new EtcdClient(member);
         for (int i = 0; i < streamCount; i++) {
-            new WatchStream(client).create(range("k", "l").setStartRevision(1));
+            new WatchStream(client).createWatch(rangeRequest("k", "l").setStartRevision(1));
         }
         Thread watcherThread =
                 Thread.ofVirtual()

@@ -55,7 +55,7 @@ public final class BoltCursor implements Cursor {
 
     @Override
     public boolean next() {
-        while (leaf != null && ++index >= leaf.count()) nextLeaf();
+        while (leaf != null && ++index >= leaf.elementCount()) nextLeaf();
         if (leaf == null) return false;
         if (leaf.isBucket(index) != expectBuckets) {
             throw leaf.corrupt(
@@ -63,15 +63,15 @@ public final class BoltCursor implements Cursor {
                             ? "has a value where a bucket is expected"
                             : "has a nested bucket");
         }
-        byte[] candidate = leaf.key(index);
-        if (key != null && Arrays.compareUnsigned(key, candidate) >= 0) {
+        byte[] nextKey = leaf.key(index);
+        if (key != null && Arrays.compareUnsigned(key, nextKey) >= 0) {
             throw leaf.corrupt("has keys out of order");
         }
-        if (toExclusive != null && Arrays.compareUnsigned(candidate, toExclusive) >= 0) {
+        if (toExclusive != null && Arrays.compareUnsigned(nextKey, toExclusive) >= 0) {
             leaf = null;
             return false;
         }
-        key = candidate;
+        key = nextKey;
         return true;
     }
 
@@ -97,8 +97,8 @@ public final class BoltCursor implements Cursor {
         leaf = null;
         while (!path.isEmpty()) {
             Frame parent = path.peek();
-            if (++parent.index < parent.page.count()) {
-                descend(child(parent.page, parent.index), null);
+            if (++parent.index < parent.page.elementCount()) {
+                descend(readChild(parent.page, parent.index), null);
                 return;
             }
             path.pop();
@@ -111,10 +111,10 @@ public final class BoltCursor implements Cursor {
      */
     private void descend(PageView page, byte @Nullable [] from) {
         while (!page.isLeaf()) {
-            int child = from == null ? 0 : Math.max(0, upperBound(page, from) - 1);
-            path.push(new Frame(page, child));
+            int childIndex = from == null ? 0 : Math.max(0, upperBound(page, from) - 1);
+            path.push(new Frame(page, childIndex));
             if (path.size() > MAX_DEPTH) throw page.corrupt("is part of a page cycle");
-            page = child(page, child);
+            page = readChild(page, childIndex);
         }
         leaf = page;
         index = (from == null ? 0 : lowerBound(page, from)) - 1;
@@ -124,17 +124,17 @@ public final class BoltCursor implements Cursor {
      * Reads a child page. The total number of pages read is limited, because branches that share
      * empty leaves could otherwise make a scan take exponential time.
      */
-    private PageView child(PageView branch, int element) {
+    private PageView readChild(PageView branch, int element) {
         if (++pagesRead > file.pageCount()) {
             throw branch.corrupt("refers to a page that was already visited");
         }
-        return file.page(branch.child(element));
+        return file.page(branch.childPageId(element));
     }
 
     /** Returns the index of the first element whose key is greater than {@code key}. */
     private static int upperBound(PageView page, byte[] key) {
         int low = 0;
-        int high = page.count();
+        int high = page.elementCount();
         while (low < high) {
             int middle = (low + high) >>> 1;
             if (page.compareKey(middle, key) <= 0) low = middle + 1;
@@ -146,7 +146,7 @@ public final class BoltCursor implements Cursor {
     /** Returns the index of the first element whose key is not less than {@code key}. */
     private static int lowerBound(PageView page, byte[] key) {
         int low = 0;
-        int high = page.count();
+        int high = page.elementCount();
         while (low < high) {
             int middle = (low + high) >>> 1;
             if (page.compareKey(middle, key) < 0) low = middle + 1;

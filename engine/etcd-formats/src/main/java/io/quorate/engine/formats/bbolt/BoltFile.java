@@ -1,10 +1,10 @@
 package io.quorate.engine.formats.bbolt;
 
-import static io.quorate.engine.formats.bbolt.BoltFormat.BUCKET_BYTES;
-import static io.quorate.engine.formats.bbolt.BoltFormat.HEADER_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.BUCKET_HEADER_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.MAX_PAGE_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.META_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.MIN_PAGE_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_HEADER_BYTES;
 
 import io.quorate.spi.storage.StorageException;
 
@@ -93,7 +93,7 @@ public final class BoltFile implements AutoCloseable {
     }
 
     /** Returns the digest stored at the end of the file, or empty for a plain database file. */
-    public Optional<byte[]> digest() {
+    public Optional<byte[]> storedDigest() {
         if (!hasDigest) return Optional.empty();
         return Optional.of(read(size - DIGEST_BYTES, DIGEST_BYTES));
     }
@@ -124,7 +124,7 @@ public final class BoltFile implements AutoCloseable {
     /** Returns the bucket names in ascending order. */
     public List<byte[]> bucketNames() {
         List<byte[]> names = new ArrayList<>();
-        BoltCursor cursor = new BoltCursor(this, page(meta.bucketRoot), true, null, null);
+        BoltCursor cursor = new BoltCursor(this, page(meta.rootPageId), true, null, null);
         while (cursor.next()) names.add(cursor.key());
         return names;
     }
@@ -134,11 +134,11 @@ public final class BoltFile implements AutoCloseable {
      * means unbounded. A missing bucket is treated as empty.
      */
     public BoltCursor cursor(byte[] bucket, byte @Nullable [] from, byte @Nullable [] toExclusive) {
-        BoltCursor buckets = new BoltCursor(this, page(meta.bucketRoot), true, bucket, null);
-        if (!buckets.next() || !Arrays.equals(buckets.key(), bucket)) {
+        BoltCursor bucketCursor = new BoltCursor(this, page(meta.rootPageId), true, bucket, null);
+        if (!bucketCursor.next() || !Arrays.equals(bucketCursor.key(), bucket)) {
             return BoltCursor.empty(this);
         }
-        return new BoltCursor(this, bucketRoot(buckets.value()), false, from, toExclusive);
+        return new BoltCursor(this, bucketRoot(bucketCursor.value()), false, from, toExclusive);
     }
 
     /**
@@ -148,7 +148,7 @@ public final class BoltFile implements AutoCloseable {
      * @throws StorageException.CorruptionException at the first violation
      */
     public void check() {
-        new BoltChecker(this).run();
+        new BoltChecker(this).checkFile();
     }
 
     @Override
@@ -162,12 +162,12 @@ public final class BoltFile implements AutoCloseable {
 
     // ---- page access for BoltCursor and BoltChecker ----
 
-    long rootPage() {
-        return meta.bucketRoot;
+    long rootPageId() {
+        return meta.rootPageId;
     }
 
-    long freelistPage() {
-        return meta.freelist;
+    long freelistPageId() {
+        return meta.freelistPageId;
     }
 
     long pageCount() {
@@ -176,10 +176,13 @@ public final class BoltFile implements AutoCloseable {
 
     /** Returns the root page of a bucket. An inline bucket stores that page in its value. */
     PageView bucketRoot(byte[] bucketValue) {
-        if (bucketValue.length < BUCKET_BYTES) throw corruptFile("has a bucket without a root");
+        if (bucketValue.length < BUCKET_HEADER_BYTES) {
+            throw corruptFile("has a bucket without a root");
+        }
         long root = BoltFormat.u64(bucketValue, 0);
         return root == 0
-                ? new PageView(bucketValue, BUCKET_BYTES, path + ": the page of an inline bucket")
+                ? new PageView(
+                        bucketValue, BUCKET_HEADER_BYTES, path + ": the page of an inline bucket")
                 : page(root);
     }
 
@@ -205,7 +208,7 @@ public final class BoltFile implements AutoCloseable {
             throw corruptFile("has page " + id + ", which overflows past the end of the file");
         }
         long bytes = (overflow + 1) * meta.pageBytes;
-        if (bytes > Integer.MAX_VALUE - HEADER_BYTES) {
+        if (bytes > Integer.MAX_VALUE - PAGE_HEADER_BYTES) {
             throw corruptFile(
                     "has page "
                             + id
@@ -277,11 +280,13 @@ public final class BoltFile implements AutoCloseable {
     }
 
     private Optional<MetaPage> readMetaPage(long offset) {
-        if (offset + HEADER_BYTES + META_BYTES > size) return Optional.empty();
-        byte[] page = read(offset + HEADER_BYTES, META_BYTES);
+        if (offset + PAGE_HEADER_BYTES + META_BYTES > size) return Optional.empty();
+        byte[] page = read(offset + PAGE_HEADER_BYTES, META_BYTES);
         if (BoltFormat.u32(page, 0) != BoltFormat.MAGIC) return Optional.empty();
-        int end = META_BYTES - Long.BYTES;
-        if (BoltFormat.u64(page, end) != BoltFormat.fnv1a(page, 0, end)) return Optional.empty();
+        int checksumOffset = META_BYTES - Long.BYTES;
+        if (BoltFormat.u64(page, checksumOffset) != BoltFormat.fnv1a(page, 0, checksumOffset)) {
+            return Optional.empty();
+        }
         int version = BoltFormat.u32(page, 4);
         if (version != BoltFormat.VERSION) {
             throw notBoltFile("has format version " + version + ", expected " + BoltFormat.VERSION);
@@ -306,8 +311,9 @@ public final class BoltFile implements AutoCloseable {
         for (int offset = 0;
                 offset <= MAX_PAGE_BYTES;
                 offset = offset == 0 ? MIN_PAGE_BYTES : 2 * offset) {
-            if (offset + HEADER_BYTES + Integer.BYTES > size) return false;
-            if (BoltFormat.u32(read(offset + HEADER_BYTES, Integer.BYTES), 0) == BoltFormat.MAGIC) {
+            if (offset + PAGE_HEADER_BYTES + Integer.BYTES > size) return false;
+            if (BoltFormat.u32(read(offset + PAGE_HEADER_BYTES, Integer.BYTES), 0)
+                    == BoltFormat.MAGIC) {
                 return true;
             }
         }
@@ -323,5 +329,9 @@ public final class BoltFile implements AutoCloseable {
     }
 
     private record MetaPage(
-            int pageBytes, long bucketRoot, long freelist, long pageCount, long transactionId) {}
+            int pageBytes,
+            long rootPageId,
+            long freelistPageId,
+            long pageCount,
+            long transactionId) {}
 }

@@ -24,10 +24,10 @@ final class BoltFormat {
     static final int MIN_PAGE_BYTES = 512;
     static final int MAX_PAGE_BYTES = 64 << 10;
 
-    static final int HEADER_BYTES = 16;
+    static final int PAGE_HEADER_BYTES = 16;
     static final int ELEMENT_BYTES = 16;
     static final int META_BYTES = 64;
-    static final int BUCKET_BYTES = 16;
+    static final int BUCKET_HEADER_BYTES = 16;
 
     static final int BRANCH = 0x01;
     static final int LEAF = 0x02;
@@ -46,13 +46,13 @@ final class BoltFormat {
     /** In a freelist page, indicates that the actual count is stored in the first element. */
     static final int COUNT_OVERFLOW = 0xFFFF;
 
-    private static final VarHandle U16 = view(short[].class);
-    private static final VarHandle U32 = view(int[].class);
-    private static final VarHandle U64 = view(long[].class);
+    private static final VarHandle U16 = littleEndianView(short[].class);
+    private static final VarHandle U32 = littleEndianView(int[].class);
+    private static final VarHandle U64 = littleEndianView(long[].class);
 
     private BoltFormat() {}
 
-    private static VarHandle view(Class<?> type) {
+    private static VarHandle littleEndianView(Class<?> type) {
         return MethodHandles.byteArrayViewVarHandle(type, ByteOrder.LITTLE_ENDIAN);
     }
 

@@ -62,20 +62,20 @@ public final class BoltStateStore implements StateStore {
     @Override
     public CompletableFuture<Void> commit(
             WriteBatch batch, LogPosition position, Durability durability) {
-        throw readOnly();
+        throw readOnlyException();
     }
 
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
-        throw readOnly();
+        throw readOnlyException();
     }
 
     @Override
     public void defragment() {
-        throw readOnly();
+        throw readOnlyException();
     }
 
-    private UnsupportedOperationException readOnly() {
+    private UnsupportedOperationException readOnlyException() {
         return new UnsupportedOperationException(file.path() + " is read-only");
     }
 

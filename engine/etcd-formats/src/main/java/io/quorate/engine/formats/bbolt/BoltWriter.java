@@ -10,13 +10,13 @@ import java.io.OutputStream;
  */
 public final class BoltWriter {
     private final BoltContent content;
-    private final long root;
-    private final long pages;
+    private final long rootPageId;
+    private final long pageCount;
 
-    private BoltWriter(BoltContent content, long root, long pages) {
+    private BoltWriter(BoltContent content, long rootPageId, long pageCount) {
         this.content = content;
-        this.root = root;
-        this.pages = pages;
+        this.rootPageId = rootPageId;
+        this.pageCount = pageCount;
     }
 
     /**
@@ -28,13 +28,13 @@ public final class BoltWriter {
         PageSink pageSink = new PageSink.Counting();
         FileLayout layout = new FileLayout(pageSink);
         content.writeTo(layout);
-        long root = layout.finish();
-        return new BoltWriter(content, root, pageSink.count());
+        long rootPageId = layout.finish();
+        return new BoltWriter(content, rootPageId, pageSink.allocatedPageCount());
     }
 
     /** Returns the size of the file in bytes, a multiple of the page size. */
     public long sizeInBytes() {
-        return pages * BoltFormat.PAGE_BYTES;
+        return pageCount * BoltFormat.PAGE_BYTES;
     }
 
     /**
@@ -43,15 +43,15 @@ public final class BoltWriter {
      * @throws IllegalStateException if the content differs from the first pass
      */
     public void writeTo(OutputStream out) throws IOException {
-        PageSink pageSink = new StreamingPageSink(out, root, pages);
+        PageSink pageSink = new StreamingPageSink(out, rootPageId, pageCount);
         FileLayout layout = new FileLayout(pageSink);
         content.writeTo(layout);
-        if (layout.finish() != root || pageSink.count() != pages) {
+        if (layout.finish() != rootPageId || pageSink.allocatedPageCount() != pageCount) {
             throw new IllegalStateException(
                     "the content changed between passes: "
-                            + pageSink.count()
+                            + pageSink.allocatedPageCount()
                             + " pages instead of "
-                            + pages
+                            + pageCount
                             + "; read it from a single view");
         }
     }

@@ -1,8 +1,8 @@
 package io.quorate.engine.formats.bbolt;
 
 import static io.quorate.engine.formats.bbolt.BoltFormat.ELEMENT_BYTES;
-import static io.quorate.engine.formats.bbolt.BoltFormat.HEADER_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_HEADER_BYTES;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,18 +25,18 @@ final class BucketTreeBuilder {
     private static final int MIN_BRANCH_CHILDREN = 3;
 
     private final PageSink pageSink;
-    private final int flags;
+    private final int elementFlags;
     private final List<byte[]> keys = new ArrayList<>();
     private final List<byte[]> values = new ArrayList<>();
     private final List<Level> levels = new ArrayList<>();
-    private long leafBytes = HEADER_BYTES;
+    private long leafBytes = PAGE_HEADER_BYTES;
 
     /**
-     * @param flags the flags of every leaf element
+     * @param elementFlags the flags of every leaf element
      */
-    BucketTreeBuilder(PageSink pageSink, int flags) {
+    BucketTreeBuilder(PageSink pageSink, int elementFlags) {
         this.pageSink = pageSink;
-        this.flags = flags;
+        this.elementFlags = elementFlags;
     }
 
     void put(byte[] key, byte[] value) throws IOException {
@@ -55,11 +55,11 @@ final class BucketTreeBuilder {
     }
 
     /** Returns whether the tree is a single leaf page of at most the given size. */
-    boolean fitsIn(int bytes) {
+    boolean fitsInOneLeaf(int bytes) {
         return levels.isEmpty() && leafBytes <= bytes;
     }
 
-    /** Returns the keys of a tree that {@linkplain #fitsIn fits in} one leaf. */
+    /** Returns the keys of a tree that consists of a single leaf. */
     List<byte[]> keys() {
         return keys;
     }
@@ -80,14 +80,14 @@ final class BucketTreeBuilder {
 
     private void flushLeaf() throws IOException {
         byte[] firstKey = keys.isEmpty() ? new byte[0] : keys.getFirst();
-        long id = pageSink.appendLeaf(keys, values, flags);
+        long id = pageSink.appendLeaf(keys, values, elementFlags);
         keys.clear();
         values.clear();
-        leafBytes = HEADER_BYTES;
-        add(0, firstKey, id);
+        leafBytes = PAGE_HEADER_BYTES;
+        addChild(0, firstKey, id);
     }
 
-    private void add(int height, byte[] firstKey, long child) throws IOException {
+    private void addChild(int height, byte[] firstKey, long child) throws IOException {
         if (height == levels.size()) levels.add(new Level());
         Level level = levels.get(height);
         long bytes = ELEMENT_BYTES + (long) firstKey.length;
@@ -105,7 +105,7 @@ final class BucketTreeBuilder {
                 pageSink.appendBranch(
                         level.keys.subList(0, split), level.children.subList(0, split));
         level.removeFirst(split);
-        add(height + 1, firstKey, id);
+        addChild(height + 1, firstKey, id);
     }
 
     /**
@@ -135,7 +135,7 @@ final class BucketTreeBuilder {
     private static final class Level {
         private final List<byte[]> keys = new ArrayList<>();
         private final List<Long> children = new ArrayList<>();
-        private long bytes = HEADER_BYTES;
+        private long bytes = PAGE_HEADER_BYTES;
 
         void add(byte[] firstKey, long child) {
             keys.add(firstKey);
@@ -146,7 +146,7 @@ final class BucketTreeBuilder {
         void removeFirst(int split) {
             keys.subList(0, split).clear();
             children.subList(0, split).clear();
-            bytes = HEADER_BYTES;
+            bytes = PAGE_HEADER_BYTES;
             for (byte[] key : keys) bytes += ELEMENT_BYTES + key.length;
         }
     }

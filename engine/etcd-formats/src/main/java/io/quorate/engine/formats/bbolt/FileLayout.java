@@ -1,11 +1,11 @@
 package io.quorate.engine.formats.bbolt;
 
-import static io.quorate.engine.formats.bbolt.BoltFormat.BUCKET_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.BUCKET_HEADER_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.BUCKET_LEAF_FLAG;
 import static io.quorate.engine.formats.bbolt.BoltFormat.ELEMENT_BYTES;
-import static io.quorate.engine.formats.bbolt.BoltFormat.HEADER_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.LEAF;
 import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_HEADER_BYTES;
 
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +21,8 @@ final class FileLayout implements BoltContent.Sink {
 
     private final PageSink pageSink;
     private final BucketTreeBuilder rootTree;
-    private byte[] name = new byte[0];
-    private @Nullable BucketTreeBuilder tree;
+    private byte[] currentBucketName = new byte[0];
+    private @Nullable BucketTreeBuilder bucketTree;
 
     FileLayout(PageSink pageSink) {
         this.pageSink = pageSink;
@@ -32,16 +32,16 @@ final class FileLayout implements BoltContent.Sink {
     @Override
     public void beginBucket(byte[] bucketName) throws IOException {
         endBucket();
-        name = bucketName;
-        tree = new BucketTreeBuilder(pageSink, 0);
+        currentBucketName = bucketName;
+        bucketTree = new BucketTreeBuilder(pageSink, 0);
     }
 
     @Override
     public void put(byte[] key, byte[] value) throws IOException {
-        if (tree == null) {
+        if (bucketTree == null) {
             throw new IllegalArgumentException("cannot add a key before the first bucket");
         }
-        tree.put(key, value);
+        bucketTree.put(key, value);
     }
 
     /** Completes the file and returns the page ID of the root bucket. */
@@ -51,32 +51,32 @@ final class FileLayout implements BoltContent.Sink {
     }
 
     private void endBucket() throws IOException {
-        if (tree == null) return;
+        if (bucketTree == null) return;
         rootTree.put(
-                name,
-                tree.fitsIn(MAX_INLINE_BUCKET_BYTES)
-                        ? inlineBucketValue(tree)
-                        : referenceBucketValue(tree));
-        tree = null;
+                currentBucketName,
+                bucketTree.fitsInOneLeaf(MAX_INLINE_BUCKET_BYTES)
+                        ? inlineBucketValue(bucketTree)
+                        : referenceBucketValue(bucketTree));
+        bucketTree = null;
     }
 
-    private static byte[] referenceBucketValue(BucketTreeBuilder tree) throws IOException {
-        byte[] value = new byte[BUCKET_BYTES];
-        BoltFormat.u64(value, 0, tree.finish());
+    private static byte[] referenceBucketValue(BucketTreeBuilder bucketTree) throws IOException {
+        byte[] value = new byte[BUCKET_HEADER_BYTES];
+        BoltFormat.u64(value, 0, bucketTree.finish());
         return value;
     }
 
-    private static byte[] inlineBucketValue(BucketTreeBuilder tree) {
-        List<byte[]> keys = tree.keys();
-        List<byte[]> values = tree.values();
-        int bytes = BUCKET_BYTES + leafBytes(keys, values);
+    private static byte[] inlineBucketValue(BucketTreeBuilder bucketTree) {
+        List<byte[]> keys = bucketTree.keys();
+        List<byte[]> values = bucketTree.values();
+        int bytes = BUCKET_HEADER_BYTES + leafBytes(keys, values);
         byte[] value = new byte[bytes];
-        writeLeaf(value, BUCKET_BYTES, 0, 0, keys, values, 0);
+        writeLeaf(value, BUCKET_HEADER_BYTES, 0, 0, keys, values, 0);
         return value;
     }
 
     static int leafBytes(List<byte[]> keys, List<byte[]> values) {
-        int bytes = HEADER_BYTES + ELEMENT_BYTES * keys.size();
+        int bytes = PAGE_HEADER_BYTES + ELEMENT_BYTES * keys.size();
         for (byte[] key : keys) bytes += key.length;
         for (byte[] value : values) bytes += value.length;
         return bytes;
@@ -95,7 +95,7 @@ final class FileLayout implements BoltContent.Sink {
             List<byte[]> values,
             int flags) {
         BoltFormat.writeHeader(buffer, offset, id, LEAF, keys.size(), overflow);
-        int elementOffset = offset + HEADER_BYTES;
+        int elementOffset = offset + PAGE_HEADER_BYTES;
         int dataOffset = elementOffset + ELEMENT_BYTES * keys.size();
         for (int i = 0; i < keys.size(); i++, elementOffset += ELEMENT_BYTES) {
             byte[] key = keys.get(i);

@@ -27,7 +27,7 @@ final class LiveKeyCounter {
 
     void remove(byte[] key) {
         ByteBuffer digest = ByteBuffer.wrap(sha.digest(key));
-        int slot = find(digest.getLong(), digest.getLong());
+        int slot = findSlot(digest.getLong(), digest.getLong());
         if (isFree(slot)) return;
         count--;
         deleteSlot(slot);
@@ -35,7 +35,7 @@ final class LiveKeyCounter {
 
     private boolean insert(long high, long low) {
         // Two zero words mark a free slot; an all-zero digest is assumed never to occur.
-        int slot = find(high, low);
+        int slot = findSlot(high, low);
         if (!isFree(slot)) return false;
         table[slot] = high;
         table[slot + 1] = low;
@@ -43,16 +43,18 @@ final class LiveKeyCounter {
     }
 
     /** Returns the slot that holds the digest, or the free slot where it belongs. */
-    private int find(long high, long low) {
+    private int findSlot(long high, long low) {
         int slot = homeSlot(low);
-        while (!isFree(slot) && (table[slot] != high || table[slot + 1] != low)) slot = next(slot);
+        while (!isFree(slot) && (table[slot] != high || table[slot + 1] != low)) {
+            slot = nextSlot(slot);
+        }
         return slot;
     }
 
     /** Frees a slot with backward-shift deletion. */
     private void deleteSlot(int freedSlot) {
         int hole = freedSlot;
-        for (int slot = next(hole); !isFree(slot); slot = next(slot)) {
+        for (int slot = nextSlot(hole); !isFree(slot); slot = nextSlot(slot)) {
             int home = homeSlot(table[slot + 1]);
             boolean staysInPlace =
                     hole <= slot ? hole < home && home <= slot : hole < home || home <= slot;
@@ -83,7 +85,7 @@ final class LiveKeyCounter {
         return (int) low & table.length - LONGS_PER_SLOT;
     }
 
-    private int next(int slot) {
+    private int nextSlot(int slot) {
         return slot + LONGS_PER_SLOT & table.length - 1;
     }
 }

@@ -1,8 +1,8 @@
 package io.quorate.engine.formats.bbolt;
 
 import static io.quorate.engine.formats.bbolt.BoltFormat.ELEMENT_BYTES;
-import static io.quorate.engine.formats.bbolt.BoltFormat.HEADER_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_HEADER_BYTES;
 
 import java.io.IOException;
 import java.util.List;
@@ -14,15 +14,15 @@ abstract class PageSink {
 
     private long nextId = FIRST_PAGE_ID;
 
-    /** Returns the number of pages allocated so far. */
-    final long count() {
+    /** Returns the number of pages allocated so far, including the meta pages and the freelist. */
+    final long allocatedPageCount() {
         return nextId;
     }
 
     /** Appends a leaf page and returns its ID. */
     final long appendLeaf(List<byte[]> keys, List<byte[]> values, int flags) throws IOException {
         long id = nextId;
-        int pages = pageCount(bytes(keys, values));
+        int pages = pagesNeeded(encodedSize(keys, values));
         nextId += pages;
         writeLeaf(id, pages, keys, values, flags);
         return id;
@@ -31,7 +31,7 @@ abstract class PageSink {
     /** Appends a branch page and returns its ID. */
     final long appendBranch(List<byte[]> keys, List<Long> children) throws IOException {
         long id = nextId;
-        int pages = pageCount(bytes(keys, List.of()));
+        int pages = pagesNeeded(encodedSize(keys, List.of()));
         nextId += pages;
         writeBranch(id, pages, keys, children);
         return id;
@@ -43,12 +43,12 @@ abstract class PageSink {
     abstract void writeBranch(long id, int pages, List<byte[]> keys, List<Long> children)
             throws IOException;
 
-    private static int pageCount(long bytes) {
+    private static int pagesNeeded(long bytes) {
         return (int) ((bytes + PAGE_BYTES - 1) / PAGE_BYTES);
     }
 
-    private static long bytes(List<byte[]> keys, List<byte[]> values) {
-        long bytes = HEADER_BYTES + (long) ELEMENT_BYTES * keys.size();
+    private static long encodedSize(List<byte[]> keys, List<byte[]> values) {
+        long bytes = PAGE_HEADER_BYTES + (long) ELEMENT_BYTES * keys.size();
         for (byte[] key : keys) bytes += key.length;
         for (byte[] value : values) bytes += value.length;
         return bytes;

@@ -3,8 +3,8 @@ package io.quorate.engine.formats.bbolt;
 import static io.quorate.engine.formats.bbolt.BoltFormat.BRANCH;
 import static io.quorate.engine.formats.bbolt.BoltFormat.BUCKET_LEAF_FLAG;
 import static io.quorate.engine.formats.bbolt.BoltFormat.ELEMENT_BYTES;
-import static io.quorate.engine.formats.bbolt.BoltFormat.HEADER_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.LEAF;
+import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_HEADER_BYTES;
 
 import io.quorate.spi.storage.StorageException;
 
@@ -16,7 +16,7 @@ final class PageView {
     private final int pageOffset;
     private final String location;
     private final int flags;
-    private final int count;
+    private final int elementCount;
 
     /**
      * @param pageOffset the start of the page, which extends to the end of {@code bytes}
@@ -28,39 +28,40 @@ final class PageView {
         this.bytes = bytes;
         this.pageOffset = pageOffset;
         this.location = location;
-        if (bytes.length - pageOffset < HEADER_BYTES) throw corrupt("is truncated");
+        if (bytes.length - pageOffset < PAGE_HEADER_BYTES) throw corrupt("is truncated");
         this.flags = BoltFormat.u16(bytes, pageOffset + 8);
-        this.count = BoltFormat.u16(bytes, pageOffset + 10);
+        this.elementCount = BoltFormat.u16(bytes, pageOffset + 10);
         if (flags != LEAF && flags != BRANCH) {
             throw corrupt(
                     "has flags 0x"
                             + Integer.toHexString(flags)
                             + " and is neither a branch nor a leaf");
         }
-        if ((long) HEADER_BYTES + (long) count * ELEMENT_BYTES > bytes.length - pageOffset) {
-            throw corrupt("is too small for its " + count + " elements");
+        if ((long) PAGE_HEADER_BYTES + (long) elementCount * ELEMENT_BYTES
+                > bytes.length - pageOffset) {
+            throw corrupt("is too small for its " + elementCount + " elements");
         }
-        if (flags == BRANCH && count == 0) throw corrupt("is a branch without children");
+        if (flags == BRANCH && elementCount == 0) throw corrupt("is a branch without children");
     }
 
     boolean isLeaf() {
         return flags == LEAF;
     }
 
-    int count() {
-        return count;
+    int elementCount() {
+        return elementCount;
     }
 
     byte[] key(int i) {
         int element = elementOffset(i);
         long offset = keyOffset(element);
-        return slice(element, offset, keyBytes(element));
+        return slice(element, offset, keyLength(element));
     }
 
     /** Returns the value of a leaf element. */
     byte[] value(int i) {
         int element = elementOffset(i);
-        return slice(element, keyOffset(element) + keyBytes(element), u32(element + 12));
+        return slice(element, keyOffset(element) + keyLength(element), u32(element + 12));
     }
 
     /** Returns whether the value of a leaf element is a bucket. */
@@ -69,28 +70,28 @@ final class PageView {
     }
 
     /** Returns the ID of the page that a branch element refers to. */
-    long child(int i) {
+    long childPageId(int i) {
         return BoltFormat.u64(bytes, elementOffset(i) + 8);
     }
 
     int compareKey(int i, byte[] key) {
         int element = elementOffset(i);
         long offset = keyOffset(element);
-        long size = keyBytes(element);
+        long size = keyLength(element);
         checkBounds(element, offset, size);
         int start = element + (int) offset;
         return Arrays.compareUnsigned(bytes, start, start + (int) size, key, 0, key.length);
     }
 
     private int elementOffset(int i) {
-        return pageOffset + HEADER_BYTES + i * ELEMENT_BYTES;
+        return pageOffset + PAGE_HEADER_BYTES + i * ELEMENT_BYTES;
     }
 
     private long keyOffset(int element) {
         return u32(isLeaf() ? element + 4 : element);
     }
 
-    private long keyBytes(int element) {
+    private long keyLength(int element) {
         return u32(isLeaf() ? element + 8 : element + 4);
     }
 

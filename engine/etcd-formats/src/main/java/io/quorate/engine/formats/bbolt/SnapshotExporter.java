@@ -26,16 +26,17 @@ import java.util.stream.Collectors;
  * empty. If the v2 store has data, it is written to two additional buckets, which etcd ignores.
  *
  * <p>Values that etcd stores but this server derives are added: {@code consistent_index} and {@code
- * term} from the view's position, {@code confState} from the members, and {@code storageVersion}
- * from the cluster version, all in {@code meta}; and the initial auth revision in {@code auth}.
+ * term} from the view's position, {@code confStateJson} from the members, and {@code
+ * storageVersion} from the cluster version, all in {@code meta}; and the initial auth revision in
+ * {@code auth}.
  */
 public final class SnapshotExporter implements BoltContent {
-    private static final byte[] CLUSTER_VERSION = utf8("clusterVersion");
-    private static final byte[] AUTH_REVISION = utf8("authRevision");
-    private static final byte[] CONF_STATE = utf8("confState");
-    private static final byte[] CONSISTENT_INDEX = utf8("consistent_index");
-    private static final byte[] STORAGE_VERSION = utf8("storageVersion");
-    private static final byte[] TERM = utf8("term");
+    private static final byte[] CLUSTER_VERSION_KEY = utf8("clusterVersion");
+    private static final byte[] AUTH_REVISION_KEY = utf8("authRevision");
+    private static final byte[] CONF_STATE_KEY = utf8("confState");
+    private static final byte[] CONSISTENT_INDEX_KEY = utf8("consistent_index");
+    private static final byte[] STORAGE_VERSION_KEY = utf8("storageVersion");
+    private static final byte[] TERM_KEY = utf8("term");
 
     private static final List<Keyspace> KEYSPACES_BY_NAME =
             Keyspaces.ALL.stream().sorted(Comparator.comparing(Keyspace::name)).toList();
@@ -72,7 +73,7 @@ public final class SnapshotExporter implements BoltContent {
      * which did not store one.
      */
     public Optional<String> storageVersion() {
-        return Optional.ofNullable(view.get(Keyspaces.CLUSTER, CLUSTER_VERSION))
+        return Optional.ofNullable(view.get(Keyspaces.CLUSTER, CLUSTER_VERSION_KEY))
                 .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
                 .filter(SnapshotExporter::persistsStorageVersion);
     }
@@ -116,16 +117,16 @@ public final class SnapshotExporter implements BoltContent {
     private Map<byte[], byte[]> metaBucket() {
         Map<byte[], byte[]> meta = readAll(Keyspaces.META);
         meta.remove(utf8(CompatibilityMode.META_KEY));
-        meta.put(CONSISTENT_INDEX, encodeLong(view.applied().index()));
-        meta.put(TERM, encodeLong(view.applied().term()));
-        meta.computeIfAbsent(CONF_STATE, missing -> confState());
-        storageVersion().ifPresent(version -> meta.put(STORAGE_VERSION, utf8(version)));
+        meta.put(CONSISTENT_INDEX_KEY, encodeLong(view.applied().index()));
+        meta.put(TERM_KEY, encodeLong(view.applied().term()));
+        meta.computeIfAbsent(CONF_STATE_KEY, missing -> confStateJson());
+        storageVersion().ifPresent(version -> meta.put(STORAGE_VERSION_KEY, utf8(version)));
         return meta;
     }
 
     private Map<byte[], byte[]> authBucket() {
         Map<byte[], byte[]> auth = readAll(Keyspaces.AUTH);
-        auth.putIfAbsent(AUTH_REVISION, encodeLong(1));
+        auth.putIfAbsent(AUTH_REVISION_KEY, encodeLong(1));
         return auth;
     }
 
@@ -139,7 +140,7 @@ public final class SnapshotExporter implements BoltContent {
     }
 
     /** Returns Raft's {@code ConfState} in the JSON encoding that Go produces. */
-    private byte[] confState() {
+    private byte[] confStateJson() {
         List<Member> members = new ArrayList<>();
         try (Cursor cursor = view.cursor(Keyspaces.MEMBERS, null, null, false)) {
             while (cursor.next()) members.add(MemberJson.read(cursor.value()));

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  * about the old cluster's log is dropped.
  */
 public final class SnapshotImporter {
-    private static final byte[] SCHEDULED_COMPACTION = utf8("scheduledCompactRev");
+    private static final byte[] SCHEDULED_COMPACTION_KEY = utf8("scheduledCompactRev");
 
     /**
      * Metadata keys that describe the old cluster's log. They are not imported; their values are
@@ -74,7 +74,7 @@ public final class SnapshotImporter {
     public void importInto(SnapshotInstaller installer) {
         rejectUnknownBuckets();
         Map<Keyspace, Map<byte[], byte[]>> v2Records =
-                v2Store.map(store -> v2Records(store::exportWithNewIndex)).orElse(Map.of());
+                v2Store.map(store -> collectV2Records(store::exportWithNewIndex)).orElse(Map.of());
         for (Keyspace keyspace : Keyspaces.ALL) {
             if (v2Records.containsKey(keyspace)) {
                 importInto(keyspace, v2Records.get(keyspace), installer);
@@ -107,14 +107,15 @@ public final class SnapshotImporter {
     }
 
     /** Collects the records that a v2 store emits into sorted in-memory maps, by keyspace. */
-    public static Map<Keyspace, Map<byte[], byte[]>> v2Records(Consumer<V2RecordSink> producer) {
+    public static Map<Keyspace, Map<byte[], byte[]>> collectV2Records(
+            Consumer<V2RecordSink> producer) {
         Map<byte[], byte[]> nodeRecords = new TreeMap<>(Arrays::compareUnsigned);
-        Map<byte[], byte[]> events = new TreeMap<>(Arrays::compareUnsigned);
+        Map<byte[], byte[]> eventRecords = new TreeMap<>(Arrays::compareUnsigned);
         producer.accept(
                 new V2RecordSink() {
                     @Override
                     public void put(Table table, byte[] key, byte[] record) {
-                        (table == Table.NODES ? nodeRecords : events).put(key, record);
+                        (table == Table.NODES ? nodeRecords : eventRecords).put(key, record);
                     }
 
                     @Override
@@ -122,12 +123,12 @@ public final class SnapshotImporter {
                         throw new AssertionError("copying a v2 store never deletes records");
                     }
                 });
-        return Map.of(Keyspaces.V2_NODES, nodeRecords, Keyspaces.V2_EVENTS, events);
+        return Map.of(Keyspaces.V2_NODES, nodeRecords, Keyspaces.V2_EVENTS, eventRecords);
     }
 
     /**
-     * Rejects unknown buckets. The file may belong to another program, and their data would be lost
-     * silently.
+     * Rejects a file that has unknown buckets. It may belong to another program, and the data in
+     * those buckets would be lost silently.
      */
     private void rejectUnknownBuckets() {
         Set<String> knownBuckets = Set.copyOf(Keyspaces.ALL.stream().map(Keyspace::name).toList());
@@ -162,7 +163,7 @@ public final class SnapshotImporter {
             }
         }
         if (bumpedRevision.isPresent()) {
-            meta.put(SCHEDULED_COMPACTION, KeyRecords.revisionKey(bumpedRevision.getAsLong()));
+            meta.put(SCHEDULED_COMPACTION_KEY, KeyRecords.revisionKey(bumpedRevision.getAsLong()));
         }
         importInto(Keyspaces.META, meta, installer);
     }

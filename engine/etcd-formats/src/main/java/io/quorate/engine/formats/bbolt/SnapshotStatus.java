@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
  */
 public record SnapshotStatus(
         int hash, long revision, long totalKeys, long totalBytes, String version) {
-    private static final byte[] STORAGE_VERSION = utf8("storageVersion");
+    private static final byte[] STORAGE_VERSION_KEY = utf8("storageVersion");
 
     /**
      * Checks the structure of a file and computes its status. Reads the whole file twice.
@@ -63,7 +63,7 @@ public record SnapshotStatus(
     }
 
     private static String storageVersion(BoltFile file) {
-        return readValue(file, Keyspaces.META.name(), STORAGE_VERSION)
+        return readValue(file, Keyspaces.META.name(), STORAGE_VERSION_KEY)
                 .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
                 .filter(candidate -> candidate.matches("\\d+\\.\\d+\\.\\d+([-+].*)?"))
                 .orElse("");

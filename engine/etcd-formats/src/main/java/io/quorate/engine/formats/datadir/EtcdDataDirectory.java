@@ -53,7 +53,7 @@ public record EtcdDataDirectory(
         requireNotRunning(wal.lastFile());
         List<String> warnings = new ArrayList<>();
         Optional<V2SnapshotFiles.V2SnapshotFile> snapshot =
-                V2SnapshotFiles.newest(
+                V2SnapshotFiles.readNewestValid(
                         memberDirectory.resolve("snap"),
                         wal.readSnapshotPositions(),
                         warnings::add);
@@ -64,13 +64,14 @@ public record EtcdDataDirectory(
                             + " of another member, or a backup",
                     null);
         }
-        V2Membership members = new V2Membership();
-        V2Store v2Store = snapshot.map(found -> load(found, members)).orElseGet(V2Store::new);
-        WalPosition from =
+        V2Membership membership = new V2Membership();
+        V2Store v2Store =
+                snapshot.map(found -> loadV2Store(found, membership)).orElseGet(V2Store::new);
+        WalPosition snapshotPosition =
                 snapshot.map(V2SnapshotFiles.V2SnapshotFile::position).orElse(WalPosition.START);
-        V2Replayer replayer = new V2Replayer(v2Store, members, consistentIndex.orElse(0));
-        long commitIndex = wal.replay(from, replayer::apply);
-        if (consistentIndex.isEmpty() && members.supportsV3()) {
+        V2Replayer replayer = new V2Replayer(v2Store, membership, consistentIndex.orElse(0));
+        long commitIndex = wal.replay(snapshotPosition, replayer::apply);
+        if (consistentIndex.isEmpty() && membership.supportsV3()) {
             throw new StorageException.CorruptionException(
                     memberDirectory.resolve("snap").resolve("db")
                             + " is missing, and with it the v3 keys; restore the file, or use"
@@ -85,10 +86,12 @@ public record EtcdDataDirectory(
         return new EtcdDataDirectory(v2Store, replayer.unappliedV3Requests(), warnings);
     }
 
-    private static V2Store load(V2SnapshotFiles.V2SnapshotFile snapshot, V2Membership members) {
+    private static V2Store loadV2Store(
+            V2SnapshotFiles.V2SnapshotFile snapshot, V2Membership membership) {
         try {
             V2StoreLoader loader = new V2StoreLoader();
-            V2StoreJsonReader.read(snapshot.storeJson().toStringUtf8(), loader, members::load);
+            V2StoreJsonReader.read(
+                    snapshot.storeJson().toStringUtf8(), loader, membership::loadNode);
             return new V2Store(loader);
         } catch (IllegalArgumentException e) {
             throw new StorageException.CorruptionException(

@@ -49,10 +49,10 @@ final class EtcdWal {
         long firstIndex = 0;
         long expectedSequence = 0;
         for (Path file : listSorted(directory)) {
-            Matcher name = FILE_NAME.matcher(file.getFileName().toString());
-            if (!name.matches()) continue;
-            long sequence = Long.parseUnsignedLong(name.group(1), 16);
-            if (files.isEmpty()) firstIndex = Long.parseUnsignedLong(name.group(2), 16);
+            Matcher nameMatcher = FILE_NAME.matcher(file.getFileName().toString());
+            if (!nameMatcher.matches()) continue;
+            long sequence = Long.parseUnsignedLong(nameMatcher.group(1), 16);
+            if (files.isEmpty()) firstIndex = Long.parseUnsignedLong(nameMatcher.group(2), 16);
             else if (sequence != expectedSequence) {
                 throw new StorageException.CorruptionException(
                         "%s is missing the WAL file with sequence number %016x; restore it"
@@ -112,44 +112,53 @@ final class EtcdWal {
      * @return the highest commit index in the WAL
      */
     long replay(WalPosition from, Consumer<Entry> consumer) throws IOException {
-        List<Entry> uncommitted = new ArrayList<>();
+        List<Entry> uncommittedEntries = new ArrayList<>();
         long deliveredIndex = from.index();
         long commitIndex = from.index();
         try (EtcdWalReader reader = new EtcdWalReader(files)) {
             for (Optional<Record> next = reader.next(); next.isPresent(); next = reader.next()) {
                 Record record = next.get();
                 if (record.getKind() == Record.Kind.ENTRY) {
-                    buffer(Entry.parseFrom(record.getData()), deliveredIndex, uncommitted, reader);
+                    bufferEntry(
+                            Entry.parseFrom(record.getData()),
+                            deliveredIndex,
+                            uncommittedEntries,
+                            reader);
                 } else if (record.getKind() == Record.Kind.STATE) {
                     long commit = HardState.parseFrom(record.getData()).getCommit();
                     commitIndex = Math.max(commitIndex, commit);
                     deliveredIndex +=
                             deliver(
-                                    uncommitted,
-                                    Math.clamp(commit - deliveredIndex, 0, uncommitted.size()),
+                                    uncommittedEntries,
+                                    Math.clamp(
+                                            commit - deliveredIndex, 0, uncommittedEntries.size()),
                                     consumer);
                 }
             }
         } catch (InvalidProtocolBufferException e) {
             throw decodeFailure(e);
         }
-        deliver(uncommitted, uncommitted.size(), consumer);
+        deliver(uncommittedEntries, uncommittedEntries.size(), consumer);
         return commitIndex;
     }
 
-    private static void buffer(
-            Entry entry, long deliveredIndex, List<Entry> uncommitted, EtcdWalReader reader) {
+    private static void bufferEntry(
+            Entry entry,
+            long deliveredIndex,
+            List<Entry> uncommittedEntries,
+            EtcdWalReader reader) {
         long position = entry.getIndex() - deliveredIndex - 1;
         if (position < 0) return;
-        if (position > uncommitted.size()) {
+        if (position > uncommittedEntries.size()) {
             throw reader.corrupt("is missing the entries before index " + entry.getIndex());
         }
-        uncommitted.subList((int) position, uncommitted.size()).clear();
-        uncommitted.add(entry);
+        uncommittedEntries.subList((int) position, uncommittedEntries.size()).clear();
+        uncommittedEntries.add(entry);
     }
 
-    private static int deliver(List<Entry> uncommitted, int count, Consumer<Entry> consumer) {
-        List<Entry> batch = uncommitted.subList(0, count);
+    private static int deliver(
+            List<Entry> uncommittedEntries, int count, Consumer<Entry> consumer) {
+        List<Entry> batch = uncommittedEntries.subList(0, count);
         batch.forEach(consumer);
         batch.clear();
         return count;

@@ -40,7 +40,7 @@ final class EtcdWalReader implements AutoCloseable {
     private final RollingCrc crc = new RollingCrc();
     private Path file;
     private InputStream in;
-    private long size;
+    private long fileSize;
     private long offset;
 
     /**
@@ -55,7 +55,7 @@ final class EtcdWalReader implements AutoCloseable {
 
     private void openNextFile() throws IOException {
         file = remainingFiles.removeFirst();
-        size = Files.size(file);
+        fileSize = Files.size(file);
         offset = 0;
         in = new BufferedInputStream(Files.newInputStream(file), 1 << 16);
     }
@@ -74,18 +74,18 @@ final class EtcdWalReader implements AutoCloseable {
             header = in.readNBytes(HEADER_BYTES);
         }
         if (header.length < HEADER_BYTES) {
-            return endIfLastFile("ends in the middle of a frame header");
+            return endOfLogOrThrow("ends in the middle of a frame header");
         }
-        long frame = ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN).getLong();
-        int padding = frame < 0 ? (int) (frame >>> 56) & 7 : 0;
-        long length = frame & LENGTH_MASK;
-        if (length + padding > size - offset - HEADER_BYTES) {
-            return endIfLastFile("ends in the middle of a record");
+        long frameHeader = ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN).getLong();
+        int padding = frameHeader < 0 ? (int) (frameHeader >>> 56) & 7 : 0;
+        long length = frameHeader & LENGTH_MASK;
+        if (length + padding > fileSize - offset - HEADER_BYTES) {
+            return endOfLogOrThrow("ends in the middle of a record");
         }
         byte[] data = in.readNBytes((int) length + padding);
         Optional<Record> record = parse(data, (int) length).filter(this::verifyChecksum);
         if (record.isEmpty()) {
-            if (hasZeroSector(data)) return endIfLastFile("has a partially written record");
+            if (hasZeroSector(data)) return endOfLogOrThrow("has a partially written record");
             throw corrupt("has a record that does not match its checksum");
         }
         offset += HEADER_BYTES + data.length;
@@ -130,7 +130,7 @@ final class EtcdWalReader implements AutoCloseable {
         return true;
     }
 
-    private Optional<Record> endIfLastFile(String problem) {
+    private Optional<Record> endOfLogOrThrow(String problem) {
         if (remainingFiles.isEmpty()) return Optional.empty();
         throw corrupt(problem);
     }

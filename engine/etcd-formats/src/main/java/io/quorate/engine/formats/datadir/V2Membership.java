@@ -29,17 +29,17 @@ final class V2Membership {
 
     private final Map<Long, Member> members = new TreeMap<>(Long::compareUnsigned);
     private final Set<Long> removedIds = new HashSet<>();
-    private String version = "";
+    private String clusterVersion = "";
 
     /** A member's peer URLs, from its Raft attributes, and the name that it published. */
-    private record Member(Set<String> peerUrls, String name) {}
+    private record Member(Set<String> peerUrls, String parseName) {}
 
     /** Loads a v2 node that is not client data. */
-    void load(String path, String value) {
+    void loadNode(String path, String value) {
         Matcher matcher = MEMBER_PATH.matcher(path);
         if (!matcher.matches()) {
             if (path.equals(VERSION_PATH)) {
-                version = value;
+                clusterVersion = value;
             }
             return;
         }
@@ -49,41 +49,41 @@ final class V2Membership {
         } else if (RAFT_ATTRIBUTES.equals(matcher.group(3))) {
             members.merge(id, new Member(peerUrls(value), ""), V2Membership::merge);
         } else if (ATTRIBUTES.equals(matcher.group(3))) {
-            members.merge(id, new Member(Set.of(), name(value)), V2Membership::merge);
+            members.merge(id, new Member(Set.of(), parseName(value)), V2Membership::merge);
         }
     }
 
     private static Member merge(Member first, Member second) {
         return new Member(
                 first.peerUrls.isEmpty() ? second.peerUrls : first.peerUrls,
-                first.name.isEmpty() ? second.name : first.name);
+                first.parseName.isEmpty() ? second.parseName : first.parseName);
     }
 
     /** Returns whether the cluster version is 3 or later. */
     boolean supportsV3() {
-        return !version.isEmpty() && !version.startsWith("2.");
+        return !clusterVersion.isEmpty() && !clusterVersion.startsWith("2.");
     }
 
     /**
      * Applies a write to a cluster path, and returns whether it took effect. Attribute updates of a
      * removed member are ignored.
      */
-    boolean write(String path, String value) {
+    boolean applyWrite(String path, String value) {
         Matcher matcher = MEMBER_PATH.matcher(path);
         if (!matcher.matches()) {
-            load(path, value);
+            loadNode(path, value);
             return true;
         }
         long id = Long.parseUnsignedLong(matcher.group(2), 16);
         return members.computeIfPresent(
-                        id, (memberId, old) -> new Member(old.peerUrls, name(value)))
+                        id, (memberId, old) -> new Member(old.peerUrls, parseName(value)))
                 != null;
     }
 
     /**
      * Applies a configuration change and returns the number of v2 store indexes that it consumed.
      */
-    int apply(ConfChange change) {
+    int applyConfChange(ConfChange change) {
         long id = change.getNodeId();
         boolean exists = members.containsKey(id);
         String context = change.getContext().toStringUtf8();
@@ -93,7 +93,7 @@ final class V2Membership {
                 if (exists && isPromotion(context)) {
                     yield 1;
                 }
-                if (exists || removedIds.contains(id) || isUrlInUse(urls, id)) {
+                if (exists || removedIds.contains(id) || isUrlUsedByOtherMember(urls, id)) {
                     yield 0;
                 }
                 members.put(id, new Member(urls, ""));
@@ -109,10 +109,10 @@ final class V2Membership {
                 yield 2;
             }
             case UPDATE_NODE -> {
-                if (!exists || isUrlInUse(urls, id)) {
+                if (!exists || isUrlUsedByOtherMember(urls, id)) {
                     yield 0;
                 }
-                members.computeIfPresent(id, (memberId, old) -> new Member(urls, old.name));
+                members.computeIfPresent(id, (memberId, old) -> new Member(urls, old.parseName));
                 yield 1;
             }
             case UNRECOGNIZED ->
@@ -120,7 +120,7 @@ final class V2Membership {
         };
     }
 
-    private boolean isUrlInUse(Set<String> urls, long id) {
+    private boolean isUrlUsedByOtherMember(Set<String> urls, long id) {
         return members.entrySet().stream()
                 .filter(entry -> entry.getKey() != id)
                 .map(entry -> entry.getValue().peerUrls)
@@ -135,7 +135,7 @@ final class V2Membership {
                 : Set.of();
     }
 
-    private static String name(String json) {
+    private static String parseName(String json) {
         return JsonReader.parse(json) instanceof Map<?, ?> fields
                         && fields.get("name") instanceof String name
                 ? name

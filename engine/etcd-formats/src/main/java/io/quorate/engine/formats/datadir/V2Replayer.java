@@ -19,13 +19,13 @@ import java.util.Set;
 
 /** Replays the entries of etcd's WAL on a v2 store. */
 final class V2Replayer {
-    private static final Set<String> METHODS = Set.of("PUT", "POST", "DELETE", "QGET", "SYNC");
+    private static final Set<String> V2_METHODS = Set.of("PUT", "POST", "DELETE", "QGET", "SYNC");
 
     /** The path under which etcd stores its members and the cluster version. */
     private static final String CLUSTER_PREFIX = "/0/";
 
     private final V2Store store;
-    private final V2Membership members;
+    private final V2Membership membership;
     private final long consistentIndex;
     private final List<byte[]> unappliedV3Requests = new ArrayList<>();
     private long lastIndex;
@@ -33,9 +33,9 @@ final class V2Replayer {
     /**
      * @param consistentIndex the last log index that the v3 backend reflects
      */
-    V2Replayer(V2Store store, V2Membership members, long consistentIndex) {
+    V2Replayer(V2Store store, V2Membership membership, long consistentIndex) {
         this.store = store;
-        this.members = members;
+        this.membership = membership;
         this.consistentIndex = consistentIndex;
     }
 
@@ -55,7 +55,8 @@ final class V2Replayer {
             switch (entry.getKind()) {
                 case NORMAL -> applyNormal(entry.getData());
                 case CONF_CHANGE ->
-                        consumeIndexes(members.apply(ConfChange.parseFrom(entry.getData())));
+                        consumeIndexes(
+                                membership.applyConfChange(ConfChange.parseFrom(entry.getData())));
                 case CONF_CHANGE_V2, UNRECOGNIZED ->
                         throw new InvalidProtocolBufferException("unknown entry type");
             }
@@ -73,7 +74,7 @@ final class V2Replayer {
             return;
         }
         V2Request request = V2Request.parseFrom(data);
-        if (!METHODS.contains(request.getMethod().toStringUtf8())) {
+        if (!V2_METHODS.contains(request.getMethod().toStringUtf8())) {
             LoggedRequest loggedRequest = LoggedRequest.parseFrom(data);
             if (!loggedRequest.getClusterVersionSet().isEmpty()
                     || !loggedRequest.getClusterMemberAttrSet().isEmpty()) {
@@ -95,14 +96,14 @@ final class V2Replayer {
         }
         String path = request.getPath().toStringUtf8();
         if (path.startsWith(CLUSTER_PREFIX)) {
-            consumeIndexes(members.write(path, request.getValue().toStringUtf8()) ? 1 : 0);
+            consumeIndexes(membership.applyWrite(path, request.getValue().toStringUtf8()) ? 1 : 0);
         } else {
             apply(request);
         }
     }
 
-    private void consumeIndexes(int indexes) {
-        for (int i = 0; i < indexes; i++) {
+    private void consumeIndexes(int count) {
+        for (int i = 0; i < count; i++) {
             store.recordClusterChange(V2RecordSink.DISCARD);
         }
     }

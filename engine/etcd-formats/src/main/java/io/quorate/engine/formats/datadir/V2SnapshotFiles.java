@@ -34,11 +34,11 @@ final class V2SnapshotFiles {
      *
      * @param onSkipped receives a message for each newer snapshot, with the reason for skipping it
      */
-    static Optional<V2SnapshotFile> newest(
+    static Optional<V2SnapshotFile> readNewestValid(
             Path directory, Set<WalPosition> positionsInWal, Consumer<String> onSkipped)
             throws IOException {
-        for (Path file : newestFirst(directory)) {
-            Optional<Snapshot> snapshot = read(file);
+        for (Path file : listNewestFirst(directory)) {
+            Optional<Snapshot> snapshot = readIfValid(file);
             if (snapshot.isEmpty()) {
                 onSkipped.accept(file + " does not match its checksum");
                 continue;
@@ -55,7 +55,7 @@ final class V2SnapshotFiles {
         return Optional.empty();
     }
 
-    private static List<Path> newestFirst(Path directory) throws IOException {
+    private static List<Path> listNewestFirst(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) return List.of();
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.getFileName().toString().endsWith(SUFFIX))
@@ -64,7 +64,7 @@ final class V2SnapshotFiles {
         }
     }
 
-    private static Optional<Snapshot> read(Path path) throws IOException {
+    private static Optional<Snapshot> readIfValid(Path path) throws IOException {
         try {
             SnapshotFile file = SnapshotFile.parseFrom(Files.readAllBytes(path));
             RollingCrc crc = new RollingCrc();

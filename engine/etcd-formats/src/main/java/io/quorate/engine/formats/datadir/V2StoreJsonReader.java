@@ -22,27 +22,28 @@ final class V2StoreJsonReader {
 
     private final JsonReader json;
     private final V2StoreLoader loader;
-    private final BiConsumer<String, String> clusterNodes;
+    private final BiConsumer<String, String> clusterNodeConsumer;
 
     private V2StoreJsonReader(
-            JsonReader json, V2StoreLoader loader, BiConsumer<String, String> clusterNodes) {
+            JsonReader json, V2StoreLoader loader, BiConsumer<String, String> clusterNodeConsumer) {
         this.json = json;
         this.loader = loader;
-        this.clusterNodes = clusterNodes;
+        this.clusterNodeConsumer = clusterNodeConsumer;
     }
 
     /**
      * Parses all nodes.
      *
      * @param loader receives the client keys and the auth nodes
-     * @param clusterNodes receives the path and value of every other non-directory node
+     * @param clusterNodeConsumer receives the path and value of every other non-directory node
      * @throws IllegalArgumentException if the text is not a v2 store
      */
-    static void read(String text, V2StoreLoader loader, BiConsumer<String, String> clusterNodes) {
+    static void read(
+            String text, V2StoreLoader loader, BiConsumer<String, String> clusterNodeConsumer) {
         JsonReader json = new JsonReader(text);
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
             switch (json.name()) {
-                case "Root" -> new V2StoreJsonReader(json, loader, clusterNodes).readTree();
+                case "Root" -> new V2StoreJsonReader(json, loader, clusterNodeConsumer).readTree();
                 case "CurrentIndex" -> loader.setIndex(Long.parseLong(json.literal()));
                 default -> json.skip();
             }
@@ -56,7 +57,7 @@ final class V2StoreJsonReader {
         boolean moreFields;
         boolean inChildren;
         boolean moreChildren;
-        boolean directory;
+        boolean isDirectory;
         String value = "";
         long createdIndex;
         long modifiedIndex;
@@ -75,7 +76,7 @@ final class V2StoreJsonReader {
         while (!stack.isEmpty()) {
             OpenNode node = stack.peek();
             if (node.moreChildren) {
-                stack.push(new OpenNode(childPath(node.path), json.beginObject()));
+                stack.push(new OpenNode(readChildPath(node.path), json.beginObject()));
             } else if (node.inChildren) {
                 node.inChildren = false;
                 node.moreFields = json.moreFields();
@@ -83,7 +84,7 @@ final class V2StoreJsonReader {
                 readField(node);
                 if (!node.inChildren) node.moreFields = json.moreFields();
             } else {
-                add(stack.pop());
+                emitNode(stack.pop());
                 if (!stack.isEmpty()) stack.peek().moreChildren = json.moreFields();
             }
         }
@@ -97,16 +98,16 @@ final class V2StoreJsonReader {
             case "Value" -> node.value = json.string();
             case "Children" -> {
                 // Null unless the node is a directory.
-                node.directory = json.kind() == JsonReader.Kind.OBJECT;
-                node.inChildren = node.directory;
-                if (node.directory) node.moreChildren = json.beginObject();
+                node.isDirectory = json.kind() == JsonReader.Kind.OBJECT;
+                node.inChildren = node.isDirectory;
+                if (node.isDirectory) node.moreChildren = json.beginObject();
                 else json.skip();
             }
             default -> json.skip();
         }
     }
 
-    private String childPath(String parent) {
+    private String readChildPath(String parent) {
         String name = json.name();
         if (name.isEmpty() || name.contains("/") || name.equals(".") || name.equals("..")) {
             throw new IllegalArgumentException("invalid node name \"" + name + "\" in " + parent);
@@ -114,15 +115,15 @@ final class V2StoreJsonReader {
         return V2Path.child(parent, name);
     }
 
-    private void add(OpenNode node) {
+    private void emitNode(OpenNode node) {
         String path = node.path;
         if (!path.startsWith(V2Store.KEYS_ROOT + "/")
                 && !(path + "/").startsWith(V2Store.AUTH_ROOT + "/")) {
-            if (!node.directory) clusterNodes.accept(path, node.value);
+            if (!node.isDirectory) clusterNodeConsumer.accept(path, node.value);
         } else {
             loader.add(
                     path,
-                    node.directory
+                    node.isDirectory
                             ? new V2Node.Directory(
                                     ChildMap.EMPTY,
                                     node.expiryEpochNanos,

@@ -23,8 +23,8 @@ import java.util.TreeMap;
  */
 public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNodes) {
     private static final String CLUSTER_ROOT = "/0";
-    private static final int HISTORY_EVENTS = 1000;
-    private static final V2Node DIRECTORY = new V2Node.Directory(ChildMap.EMPTY, 0, 0, 0);
+    private static final int HISTORY_CAPACITY = 1000;
+    private static final V2Node EMPTY_DIRECTORY = new V2Node.Directory(ChildMap.EMPTY, 0, 0, 0);
 
     /**
      * Parses a snapshot's JSON.
@@ -41,8 +41,8 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
     /** Returns the JSON from which etcd can recover this store. */
     public String toJson() {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("Root");
-        beginNode(V2Path.ROOT, DIRECTORY, json).beginObject();
-        writeCluster(CLUSTER_ROOT, json.name("0"));
+        beginNode(V2Path.ROOT, EMPTY_DIRECTORY, json).beginObject();
+        writeClusterNode(CLUSTER_ROOT, json.name("0"));
         var root = (V2Result.Found) store.peek(V2Path.ROOT);
         writeChildren(V2Path.ROOT, (V2Node.Directory) root.node(), json);
         json.endObject().endObject();
@@ -58,9 +58,9 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
     private void writeEmptyHistory(JsonWriter json) {
         json.name("WatcherHub").beginObject().name("EventHistory").beginObject();
         json.name("Queue").beginObject().name("Events").beginArray();
-        for (int i = 0; i < HISTORY_EVENTS; i++) json.nullValue();
+        for (int i = 0; i < HISTORY_CAPACITY; i++) json.nullValue();
         json.endArray().name("Size").value(0).name("Front").value(0).name("Back").value(0);
-        json.name("Capacity").value(HISTORY_EVENTS).endObject();
+        json.name("Capacity").value(HISTORY_CAPACITY).endObject();
         json.name("StartIndex")
                 .unsigned(store.index() + 1)
                 .name("LastIndex")
@@ -68,7 +68,7 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
         json.endObject().endObject();
     }
 
-    private void writeCluster(String path, JsonWriter json) {
+    private void writeClusterNode(String path, JsonWriter json) {
         if (clusterNodes.containsKey(path)) {
             beginNode(path, new V2Node.File(clusterNodes.get(path), 0, 0, 0), json)
                     .nullValue()
@@ -76,12 +76,12 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
             return;
         }
         String prefix = path + "/";
-        beginNode(path, DIRECTORY, json).beginObject();
+        beginNode(path, EMPTY_DIRECTORY, json).beginObject();
         clusterNodes.keySet().stream()
                 .filter(descendant -> descendant.startsWith(prefix))
                 .map(descendant -> descendant.substring(prefix.length()).split("/")[0])
                 .distinct()
-                .forEach(name -> writeCluster(prefix + name, json.name(name)));
+                .forEach(name -> writeClusterNode(prefix + name, json.name(name)));
         json.endObject().endObject();
     }
 

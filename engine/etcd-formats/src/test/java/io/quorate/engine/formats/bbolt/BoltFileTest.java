@@ -36,20 +36,23 @@ class BoltFileTest {
         Random random = new Random(seed);
         for (int round = 0; round < 40; round++) {
             var content = randomContent(random);
-            Path file = write(content);
+            Path file = writeBoltFile(content);
             try (BoltFile boltFile = BoltFile.open(file)) {
                 boltFile.check();
                 assertEquals(
                         summarize(content),
-                        summarize(contentOf(boltFile)),
+                        summarize(readContent(boltFile)),
                         "replay with -Dseed=" + seed);
                 assertEquals(Files.size(file), boltFile.sizeInBytes());
-                assertFalse(boltFile.digest().isPresent());
+                assertFalse(boltFile.storedDigest().isPresent());
             }
         }
     }
 
-    /** User and role names are keys, and an existing store may hold names of any request size. */
+    /**
+     * User and role names are stored as bbolt keys, and an existing store may hold names as long as
+     * the maximum request size.
+     */
     @Test
     void keysAboveBboltLimitRoundTrip() throws IOException {
         TreeMap<byte[], byte[]> keys = newSortedMap();
@@ -58,15 +61,15 @@ class BoltFileTest {
         }
         TreeMap<byte[], TreeMap<byte[], byte[]>> content = newSortedMap();
         content.put(bytes("authRoles"), keys);
-        try (BoltFile boltFile = BoltFile.open(write(content))) {
+        try (BoltFile boltFile = BoltFile.open(writeBoltFile(content))) {
             boltFile.check();
-            assertEquals(summarize(content), summarize(contentOf(boltFile)));
+            assertEquals(summarize(content), summarize(readContent(boltFile)));
         }
     }
 
     @Test
     void fileWithoutBucketsIsValid() throws IOException {
-        try (BoltFile boltFile = BoltFile.open(write(new TreeMap<>()))) {
+        try (BoltFile boltFile = BoltFile.open(writeBoltFile(new TreeMap<>()))) {
             boltFile.check();
             assertTrue(boltFile.bucketNames().isEmpty());
             assertFalse(boltFile.cursor(bytes("none"), null, null).next());
@@ -80,7 +83,7 @@ class BoltFileTest {
         TreeMap<byte[], TreeMap<byte[], byte[]>> content = new TreeMap<>(Arrays::compareUnsigned);
         content.put(bytes("a"), keys);
         content.put(bytes("b"), newSortedMap());
-        try (BoltFile boltFile = BoltFile.open(write(content))) {
+        try (BoltFile boltFile = BoltFile.open(writeBoltFile(content))) {
             for (int from : new int[] {0, 1, 2, 3, 217, 218, 9_999, 19_998, 19_999}) {
                 try (BoltCursor cursor =
                         boltFile.cursor(bytes("a"), intBytes(from), intBytes(from + 9))) {
@@ -99,13 +102,13 @@ class BoltFileTest {
     @Test
     @Tag("MA-16")
     void appendedDigestMatchesComputedDigest() throws IOException {
-        Path file = write(sampleContent());
+        Path file = writeBoltFile(sampleContent());
         byte[] bytes = Files.readAllBytes(file);
         byte[] digest = BoltFile.sha256().digest(bytes);
         Files.write(file, digest, StandardOpenOption.APPEND);
         try (BoltFile boltFile = BoltFile.open(file)) {
             boltFile.check();
-            assertArrayEquals(digest, boltFile.digest().orElseThrow());
+            assertArrayEquals(digest, boltFile.storedDigest().orElseThrow());
             assertArrayEquals(digest, boltFile.computeDigest());
         }
     }
@@ -167,17 +170,17 @@ class BoltFileTest {
 
     @Test
     void openRejectsTruncatedFile() throws IOException {
-        byte[] original = Files.readAllBytes(write(sampleContent()));
+        byte[] originalBytes = Files.readAllBytes(writeBoltFile(sampleContent()));
         Path file = directory.resolve("cut.db");
-        for (int pages = 2; pages < original.length / 4096; pages++) {
-            Files.write(file, Arrays.copyOf(original, pages * 4096));
+        for (int pages = 2; pages < originalBytes.length / 4096; pages++) {
+            Files.write(file, Arrays.copyOf(originalBytes, pages * 4096));
             assertOpenFails(StorageException.CorruptionException.class, file, "is truncated");
         }
     }
 
     @Test
-    void openToleratesOnlyOneCorruptMetaPage() throws IOException {
-        Path file = write(sampleContent());
+    void openToleratesOneCorruptMetaPageButNotTwo() throws IOException {
+        Path file = writeBoltFile(sampleContent());
         byte[] bytes = Files.readAllBytes(file);
         bytes[16 + 20] ^= 1;
         Files.write(file, bytes);
@@ -194,17 +197,17 @@ class BoltFileTest {
     void bitFlipsCauseOnlyCorruptionExceptions() throws IOException {
         long seed = Long.getLong("seed", new Random().nextLong());
         Random random = new Random(seed);
-        byte[] original = Files.readAllBytes(write(sampleContent()));
+        byte[] originalBytes = Files.readAllBytes(writeBoltFile(sampleContent()));
         Path file = directory.resolve("flipped.db");
         int detectedCount = 0;
         for (int trial = 0; trial < 600; trial++) {
-            byte[] bytes = original.clone();
+            byte[] bytes = originalBytes.clone();
             int page = 2 + random.nextInt(bytes.length / 4096 - 2);
             bytes[page * 4096 + random.nextInt(200)] ^= (byte) (1 << random.nextInt(8));
             Files.write(file, bytes);
             try (BoltFile boltFile = BoltFile.open(file)) {
                 boltFile.check();
-                contentOf(boltFile);
+                readContent(boltFile);
             } catch (StorageException.CorruptionException e) {
                 assertTrue(e.getMessage().contains("flipped.db"), e.getMessage());
                 detectedCount++;
@@ -235,16 +238,16 @@ class BoltFileTest {
 
     private static TreeMap<byte[], TreeMap<byte[], byte[]>> randomContent(Random random) {
         TreeMap<byte[], TreeMap<byte[], byte[]>> content = newSortedMap();
-        int buckets = random.nextInt(random.nextInt(10) == 0 ? 300 : 12);
-        for (int b = 0; b < buckets; b++) {
+        int bucketCount = random.nextInt(random.nextInt(10) == 0 ? 300 : 12);
+        for (int b = 0; b < bucketCount; b++) {
             TreeMap<byte[], byte[]> keys = newSortedMap();
-            int count = random.nextInt(1 << random.nextInt(buckets > 20 ? 6 : 13));
-            int keyBytes = random.nextInt(20) == 0 ? 32768 : 1 + random.nextInt(40);
-            int valueBytes = random.nextInt(1 << random.nextInt(12));
-            for (int i = 0; i < Math.min(count, 40_000_000 / (keyBytes + valueBytes)); i++) {
-                byte[] key = new byte[1 + random.nextInt(keyBytes)];
+            int count = random.nextInt(1 << random.nextInt(bucketCount > 20 ? 6 : 13));
+            int maxKeyBytes = random.nextInt(20) == 0 ? 32768 : 1 + random.nextInt(40);
+            int maxValueBytes = random.nextInt(1 << random.nextInt(12));
+            for (int i = 0; i < Math.min(count, 40_000_000 / (maxKeyBytes + maxValueBytes)); i++) {
+                byte[] key = new byte[1 + random.nextInt(maxKeyBytes)];
                 random.nextBytes(key);
-                byte[] value = new byte[random.nextInt(valueBytes + 1)];
+                byte[] value = new byte[random.nextInt(maxValueBytes + 1)];
                 random.nextBytes(value);
                 keys.put(key, value);
             }
@@ -253,7 +256,7 @@ class BoltFileTest {
         return content;
     }
 
-    private Path write(Map<byte[], TreeMap<byte[], byte[]>> content) throws IOException {
+    private Path writeBoltFile(Map<byte[], TreeMap<byte[], byte[]>> content) throws IOException {
         BoltWriter writer =
                 BoltWriter.plan(sink -> {
                     for (var bucket : content.entrySet()) {
@@ -271,7 +274,7 @@ class BoltFileTest {
         return file;
     }
 
-    private static TreeMap<byte[], TreeMap<byte[], byte[]>> contentOf(BoltFile file) {
+    private static TreeMap<byte[], TreeMap<byte[], byte[]>> readContent(BoltFile file) {
         TreeMap<byte[], TreeMap<byte[], byte[]>> content = newSortedMap();
         for (byte[] bucket : file.bucketNames()) {
             TreeMap<byte[], byte[]> keys = newSortedMap();

@@ -24,23 +24,23 @@ import java.util.function.UnaryOperator;
 
 /** Fuzz target for the bbolt reader. */
 class BoltFuzzTest {
-    private final Path path = FuzzInputs.scratchDirectory().resolve("db");
-    private final UnaryOperator<byte[]> corrupt = FuzzInputs.corrupt(validFile());
+    private final Path path = FuzzInputs.createScratchDirectory().resolve("db");
+    private final UnaryOperator<byte[]> corruptor = FuzzInputs.corruptorOf(validFile());
 
     /**
      * Reads the file without checking it first, as a follower does, and then again with the check.
      */
     @FuzzTarget(
-            rejects = {
+            allowedExceptions = {
                 StorageException.CorruptionException.class,
                 StorageException.IncompatibleFormatException.class
             },
             maxLength = 48,
-            saveGenerated = false)
+            saveGeneratedInputs = false)
     void file(byte[] input) throws IOException {
-        byte[] bytes = corrupt.apply(input);
+        byte[] bytes = corruptor.apply(input);
         for (int page = 0; page < 2; page++) {
-            int from = page * BoltFormat.PAGE_BYTES + BoltFormat.HEADER_BYTES;
+            int from = page * BoltFormat.PAGE_BYTES + BoltFormat.PAGE_HEADER_BYTES;
             int to = from + BoltFormat.META_BYTES - Long.BYTES;
             BoltFormat.u64(bytes, to, BoltFormat.fnv1a(bytes, from, to));
         }
@@ -63,20 +63,20 @@ class BoltFuzzTest {
     @Test
     void cursorRejectsBranchThatRepeatsOneLeaf() throws IOException {
         byte[] bytes = validFile();
-        int branch = 2 * BoltFormat.PAGE_BYTES;
-        while (BoltFormat.u16(bytes, branch + 8) != BoltFormat.BRANCH) {
-            branch += BoltFormat.PAGE_BYTES;
+        int branchOffset = 2 * BoltFormat.PAGE_BYTES;
+        while (BoltFormat.u16(bytes, branchOffset + 8) != BoltFormat.BRANCH) {
+            branchOffset += BoltFormat.PAGE_BYTES;
         }
-        int element = branch + BoltFormat.HEADER_BYTES;
-        int leaf = (int) BoltFormat.u64(bytes, element + 8) * BoltFormat.PAGE_BYTES;
-        BoltFormat.u16(bytes, leaf + 10, 0);
-        BoltFormat.u16(bytes, branch + 10, 50);
+        int elementOffset = branchOffset + BoltFormat.PAGE_HEADER_BYTES;
+        int leafOffset = (int) BoltFormat.u64(bytes, elementOffset + 8) * BoltFormat.PAGE_BYTES;
+        BoltFormat.u16(bytes, leafOffset + 10, 0);
+        BoltFormat.u16(bytes, branchOffset + 10, 50);
         for (int i = 1; i < 50; i++) {
             System.arraycopy(
                     bytes,
-                    element,
+                    elementOffset,
                     bytes,
-                    element + i * BoltFormat.ELEMENT_BYTES,
+                    elementOffset + i * BoltFormat.ELEMENT_BYTES,
                     BoltFormat.ELEMENT_BYTES);
         }
         try (BoltFile file = BoltFile.open(Files.write(path, bytes));

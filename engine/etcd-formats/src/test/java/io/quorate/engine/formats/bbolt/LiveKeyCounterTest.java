@@ -15,20 +15,20 @@ class LiveKeyCounterTest {
         long seed = Long.getLong("seed", new Random().nextLong());
         Random random = new Random(seed);
         LiveKeyCounter counter = new LiveKeyCounter();
-        Set<String> model = new HashSet<>();
+        Set<String> expectedKeys = new HashSet<>();
         for (int i = 0; i < 200_000; i++) {
             // Grow beyond the initial table size, shrink, and grow again.
-            boolean add = random.nextInt(100) < (i / 50_000 == 1 ? 30 : 70);
+            boolean shouldAdd = random.nextInt(100) < (i / 50_000 == 1 ? 30 : 70);
             String key = "key" + random.nextInt(20_000);
             byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
-            if (add) {
+            if (shouldAdd) {
                 counter.add(bytes);
-                model.add(key);
+                expectedKeys.add(key);
             } else {
                 counter.remove(bytes);
-                model.remove(key);
+                expectedKeys.remove(key);
             }
-            assertEquals(model.size(), counter.count(), "replay with -Dseed=" + seed);
+            assertEquals(expectedKeys.size(), counter.count(), "replay with -Dseed=" + seed);
         }
     }
 }

@@ -40,9 +40,9 @@ class EtcdDataDirectoryFuzzTest {
             "ExpireTime":"2100-01-01T00:00:00.5+01:00","Children":null}}}}},"CurrentIndex":4}
             """;
 
-    private final Path directory = FuzzInputs.scratchDirectory();
+    private final Path directory = FuzzInputs.createScratchDirectory();
 
-    @FuzzTarget(rejects = IllegalArgumentException.class, saveGenerated = false)
+    @FuzzTarget(allowedExceptions = IllegalArgumentException.class, saveGeneratedInputs = false)
     void storeJson(byte[] input) {
         V2StoreSnapshot store = V2StoreSnapshot.parse(new String(input, UTF_8));
         V2StoreSnapshot reparsed = assertDoesNotThrow(() -> V2StoreSnapshot.parse(store.toJson()));
@@ -61,17 +61,20 @@ class EtcdDataDirectoryFuzzTest {
         }
     }
 
-    /** The context is valid JSON, but nested more deeply than the reader allows. */
+    /**
+     * The context of the ConfChange is valid JSON, but nested more deeply than the reader allows.
+     */
     @Test
     void unreadableMemberContextIsCorruption() throws IOException {
         String context =
                 "{\"peerURLs\":[\"http://b:1\"],\"x\":" + "[".repeat(60) + "]".repeat(60) + "}";
-        var add = ConfChange.newBuilder().setNodeId(2).setContext(ByteString.copyFromUtf8(context));
+        var addMember =
+                ConfChange.newBuilder().setNodeId(2).setContext(ByteString.copyFromUtf8(context));
         var entry = Entry.newBuilder().setIndex(1).setKind(Entry.Kind.CONF_CHANGE);
-        entry.setData(add.build().toByteString());
+        entry.setData(addMember.build().toByteString());
         new EtcdDirectoryBuilder(directory)
-                .record(Record.Kind.ENTRY, entry.build().toByteArray())
-                .write(0);
+                .appendRecord(Record.Kind.ENTRY, entry.build().toByteArray())
+                .writeWalFile(0);
         assertThrows(
                 StorageException.CorruptionException.class,
                 () -> EtcdDataDirectory.read(directory, OptionalLong.of(0)));
@@ -83,21 +86,22 @@ class EtcdDataDirectoryFuzzTest {
      * added.
      */
     @FuzzTarget(
-            rejects = {
+            allowedExceptions = {
                 StorageException.CorruptionException.class,
                 StorageException.IncompatibleFormatException.class
             },
-            saveGenerated = false)
+            saveGeneratedInputs = false)
     void directory(byte[] input) throws IOException {
         List<byte[]> parts = FuzzInputs.split(input);
         if (parts.size() < 2) return;
-        var builder = new EtcdDirectoryBuilder(directory).snapshotFile("1.snap", parts.getFirst());
+        var builder =
+                new EtcdDirectoryBuilder(directory).writeSnapshotFile("1.snap", parts.getFirst());
         for (byte[] part : parts.subList(1, parts.size() - 1)) {
             if (part.length == 0) continue;
             Record.Kind kind = Record.Kind.forNumber(1 + Math.floorMod(part[0] - 1, 5));
-            builder.record(kind, Arrays.copyOfRange(part, 1, part.length));
+            builder.appendRecord(kind, Arrays.copyOfRange(part, 1, part.length));
         }
-        Files.write(builder.write(0), parts.getLast(), StandardOpenOption.APPEND);
+        Files.write(builder.writeWalFile(0), parts.getLast(), StandardOpenOption.APPEND);
         EtcdDataDirectory.read(directory, OptionalLong.of(0));
     }
 
@@ -106,31 +110,33 @@ class EtcdDataDirectoryFuzzTest {
                 Snapshot.newBuilder()
                         .setData(ByteString.copyFromUtf8(STORE_JSON))
                         .setPosition(Snapshot.Position.newBuilder().setIndex(4).setTerm(1));
-        var put =
+        var putRequest =
                 V2Request.newBuilder()
                         .setMethod(ByteString.copyFromUtf8("PUT"))
                         .setPath(ByteString.copyFromUtf8("/1/a/b"))
                         .setValue(ByteString.copyFromUtf8("c"));
-        var add =
+        var addMember =
                 ConfChange.newBuilder()
                         .setNodeId(2)
                         .setContext(ByteString.copyFromUtf8("{\"peerURLs\":[\"http://b:1\"]}"));
-        var write = Entry.newBuilder().setIndex(5).setData(put.build().toByteString());
-        var change = Entry.newBuilder().setIndex(6).setKind(Entry.Kind.CONF_CHANGE);
+        var putEntry = Entry.newBuilder().setIndex(5).setData(putRequest.build().toByteString());
+        var confChangeEntry = Entry.newBuilder().setIndex(6).setKind(Entry.Kind.CONF_CHANGE);
         return List.of(
                 FuzzInputs.join(
                         List.of(
                                 snapshot.build().toByteArray(),
-                                part(
+                                recordPart(
                                         Record.Kind.SNAPSHOT,
                                         SnapshotMark.newBuilder().setIndex(4).setTerm(1)),
-                                part(Record.Kind.ENTRY, write),
-                                part(Record.Kind.ENTRY, change.setData(add.build().toByteString())),
-                                part(Record.Kind.STATE, HardState.newBuilder().setCommit(6)),
+                                recordPart(Record.Kind.ENTRY, putEntry),
+                                recordPart(
+                                        Record.Kind.ENTRY,
+                                        confChangeEntry.setData(addMember.build().toByteString())),
+                                recordPart(Record.Kind.STATE, HardState.newBuilder().setCommit(6)),
                                 new byte[16])));
     }
 
-    private static byte[] part(Record.Kind kind, MessageLite.Builder data) {
+    private static byte[] recordPart(Record.Kind kind, MessageLite.Builder data) {
         ByteString typeByte = ByteString.copyFrom(new byte[] {(byte) kind.getNumber()});
         return typeByte.concat(data.build().toByteString()).toByteArray();
     }

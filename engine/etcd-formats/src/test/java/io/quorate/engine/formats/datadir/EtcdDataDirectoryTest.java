@@ -33,7 +33,7 @@ import java.util.zip.ZipInputStream;
 class EtcdDataDirectoryTest {
     @TempDir Path dataDir;
 
-    private EtcdDataDirectory read() throws IOException {
+    private EtcdDataDirectory readDataDirectory() throws IOException {
         return EtcdDataDirectory.read(
                 dataDir,
                 Files.exists(dataDir.resolve("member/snap/db"))
@@ -68,15 +68,16 @@ class EtcdDataDirectoryTest {
     @ValueSource(strings = {"2.3.8", "3.4.23"})
     @Tag("PK-29")
     void readsDirectoriesWrittenByEtcd(String version) throws IOException {
-        unpack("/etcd-" + version + ".zip");
+        unzipFixture("/etcd-" + version + ".zip");
         String expected;
-        try (InputStream text = getClass().getResourceAsStream("/etcd-" + version + ".txt")) {
-            expected = new String(text.readAllBytes(), StandardCharsets.UTF_8);
+        try (InputStream listingStream =
+                getClass().getResourceAsStream("/etcd-" + version + ".txt")) {
+            expected = new String(listingStream.readAllBytes(), StandardCharsets.UTF_8);
         }
-        assertEquals(expected, formatListing(read()));
+        assertEquals(expected, formatListing(readDataDirectory()));
     }
 
-    private void unpack(String resource) throws IOException {
+    private void unzipFixture(String resource) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream(resource))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 if (entry.isDirectory()) continue;
@@ -111,73 +112,83 @@ class EtcdDataDirectoryTest {
 
     @Test
     void readsWalAcrossFilesAfterPurge() throws IOException {
-        EtcdDirectoryBuilder builder = new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1").cut();
-        builder.set(2, 1, "/b", "2").snapshot(2, 1, "/b", "two").cut();
-        builder.set(3, 1, "/c", "3").commit(3).write(4096);
-        assertEquals("{/b=two, /c=3}", formatKeys(read()));
+        EtcdDirectoryBuilder builder =
+                new EtcdDirectoryBuilder(dataDir).appendV2Put(1, 1, "/a", "1").cut();
+        builder.appendV2Put(2, 1, "/b", "2").writeSnapshot(2, 1, "/b", "two").cut();
+        builder.appendV2Put(3, 1, "/c", "3").appendCommitIndex(3).writeWalFile(4096);
+        assertEquals("{/b=two, /c=3}", formatKeys(readDataDirectory()));
         Files.delete(dataDir.resolve("member/wal/0000000000000000-0000000000000000.wal"));
-        assertEquals("{/b=two, /c=3}", formatKeys(read()));
+        assertEquals("{/b=two, /c=3}", formatKeys(readDataDirectory()));
         Files.delete(dataDir.resolve("member/snap/0000000000000001-0000000000000002.snap"));
-        var exception = assertThrows(StorageException.CorruptionException.class, this::read);
+        var exception =
+                assertThrows(StorageException.CorruptionException.class, this::readDataDirectory);
         assertTrue(exception.getMessage().contains("has no snapshot that matches the WAL"));
     }
 
     @Test
     void laterTermOverwritesUncommittedEntries() throws IOException {
         new EtcdDirectoryBuilder(dataDir)
-                .set(1, 1, "/a", "1")
-                .commit(1)
-                .set(2, 1, "/lost", "2")
-                .set(3, 1, "/lost", "3")
-                .set(2, 2, "/b", "2")
-                .write(0);
-        EtcdDataDirectory directory = read();
+                .appendV2Put(1, 1, "/a", "1")
+                .appendCommitIndex(1)
+                .appendV2Put(2, 1, "/lost", "2")
+                .appendV2Put(3, 1, "/lost", "3")
+                .appendV2Put(2, 2, "/b", "2")
+                .writeWalFile(0);
+        EtcdDataDirectory directory = readDataDirectory();
         assertEquals("{/a=1, /b=2}", formatKeys(directory));
         assertEquals(1, directory.warnings().size(), directory.warnings()::toString);
     }
 
     @Test
     void ignoresTornLastRecord() throws IOException {
-        EtcdDirectoryBuilder builder = new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1");
-        long intactBytes = Files.size(builder.write(0));
-        Path file = builder.set(2, 1, "/b", "x".repeat(2000)).write(0);
+        EtcdDirectoryBuilder builder =
+                new EtcdDirectoryBuilder(dataDir).appendV2Put(1, 1, "/a", "1");
+        long intactBytes = Files.size(builder.writeWalFile(0));
+        Path file = builder.appendV2Put(2, 1, "/b", "x".repeat(2000)).writeWalFile(0);
         byte[] bytes = Files.readAllBytes(file);
         for (int length = (int) intactBytes; length < bytes.length; length += 7) {
             Files.write(file, Arrays.copyOf(bytes, length));
-            assertEquals("{/a=1}", formatKeys(read()), "truncated to " + length + " bytes");
+            assertEquals(
+                    "{/a=1}", formatKeys(readDataDirectory()), "truncated to " + length + " bytes");
         }
         // A sector in the middle of the record never reached the disk.
         Arrays.fill(bytes, 1024, 1536, (byte) 0);
         Files.write(file, bytes);
-        assertEquals("{/a=1}", formatKeys(read()));
+        assertEquals("{/a=1}", formatKeys(readDataDirectory()));
     }
 
     @Test
     void rejectsWalWithFlippedBit() throws IOException {
         Path file =
                 new EtcdDirectoryBuilder(dataDir)
-                        .set(1, 1, "/a", "1")
-                        .set(2, 1, "/b", "2")
-                        .write(100);
+                        .appendV2Put(1, 1, "/a", "1")
+                        .appendV2Put(2, 1, "/b", "2")
+                        .writeWalFile(100);
         byte[] bytes = Files.readAllBytes(file);
         int offset = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("/1/a");
         bytes[offset] ^= 4;
         Files.write(file, bytes);
-        var exception = assertThrows(StorageException.CorruptionException.class, this::read);
+        var exception =
+                assertThrows(StorageException.CorruptionException.class, this::readDataDirectory);
         assertTrue(exception.getMessage().contains(file + " has a record"), exception.getMessage());
     }
 
     @Test
     void fallsBackToOlderSnapshotIfNewestIsCorrupt() throws IOException {
         EtcdDirectoryBuilder builder =
-                new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1").snapshot(1, 1, "/a", "one");
-        builder.set(2, 1, "/b", "2").snapshot(2, 1, "/b", "two").commit(2).write(0);
-        assertEquals("{/b=two}", formatKeys(read()));
+                new EtcdDirectoryBuilder(dataDir)
+                        .appendV2Put(1, 1, "/a", "1")
+                        .writeSnapshot(1, 1, "/a", "one");
+        builder.appendV2Put(2, 1, "/b", "2")
+                .writeSnapshot(2, 1, "/b", "two")
+                .appendCommitIndex(2)
+                .writeWalFile(0);
+        assertEquals("{/b=two}", formatKeys(readDataDirectory()));
         Path newestSnapshot = dataDir.resolve("member/snap/0000000000000001-0000000000000002.snap");
         byte[] bytes = Files.readAllBytes(newestSnapshot);
         bytes[bytes.length / 2] ^= 1;
         Files.write(newestSnapshot, bytes);
-        EtcdDataDirectory directory = read();
+        EtcdDataDirectory directory = readDataDirectory();
         assertEquals("{/a=one, /b=2}", formatKeys(directory));
         assertEquals(
                 newestSnapshot + " does not match its checksum", directory.warnings().getFirst());
@@ -185,9 +196,10 @@ class EtcdDataDirectoryTest {
 
     @Test
     void rejectsV3DirectoryWithoutBackend() throws IOException {
-        unpack("/etcd-3.4.23.zip");
+        unzipFixture("/etcd-3.4.23.zip");
         Files.delete(dataDir.resolve("member/snap/db"));
-        var exception = assertThrows(StorageException.CorruptionException.class, this::read);
+        var exception =
+                assertThrows(StorageException.CorruptionException.class, this::readDataDirectory);
         assertTrue(
                 exception.getMessage().contains("member/snap/db is missing"),
                 exception::getMessage);
@@ -196,7 +208,9 @@ class EtcdDataDirectoryTest {
     @Test
     void rejectsDirectoryWithoutWal() {
         var exception =
-                assertThrows(StorageException.IncompatibleFormatException.class, this::read);
+                assertThrows(
+                        StorageException.IncompatibleFormatException.class,
+                        this::readDataDirectory);
         assertTrue(exception.getMessage().contains("has no etcd write-ahead log"));
     }
 }

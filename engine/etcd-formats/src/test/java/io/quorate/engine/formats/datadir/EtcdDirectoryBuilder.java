@@ -27,7 +27,7 @@ final class EtcdDirectoryBuilder {
     private final Path walDirectory;
     private final Path snapDirectory;
     private final RollingCrc crc = new RollingCrc();
-    private ByteArrayOutputStream file = new ByteArrayOutputStream();
+    private ByteArrayOutputStream walContent = new ByteArrayOutputStream();
     private int fileSequence;
     private long firstIndex;
     private long lastIndex;
@@ -35,46 +35,47 @@ final class EtcdDirectoryBuilder {
     EtcdDirectoryBuilder(Path dataDir) throws IOException {
         walDirectory = Files.createDirectories(dataDir.resolve("member/wal"));
         snapDirectory = Files.createDirectories(dataDir.resolve("member/snap"));
-        beginFile();
-        snapshotRecord(0, 0);
+        writeWalHeader();
+        appendSnapshotRecord(0, 0);
     }
 
-    private void beginFile() {
-        record(Record.Kind.CRC, new byte[0]);
-        record(Record.Kind.METADATA, Metadata.newBuilder().setNodeId(1).setClusterId(2).build());
+    private void writeWalHeader() {
+        appendRecord(Record.Kind.CRC, new byte[0]);
+        appendRecord(
+                Record.Kind.METADATA, Metadata.newBuilder().setNodeId(1).setClusterId(2).build());
     }
 
     /** Finishes the current WAL file and starts the next one. */
     EtcdDirectoryBuilder cut() throws IOException {
-        write(0);
+        writeWalFile(0);
         fileSequence++;
         firstIndex = lastIndex + 1;
-        file = new ByteArrayOutputStream();
-        beginFile();
+        walContent = new ByteArrayOutputStream();
+        writeWalHeader();
         return this;
     }
 
     /** Writes the current WAL file, followed by preallocated zeros. */
-    Path write(int preallocatedBytes) throws IOException {
-        file.writeBytes(new byte[preallocatedBytes]);
+    Path writeWalFile(int preallocatedBytes) throws IOException {
+        walContent.writeBytes(new byte[preallocatedBytes]);
         return Files.write(
                 walDirectory.resolve("%016x-%016x.wal".formatted(fileSequence, firstIndex)),
-                file.toByteArray());
+                walContent.toByteArray());
     }
 
-    EtcdDirectoryBuilder set(long index, long term, String key, String value) {
+    EtcdDirectoryBuilder appendV2Put(long index, long term, String key, String value) {
         V2Request request =
                 V2Request.newBuilder()
                         .setMethod(ByteString.copyFromUtf8("PUT"))
                         .setPath(ByteString.copyFromUtf8("/1" + key))
                         .setValue(ByteString.copyFromUtf8(value))
                         .build();
-        return entry(index, term, LoggedRequest.newBuilder().setV2(request).build());
+        return appendEntry(index, term, LoggedRequest.newBuilder().setV2(request).build());
     }
 
-    EtcdDirectoryBuilder entry(long index, long term, MessageLite request) {
+    EtcdDirectoryBuilder appendEntry(long index, long term, MessageLite request) {
         lastIndex = index;
-        return record(
+        return appendRecord(
                 Record.Kind.ENTRY,
                 Entry.newBuilder()
                         .setIndex(index)
@@ -83,18 +84,18 @@ final class EtcdDirectoryBuilder {
                         .build());
     }
 
-    EtcdDirectoryBuilder commit(long index) {
-        return record(Record.Kind.STATE, HardState.newBuilder().setCommit(index).build());
+    EtcdDirectoryBuilder appendCommitIndex(long index) {
+        return appendRecord(Record.Kind.STATE, HardState.newBuilder().setCommit(index).build());
     }
 
-    EtcdDirectoryBuilder snapshotRecord(long index, long term) {
-        return record(
+    EtcdDirectoryBuilder appendSnapshotRecord(long index, long term) {
+        return appendRecord(
                 Record.Kind.SNAPSHOT,
                 SnapshotMark.newBuilder().setIndex(index).setTerm(term).build());
     }
 
     /** Writes a snapshot with one key, and records it in the WAL. */
-    EtcdDirectoryBuilder snapshot(long index, long term, String key, String value)
+    EtcdDirectoryBuilder writeSnapshot(long index, long term, String key, String value)
             throws IOException {
         String noExpiry = "\"ExpireTime\":\"0001-01-01T00:00:00Z\"";
         String json =
@@ -111,11 +112,11 @@ final class EtcdDirectoryBuilder {
                         .setPosition(Snapshot.Position.newBuilder().setIndex(index).setTerm(term))
                         .build();
         String name = "%016x-%016x.snap".formatted(term, index);
-        return snapshotFile(name, snapshot.toByteArray()).snapshotRecord(index, term);
+        return writeSnapshotFile(name, snapshot.toByteArray()).appendSnapshotRecord(index, term);
     }
 
     /** Writes a snapshot file with the given content and a valid checksum. */
-    EtcdDirectoryBuilder snapshotFile(String name, byte[] content) throws IOException {
+    EtcdDirectoryBuilder writeSnapshotFile(String name, byte[] content) throws IOException {
         RollingCrc snapshotCrc = new RollingCrc();
         snapshotCrc.update(content);
         var snapshotFile = SnapshotFile.newBuilder().setCrc(snapshotCrc.sum());
@@ -125,12 +126,12 @@ final class EtcdDirectoryBuilder {
         return this;
     }
 
-    private EtcdDirectoryBuilder record(Record.Kind kind, MessageLite content) {
-        return record(kind, content.toByteArray());
+    private EtcdDirectoryBuilder appendRecord(Record.Kind kind, MessageLite content) {
+        return appendRecord(kind, content.toByteArray());
     }
 
     /** Appends a record with the given data and a valid checksum. */
-    EtcdDirectoryBuilder record(Record.Kind kind, byte[] data) {
+    EtcdDirectoryBuilder appendRecord(Record.Kind kind, byte[] data) {
         Record.Builder record = Record.newBuilder().setKind(kind);
         if (kind != Record.Kind.CRC) {
             crc.update(data);
@@ -139,7 +140,7 @@ final class EtcdDirectoryBuilder {
         byte[] bytes = record.setCrc(crc.sum()).build().toByteArray();
         int padding = -bytes.length & 7;
         long frameHeader = bytes.length | (padding == 0 ? 0 : (0x80L | padding) << 56);
-        file.writeBytes(
+        walContent.writeBytes(
                 ByteBuffer.allocate(8 + bytes.length + padding)
                         .order(ByteOrder.LITTLE_ENDIAN)
                         .putLong(frameHeader)

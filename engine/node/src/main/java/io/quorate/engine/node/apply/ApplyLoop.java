@@ -26,7 +26,7 @@ import io.quorate.engine.state.EtcdCompatibility;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
-import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.CompactionReport;
@@ -66,7 +66,7 @@ public final class ApplyLoop implements EventLoop {
     static final long MAX_UNCOMMITTED_BYTES = 16 << 20;
 
     private final Mailbox<Work> mailbox = new Mailbox<>();
-    private final Deque<Work> inbox = new ArrayDeque<>();
+    private final Deque<Work> pendingWork = new ArrayDeque<>();
     private final StateMachine state;
     private final EtcdCompatibility compatibility;
     private final PendingProposals proposals;
@@ -88,7 +88,7 @@ public final class ApplyLoop implements EventLoop {
     private boolean stopping;
     private boolean commitDeferred;
     private boolean compacting;
-    private long compactionStart;
+    private long compactionStartNanos;
 
     /** Whether the running compaction is waiting for its pause to end. */
     private volatile boolean compactionPaused;
@@ -185,9 +185,9 @@ public final class ApplyLoop implements EventLoop {
     public boolean runOnce() {
         try {
             if (!hasFailed.getAsBoolean()) {
-                mailbox.drainTo(inbox);
-                if (!isBufferFull() || tryCommit()) {
-                    applyAll();
+                mailbox.drainTo(pendingWork);
+                if (!isUncommittedLimitExceeded() || retryCommitIfRequested()) {
+                    processPendingWork();
                 }
                 if (canCompact()) {
                     compactStep();
@@ -204,15 +204,15 @@ public final class ApplyLoop implements EventLoop {
         }
     }
 
-    private boolean isBufferFull() {
+    private boolean isUncommittedLimitExceeded() {
         return commitDeferred && state.uncommittedBytes() > MAX_UNCOMMITTED_BYTES;
     }
 
-    private boolean tryCommit() {
-        if (inbox.removeIf(Signal.RETRY_COMMIT::equals)) {
+    private boolean retryCommitIfRequested() {
+        if (pendingWork.removeIf(Signal.RETRY_COMMIT::equals)) {
             commitDeferred = !checkpointer.retry(state);
         }
-        stopping = commitDeferred && inbox.contains(Signal.STOP);
+        stopping = commitDeferred && pendingWork.contains(Signal.STOP);
         return !commitDeferred;
     }
 
@@ -229,7 +229,7 @@ public final class ApplyLoop implements EventLoop {
         long start = nanoTime.getAsLong();
         if (!compacting) {
             compacting = true;
-            compactionStart = start;
+            compactionStartNanos = start;
         }
         Optional<CompactionReport> report = state.compactStep(compactionThrottle.batchLimit());
         commitDeferred = !checkpointer.commit(state, 0, 0);
@@ -238,26 +238,29 @@ public final class ApplyLoop implements EventLoop {
         if (report.isPresent()) {
             compacting = false;
             observer.onCompacted(
-                    report.get(), now - compactionStart, state.sizeOnDisk(), state.sizeInUse());
+                    report.get(),
+                    now - compactionStartNanos,
+                    state.sizeOnDisk(),
+                    state.sizeInUse());
         } else {
-            pause(compactionThrottle.pauseNanos(now - start, state.isCompactionBehind()));
+            pauseCompaction(compactionThrottle.pauseNanos(now - start, state.isCompactionBehind()));
         }
     }
 
-    private void pause(long nanos) {
+    private void pauseCompaction(long nanos) {
         if (nanos > 0) {
             compactionPaused = true;
             workers.executeAfter(
-                    nanos, "compaction-pause", () -> mailbox.post(Signal.END_OF_PAUSE));
+                    nanos, "compaction-pause", () -> mailbox.post(Signal.RESUME_COMPACTION));
         }
     }
 
-    private void applyAll() {
+    private void processPendingWork() {
         List<ConfChange> changes = new ArrayList<>();
         List<Message> responses = new ArrayList<>();
         int entryCount = 0;
         long bytes = 0;
-        for (Work work = inbox.poll(); work != null; work = inbox.poll()) {
+        for (Work work = pendingWork.poll(); work != null; work = pendingWork.poll()) {
             switch (work) {
                 case Batch batch -> {
                     for (Entry entry : batch.entries) {
@@ -273,7 +276,7 @@ public final class ApplyLoop implements EventLoop {
                 }
                 case InstallSnapshot(ReceivedSnapshot snapshot) -> installSnapshot(snapshot);
                 case Signal.STOP -> stopping = true;
-                case Signal.END_OF_PAUSE -> compactionPaused = false;
+                case Signal.RESUME_COMPACTION -> compactionPaused = false;
                 case Signal.RETRY_COMMIT -> commitDeferred = !checkpointer.retry(state);
             }
         }
@@ -281,7 +284,7 @@ public final class ApplyLoop implements EventLoop {
             commitDeferred = !checkpointer.commit(state, entryCount, bytes);
             applied = state.applied();
             authentication.onAppliedIndex(applied.index());
-            publish(new RaftEvent.EntriesApplied(applied, changes, responses));
+            reportApplied(new RaftEvent.EntriesApplied(applied, changes, responses));
         }
     }
 
@@ -301,17 +304,17 @@ public final class ApplyLoop implements EventLoop {
      * Raft may run its loop inline on this thread. After a membership change Raft comes first, so
      * that callers observe the new configuration.
      */
-    private void publish(RaftEvent.EntriesApplied report) {
+    private void reportApplied(RaftEvent.EntriesApplied report) {
         if (report.changes().isEmpty()) {
-            completeAll();
+            completeProposals();
             raftEventSink.accept(report);
         } else {
             raftEventSink.accept(report);
-            completeAll();
+            completeProposals();
         }
     }
 
-    private void completeAll() {
+    private void completeProposals() {
         completions.forEach(this::complete);
         completions.clear();
     }
@@ -344,7 +347,7 @@ public final class ApplyLoop implements EventLoop {
             case CONF_CHANGE, CONF_CHANGE_V2 -> {
                 CommandCodec.Request request = EntryDecoder.decode(entry, state);
                 if (request.hasEffect()) {
-                    changes.add(applyChange(entry, request.requireCommand(), position));
+                    changes.add(applyConfChange(entry, request.requireCommand(), position));
                 } else state.skip(position);
             }
         }
@@ -361,9 +364,7 @@ public final class ApplyLoop implements EventLoop {
             return;
         }
         Command command = effectiveCommand(entry, request, compatibility, proposal != null);
-        if (proposal != null
-                && command != request.decodeCommand()
-                && command instanceof Command.Txn) {
+        if (proposal != null && command != request.command() && command instanceof Command.Txn) {
             // The transaction's reads became invalid after validation, and the other members apply
             // it without them. Fail with TIMEOUT, the only error that tells the client that the
             // outcome is unknown.
@@ -428,12 +429,12 @@ public final class ApplyLoop implements EventLoop {
         try {
             return compatibility.effectiveCommand(
                     request.requireCommand(), request.caller(), hasLocalCaller);
-        } catch (UnknownEffectException e) {
-            throw EntryDecoder.unknownEntry(entry, e);
+        } catch (UnsupportedEntryException e) {
+            throw EntryDecoder.unsupportedEntryError(entry, e);
         }
     }
 
-    private ConfChange applyChange(Entry entry, Command command, LogPosition position) {
+    private ConfChange applyConfChange(Entry entry, Command command, LogPosition position) {
         ConfChange change = ConfChangeCodec.decode(entry);
         PendingProposal proposal = proposals.find(change.id(), entry.data());
         try {
@@ -481,7 +482,7 @@ public final class ApplyLoop implements EventLoop {
 
     private enum Signal implements Work {
         STOP,
-        END_OF_PAUSE,
+        RESUME_COMPACTION,
         RETRY_COMMIT
     }
 

@@ -120,7 +120,7 @@ public final class ApplyObserver {
         switch (change) {
             case Command.MemberAdd(Member member) -> onMemberAdded(member);
             case Command.MemberRemove(long id) -> {
-                metrics.knownPeer(identity.memberId(), id).set(0);
+                metrics.knownPeerGauge(identity.memberId(), id).set(0);
                 LOG.log(INFO, "removed member", logFields("removed-remote-peer-id", id));
             }
             case Command.MemberUpdate(long id, var urls) -> {
@@ -136,18 +136,18 @@ public final class ApplyObserver {
         }
     }
 
-    private Map<String, Object> logFields(String name, long id) {
+    private Map<String, Object> logFields(String idFieldName, long id) {
         return LogFields.of(
                 "cluster-id",
                 Long.toHexString(identity.clusterId()),
                 "local-member-id",
                 Long.toHexString(identity.memberId()),
-                name,
+                idFieldName,
                 Long.toHexString(id));
     }
 
     private void onMemberAdded(Member member) {
-        metrics.knownPeer(identity.memberId(), member.id()).set(1);
+        metrics.knownPeerGauge(identity.memberId(), member.id()).set(1);
         var fields = logFields("added-peer-id", member.id());
         fields.put("added-peer-peer-urls", member.peerUrls());
         fields.put("added-peer-is-learner", member.learner());
@@ -187,7 +187,7 @@ public final class ApplyObserver {
 
     private void updateMetrics(Result.Alarms result, int gaugeValue) {
         for (Alarm alarm : result.alarms()) {
-            metrics.alarm(alarm).set(gaugeValue);
+            metrics.alarmGauge(alarm).set(gaugeValue);
             LOG.log(
                     WARNING,
                     gaugeValue == 1 ? "alarm raised" : "alarm disarmed",
@@ -220,8 +220,8 @@ public final class ApplyObserver {
         metrics.compactedKeys.add(report.deletedRecords());
         // The index is compacted together with the records, so it has no pause of its own.
         metrics.indexCompactionPause.observe(0);
-        metrics.compactionTotal.observe(nanos / 1_000_000);
-        metrics.lastCompaction.set(wallClock.millis() / 1000);
+        metrics.compactionTotalDuration.observe(nanos / 1_000_000);
+        metrics.lastCompactionTime.set(wallClock.millis() / 1000);
         var fields =
                 LogFields.of(
                         "compact-revision",

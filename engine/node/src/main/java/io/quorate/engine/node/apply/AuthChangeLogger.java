@@ -39,9 +39,9 @@ final class AuthChangeLogger {
                             "role-name",
                             role,
                             "key",
-                            text(key),
+                            utf8String(key),
                             "range-end",
-                            text(rangeEnd));
+                            utf8String(rangeEnd));
             case AuthCommand.Authenticate authenticate -> {}
             case AuthCommand.Status status -> {}
             case AuthCommand.UserGet get -> {}
@@ -67,9 +67,9 @@ final class AuthChangeLogger {
                 "permission-name",
                 type,
                 "key",
-                text(permission.key()),
+                utf8String(permission.key()),
                 "range-end",
-                text(permission.rangeEnd()));
+                utf8String(permission.rangeEnd()));
     }
 
     private static void log(String message, Object... fields) {
@@ -77,7 +77,7 @@ final class AuthChangeLogger {
         LOG.log(INFO, message, logFields);
     }
 
-    private static String text(byte[] bytes) {
+    private static String utf8String(byte[] bytes) {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 

@@ -21,24 +21,24 @@ import java.util.function.LongSupplier;
  */
 public final class Checkpointer {
     /**
-     * An oversized log triggers a checkpoint only after this fraction of its limit has been
-     * applied. Otherwise a large last segment would cause a flush per batch.
+     * An oversized log triggers a checkpoint only after {@code maxLogBytes / LOG_LIMIT_DIVISOR}
+     * bytes have been applied. Otherwise a large last segment would cause a flush per batch.
      */
     private static final long LOG_LIMIT_DIVISOR = 8;
 
     private final long snapshotCount;
     private final long checkpointBytes;
     private final long maxLogBytes;
-    private final LongSupplier logBytes;
+    private final LongSupplier logSizeBytes;
     private final LongSupplier nanoTime;
-    private final NodeMetrics.Checkpoints durations;
+    private final NodeMetrics.CheckpointDurations checkpointMetrics;
     private final Consumer<LogPosition> onDurable;
     private final Consumer<Throwable> onFailure;
     private final DiskSpaceMonitor diskMonitor;
     private long entriesSinceCheckpoint;
     private long bytesSinceCheckpoint;
     private volatile boolean flushInProgress;
-    private volatile LogPosition lastDurable = LogPosition.NONE;
+    private volatile LogPosition lastDurablePosition = LogPosition.NONE;
     // Whether the store has run out of space since its last successful commit. If so, the
     // completion of a flush that started earlier does not prove that space is available. A full
     // disk and a completed flush are therefore both reported under this object's lock.
@@ -47,26 +47,26 @@ public final class Checkpointer {
     /**
      * Creates a checkpointer.
      *
-     * @param logBytes supplies the size of the log on disk
-     * @param durations records the duration of each successful flush
+     * @param logSizeBytes supplies the size of the log on disk
+     * @param checkpointMetrics records the duration of each successful flush
      * @param onDurable receives the durable position, on any thread
      * @param onFailure receives the error of a failed flush, on any thread
      * @param diskMonitor notified instead if the disk is full
      */
     public Checkpointer(
             NodeConfig config,
-            LongSupplier logBytes,
+            LongSupplier logSizeBytes,
             LongSupplier nanoTime,
-            NodeMetrics.Checkpoints durations,
+            NodeMetrics.CheckpointDurations checkpointMetrics,
             Consumer<LogPosition> onDurable,
             Consumer<Throwable> onFailure,
             DiskSpaceMonitor diskMonitor) {
         this.snapshotCount = config.snapshotCount();
         this.checkpointBytes = config.checkpointBytes();
         this.maxLogBytes = config.maxLogBytes();
-        this.logBytes = logBytes;
+        this.logSizeBytes = logSizeBytes;
         this.nanoTime = nanoTime;
-        this.durations = durations;
+        this.checkpointMetrics = checkpointMetrics;
         this.onDurable = onDurable;
         this.onFailure = onFailure;
         this.diskMonitor = diskMonitor;
@@ -80,7 +80,7 @@ public final class Checkpointer {
     boolean commit(StateMachine state, int appliedEntries, long appliedBytes) {
         entriesSinceCheckpoint += appliedEntries;
         bytesSinceCheckpoint += appliedBytes;
-        return commit(state, !flushInProgress && isDue());
+        return commit(state, !flushInProgress && isCheckpointDue());
     }
 
     /**
@@ -100,7 +100,7 @@ public final class Checkpointer {
      */
     boolean retry(StateMachine state) {
         LogPosition position = state.applied();
-        if (diskFull || !position.equals(lastDurable) || state.uncommittedBytes() > 0) {
+        if (diskFull || !position.equals(lastDurablePosition) || state.uncommittedBytes() > 0) {
             return commit(state, !flushInProgress);
         }
         onFlushed(position);
@@ -129,7 +129,7 @@ public final class Checkpointer {
     }
 
     private synchronized void onFlushed(LogPosition position) {
-        lastDurable = position;
+        lastDurablePosition = position;
         if (!diskFull) {
             diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.STATE);
         }
@@ -138,23 +138,23 @@ public final class Checkpointer {
     private void startFlush(StateMachine state) {
         LogPosition position = state.applied();
         long start = nanoTime.getAsLong();
-        var flushed = state.commit(Durability.SYNC);
+        var flushFuture = state.commit(Durability.SYNC);
         diskFull = false;
         long submittedAt = nanoTime.getAsLong();
         entriesSinceCheckpoint = 0;
         bytesSinceCheckpoint = 0;
         flushInProgress = true;
         var unused =
-                flushed.whenComplete((done, thrown) -> {
+                flushFuture.whenComplete((done, thrown) -> {
                     flushInProgress = false;
                     if (thrown == null) {
                         long now = nanoTime.getAsLong();
-                        durations.submit().observeNanos(submittedAt - start);
-                        durations.flush().observeNanos(now - submittedAt);
-                        durations.total().observeNanos(now - start);
+                        checkpointMetrics.submit().observeNanos(submittedAt - start);
+                        checkpointMetrics.flush().observeNanos(now - submittedAt);
+                        checkpointMetrics.total().observeNanos(now - start);
                         onFlushed(position);
                         onDurable.accept(position);
-                    } else if (flushed.exceptionNow()
+                    } else if (flushFuture.exceptionNow()
                             instanceof StorageException.NoSpaceException noSpace) {
                         onNoSpace(noSpace);
                     } else {
@@ -163,10 +163,10 @@ public final class Checkpointer {
                 });
     }
 
-    private boolean isDue() {
+    private boolean isCheckpointDue() {
         return entriesSinceCheckpoint >= snapshotCount && bytesSinceCheckpoint >= checkpointBytes
                 || entriesSinceCheckpoint >= snapshotCount * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR
                 || bytesSinceCheckpoint >= maxLogBytes / LOG_LIMIT_DIVISOR
-                        && logBytes.getAsLong() > maxLogBytes;
+                        && logSizeBytes.getAsLong() > maxLogBytes;
     }
 }

@@ -31,11 +31,11 @@ public final class CompatibilityModeSwitch {
      * Applies the committed entries in the old mode. Must run before the members are read from the
      * state.
      */
-    public void drainOldMode() {
+    public void applyCommittedEntriesInOldMode() {
         if (state.compatibilityMode().isEtcdCompatible() == targetSettings.isPresent()) return;
         LogPosition position = state.applied();
         long commitIndex = Math.min(log.hardState().commit(), log.lastIndex());
-        // Bootstrap rejects a log that does not match the state.
+        // Skip the replay if the log does not match the state; Bootstrap handles that case.
         if (log.baseIndex() <= position.index()
                 && position.index() < commitIndex
                 && log.term(position.index()) == position.term()) {
@@ -48,11 +48,11 @@ public final class CompatibilityModeSwitch {
      * other.
      */
     public void enterNewMode() {
-        if (!state.compatibilityMode().etcd().equals(targetSettings)) {
+        if (!state.compatibilityMode().etcdSettings().equals(targetSettings)) {
             state.setCompatibilityMode(targetSettings);
             IoThread.await(state.commit(StateStore.Durability.SYNC));
         }
-        // Repeated at each start, because compacted entries can reappear after a crash.
+        // Compact at every start, because compacted entries can reappear after a crash.
         if (state.compatibilityMode().sinceIndex() > log.baseIndex()) {
             log.compact(state.compatibilityMode().sinceIndex());
         }

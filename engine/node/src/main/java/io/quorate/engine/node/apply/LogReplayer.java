@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 
 /** Applies a log to a state machine without a running member. */
 public final class LogReplayer {
-    private static final long READ_BYTES = 4 << 20;
+    private static final long MAX_READ_BYTES = 4 << 20;
 
     private LogReplayer() {}
 
@@ -40,9 +40,9 @@ public final class LogReplayer {
     /** Applies the remaining entries up to and including index {@code lastIndex}. */
     public static void replay(
             RaftLog log, long lastIndex, StateMachine state, Predicate<Command> filter) {
-        long nextIndex = firstUnappliedIndex(log, state);
+        long nextIndex = requireFirstUnappliedIndex(log, state);
         while (nextIndex <= lastIndex) {
-            for (LogEntry entry : log.read(nextIndex, lastIndex + 1, READ_BYTES)) {
+            for (LogEntry entry : log.read(nextIndex, lastIndex + 1, MAX_READ_BYTES)) {
                 apply(entry, state, filter);
                 nextIndex = entry.index() + 1;
                 if (state.uncommittedBytes() > ApplyLoop.MAX_UNCOMMITTED_BYTES) {
@@ -54,7 +54,7 @@ public final class LogReplayer {
         state.commit(Durability.SYNC).join();
     }
 
-    private static long firstUnappliedIndex(RaftLog log, StateMachine state) {
+    private static long requireFirstUnappliedIndex(RaftLog log, StateMachine state) {
         long nextIndex = state.applied().index() + 1;
         if (nextIndex > log.baseIndex()) return nextIndex;
         throw new StorageException.CorruptionException(
@@ -68,9 +68,9 @@ public final class LogReplayer {
      *
      * @throws StorageException.CorruptionException as for {@link #replay}
      */
-    public static List<Member> finalMembers(RaftLog log, StateMachine state) {
-        firstUnappliedIndex(log, state);
-        return List.copyOf(ForceNewCluster.finalMembers(log, state).values());
+    public static List<Member> membersAfterReplay(RaftLog log, StateMachine state) {
+        requireFirstUnappliedIndex(log, state);
+        return List.copyOf(ForceNewCluster.membersAfterReplay(log, state).values());
     }
 
     private static void apply(LogEntry logEntry, StateMachine state, Predicate<Command> filter) {

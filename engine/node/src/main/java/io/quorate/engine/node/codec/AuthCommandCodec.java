@@ -22,7 +22,7 @@ import io.quorate.api.proto.auth.UserAddOptions;
 import io.quorate.api.proto.internal.InternalAuthenticateRequest;
 import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.engine.state.command.AuthCommand;
-import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.Permission;
 
 import java.util.Optional;
@@ -94,7 +94,7 @@ final class AuthCommandCodec {
      * Rejects a request with a plaintext password. etcd 3.4 replicated passwords in plaintext, and
      * each member hashed them itself.
      *
-     * @throws UnknownEffectException if the request has a plaintext password
+     * @throws UnsupportedEntryException if the request has a plaintext password
      */
     static void requireHashedPassword(InternalRaftRequest request) {
         AuthUserAddRequest add = request.getAuthUserAdd();
@@ -106,7 +106,7 @@ final class AuthCommandCodec {
         boolean changesPlaintextPassword =
                 !change.getPassword().isEmpty() && change.getHashedPassword().isEmpty();
         if (addsPlaintextPassword || changesPlaintextPassword) {
-            throw new UnknownEffectException("plaintext password as replicated by etcd 3.4");
+            throw new UnsupportedEntryException("plaintext password as replicated by etcd 3.4");
         }
     }
 

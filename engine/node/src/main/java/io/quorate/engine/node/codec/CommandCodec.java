@@ -27,7 +27,7 @@ import io.quorate.api.proto.membership.ClusterVersionSetRequest;
 import io.quorate.api.proto.membership.DowngradeInfoSetRequest;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
-import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DowngradeInfo;
@@ -50,7 +50,7 @@ public final class CommandCodec {
     private static final RangeQuery.Order[] ORDERS = RangeQuery.Order.values();
     private static final RangeQuery.SortTarget[] SORT_TARGETS = RangeQuery.SortTarget.values();
     private static final Command.Target[] TARGETS = Command.Target.values();
-    private static final Command.Relation[] RELATIONS = Command.Relation.values();
+    private static final Command.CompareResult[] RELATIONS = Command.CompareResult.values();
 
     /**
      * Maximum nesting of protobuf messages in an entry; a nested transaction takes two levels.
@@ -66,7 +66,7 @@ public final class CommandCodec {
     private CommandCodec() {}
 
     /** A decoded command and the caller that issued it. */
-    public record Request(@Nullable Command decodeCommand, Caller caller) {
+    public record Request(@Nullable Command command, Caller caller) {
         /**
          * A request without effect, such as a read that etcd replicates through its log. Its
          * command is null.
@@ -74,12 +74,12 @@ public final class CommandCodec {
         static final Request NO_OP = new Request(null, Caller.ANONYMOUS);
 
         public boolean hasEffect() {
-            return decodeCommand != null;
+            return command != null;
         }
 
         /** Returns the command of a request that {@linkplain #hasEffect has an effect}. */
         public Command requireCommand() {
-            return requireNonNull(decodeCommand);
+            return requireNonNull(command);
         }
     }
 
@@ -129,15 +129,15 @@ public final class CommandCodec {
                                     .setVer(info.targetVersion()));
             case Command.V2Write(V2Command change) -> request.setV2(V2CommandCodec.encode(change));
             case AuthCommand auth -> AuthCommandCodec.encode(auth, request);
-            case Command.MemberAdd add -> throw notARequest(add);
-            case Command.MemberRemove remove -> throw notARequest(remove);
-            case Command.MemberUpdate update -> throw notARequest(update);
-            case Command.MemberPromote promote -> throw notARequest(promote);
+            case Command.MemberAdd add -> throw unexpectedMembershipChange(add);
+            case Command.MemberRemove remove -> throw unexpectedMembershipChange(remove);
+            case Command.MemberUpdate update -> throw unexpectedMembershipChange(update);
+            case Command.MemberPromote promote -> throw unexpectedMembershipChange(promote);
         }
         return request.build().toByteArray();
     }
 
-    private static IllegalArgumentException notARequest(Command change) {
+    private static IllegalArgumentException unexpectedMembershipChange(Command change) {
         return new IllegalArgumentException(
                 "a membership change must be encoded as a ConfChange: " + change);
     }
@@ -268,7 +268,7 @@ public final class CommandCodec {
         if (request.toBuilder().clearID().clearHeader().build().getSerializedSize() == 0) {
             throw new InvalidProtocolBufferException("the request has no operation");
         }
-        throw new UnknownEffectException(
+        throw new UnsupportedEntryException(
                 "request with the fields "
                         + request.getAllFields().keySet()
                         + " and unknown fields "
@@ -397,7 +397,7 @@ public final class CommandCodec {
                         .setKey(wrap(compare.key()))
                         .setRangeEnd(wrap(compare.rangeEnd()))
                         .setTargetValue(compare.target().ordinal())
-                        .setResultValue(compare.relation().ordinal());
+                        .setResultValue(compare.result().ordinal());
         switch (compare.target()) {
             case VERSION -> request.setVersion(compare.number());
             case CREATE -> request.setCreateRevision(compare.number());
@@ -410,7 +410,7 @@ public final class CommandCodec {
 
     private static Command.Compare decode(io.quorate.api.proto.Compare compare) {
         Command.Target target = byOrdinal(TARGETS, compare.getTargetValue());
-        Command.Relation relation = byOrdinal(RELATIONS, compare.getResultValue());
+        Command.CompareResult relation = byOrdinal(RELATIONS, compare.getResultValue());
         if (target == null || relation == null) {
             return emulateUnknownCompare(compare, target, relation);
         }
@@ -439,14 +439,14 @@ public final class CommandCodec {
     private static Command.Compare emulateUnknownCompare(
             io.quorate.api.proto.Compare compare,
             Command.@Nullable Target target,
-            Command.@Nullable Relation relation) {
-        boolean succeeds = relation == null || relation == Command.Relation.EQUAL;
+            Command.@Nullable CompareResult relation) {
+        boolean succeeds = relation == null || relation == Command.CompareResult.EQUAL;
         // Versions are never negative, and only an existing key has a value to compare.
         return new Command.Compare(
                 compare.getKey().toByteArray(),
                 compare.getRangeEnd().toByteArray(),
                 Command.Target.VERSION,
-                succeeds ? Command.Relation.GREATER : Command.Relation.LESS,
+                succeeds ? Command.CompareResult.GREATER : Command.CompareResult.LESS,
                 target == Command.Target.VALUE ? 0 : -1,
                 new byte[0]);
     }
@@ -488,8 +488,8 @@ public final class CommandCodec {
     }
 
     /** Returns the constant with an ordinal, or null if there is none. */
-    private static <E> @Nullable E byOrdinal(E[] values, int number) {
-        return number < 0 || number >= values.length ? null : values[number];
+    private static <E> @Nullable E byOrdinal(E[] values, int ordinal) {
+        return ordinal < 0 || ordinal >= values.length ? null : values[ordinal];
     }
 
     /** Wraps the array without copying; commands and encoded entries are never modified. */

@@ -28,7 +28,7 @@ public final class EntryDecoder {
     /**
      * Returns the request in a committed entry of any type.
      *
-     * @return a request without effect if the entry is empty, a query or malformed
+     * @return a no-op request if the entry is empty, read-only or malformed
      * @throws StorageException.CorruptionException if the member must stop before this entry
      */
     public static CommandCodec.Request decode(Entry entry, StateMachine state) {
@@ -47,7 +47,7 @@ public final class EntryDecoder {
         } catch (InvalidProtocolBufferException | StorageException.CorruptionException e) {
             return handleMalformed(entry, state, e);
         } catch (IllegalArgumentException e) {
-            throw unknownEntry(entry, e);
+            throw unsupportedEntryError(entry, e);
         }
     }
 
@@ -71,7 +71,7 @@ public final class EntryDecoder {
 
     private static CommandCodec.Request handleMalformed(
             Entry entry, StateMachine state, Exception e) {
-        if (state.compatibilityMode().isEtcdCompatible()) throw unknownEntry(entry, e);
+        if (state.compatibilityMode().isEtcdCompatible()) throw unsupportedEntryError(entry, e);
         LOG.log(
                 WARNING,
                 "skipped a malformed Raft log entry",
@@ -79,8 +79,10 @@ public final class EntryDecoder {
         return CommandCodec.Request.NO_OP;
     }
 
-    /** Returns the failure that stops the member before an entry with an unknown effect. */
-    public static StorageException unknownEntry(Entry entry, Exception cause) {
+    /**
+     * Returns the exception that stops the member before an entry that this release cannot apply.
+     */
+    public static StorageException unsupportedEntryError(Entry entry, Exception cause) {
         return new StorageException.CorruptionException(
                 "entry %d of the Raft log is not known to release %s (%s); start the release that wrote it"
                         .formatted(entry.index(), ServerVersion.ETCD, cause.getMessage()),

@@ -6,7 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.api.proto.datadir.V2Request;
 import io.quorate.api.proto.internal.Request;
 import io.quorate.engine.state.command.Command;
-import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.Member;
@@ -35,7 +35,7 @@ final class LegacyV2EntryDecoder {
     /**
      * Returns the request in an entry, or empty if it is not a bare v2 request.
      *
-     * @throws UnknownEffectException for a change to the cluster metadata that etcd 3.5 does not
+     * @throws UnsupportedEntryException for a change to the cluster metadata that etcd 3.5 does not
      *     write
      */
     static Optional<CommandCodec.Request> decode(byte[] data)
@@ -60,7 +60,8 @@ final class LegacyV2EntryDecoder {
         if (isPut && path.equals("/0/version")) return new Command.ClusterVersion(request.getVal());
         Matcher matcher = ATTRIBUTES_PATH.matcher(path);
         if (!isPut || !matcher.matches()) {
-            throw new UnknownEffectException(request.getMethod() + " " + path + " of the v2 store");
+            throw new UnsupportedEntryException(
+                    request.getMethod() + " " + path + " of the v2 store");
         }
         Member attributes = MemberJson.read(request.getValBytes().toByteArray());
         return new Command.MemberAttributes(

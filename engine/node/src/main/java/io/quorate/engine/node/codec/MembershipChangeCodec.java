@@ -19,7 +19,7 @@ import java.util.List;
 /** Converts between the membership commands of the state machine and Raft's ConfChange entries. */
 public final class MembershipChangeCodec {
     private static final byte[] NO_CONTEXT = {};
-    private static final long READ_BYTES = 4 << 20;
+    private static final long MAX_READ_BYTES = 4 << 20;
 
     private MembershipChangeCodec() {}
 
@@ -102,21 +102,23 @@ public final class MembershipChangeCodec {
         }
     }
 
-    /** Reads the membership changes among the entries {@code [first, last]} of a log, in order. */
-    public static List<Command> read(RaftLog log, long first, long last) {
+    /**
+     * Reads the membership changes among the log entries {@code [firstIndex, lastIndex]}, in order.
+     */
+    public static List<Command> readChanges(RaftLog log, long firstIndex, long lastIndex) {
         List<Command> changes = new ArrayList<>();
-        for (long next = first; next <= last; ) {
-            for (LogEntry entry : log.read(next, last + 1, READ_BYTES)) {
+        for (long nextIndex = firstIndex; nextIndex <= lastIndex; ) {
+            for (LogEntry entry : log.read(nextIndex, lastIndex + 1, MAX_READ_BYTES)) {
                 EntryType type = EntryType.values()[entry.type()];
                 if (type != EntryType.NORMAL) {
-                    var encoded = new Entry(entry.term(), entry.index(), type, entry.data());
+                    var raftEntry = new Entry(entry.term(), entry.index(), type, entry.data());
                     try {
-                        changes.add(decode(encoded));
+                        changes.add(decode(raftEntry));
                     } catch (IllegalArgumentException e) {
                         // Skip the malformed entry; it has no effect when it is applied either.
                     }
                 }
-                next = entry.index() + 1;
+                nextIndex = entry.index() + 1;
             }
         }
         return changes;

@@ -7,7 +7,7 @@ import com.google.protobuf.UnknownFieldSet;
 import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.api.proto.internal.RequestHeader;
 import io.quorate.engine.state.auth.AuthState;
-import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 
@@ -20,9 +20,9 @@ final class NonUtf8AuthRequests {
     private NonUtf8AuthRequests() {}
 
     /**
-     * Returns whether an unparsable entry is such a request and has no effect in etcd.
+     * Returns whether an unparsable entry is a user or role request that has no effect in etcd.
      *
-     * @throws UnknownEffectException if it is such a request and may change users or roles
+     * @throws UnsupportedEntryException if the entry is a request that may change users or roles
      */
     static boolean isNoOp(byte[] data, AuthState auth) throws InvalidProtocolBufferException {
         var request = UnknownFieldSet.parseFrom(data);
@@ -34,11 +34,11 @@ final class NonUtf8AuthRequests {
             return true;
         }
         try {
-            auth.requireRoot(caller(request));
+            auth.requireRoot(parseCaller(request));
         } catch (EtcdException permissionDenied) {
             return true;
         }
-        throw new UnknownEffectException("a change of a user or role whose name is not UTF-8");
+        throw new UnsupportedEntryException("a change of a user or role whose name is not UTF-8");
     }
 
     private static boolean isUserOrRoleField(int field) {
@@ -46,7 +46,8 @@ final class NonUtf8AuthRequests {
                 && field <= InternalRaftRequest.AUTH_ROLE_REVOKE_PERMISSION_FIELD_NUMBER;
     }
 
-    private static Caller caller(UnknownFieldSet request) throws InvalidProtocolBufferException {
+    private static Caller parseCaller(UnknownFieldSet request)
+            throws InvalidProtocolBufferException {
         var field = request.getField(InternalRaftRequest.HEADER_FIELD_NUMBER);
         var header = RequestHeader.parseFrom(ByteString.copyFrom(field.getLengthDelimitedList()));
         return new Caller(header.getUsername(), header.getAuthRevision());

@@ -51,7 +51,7 @@ public final class RaftMessageCodec {
     private static final int ENTRY_INDEX = 3 << 3 | VARINT;
     private static final int ENTRY_DATA = 4 << 3 | BYTES;
 
-    private static final MessageType[] TYPES = MessageType.values();
+    private static final MessageType[] MESSAGE_TYPES = MessageType.values();
     private static final EntryType[] ENTRY_TYPES = EntryType.values();
     private static final byte[] EMPTY = {};
 
@@ -62,28 +62,28 @@ public final class RaftMessageCodec {
                 message.snapshot() == null
                         ? EMPTY
                         : SnapshotMetadataCodec.encode(message.snapshot());
-        byte[] bytes = new byte[Math.toIntExact(size(message) + size(snapshot))];
+        byte[] bytes = new byte[Math.toIntExact(encodedSize(message) + encodedSize(snapshot))];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
-            write(out, TYPE, message.type().ordinal());
-            write(out, TO, message.to());
-            write(out, FROM, message.from());
-            write(out, TERM, message.term());
-            write(out, LOG_TERM, message.logTerm());
-            write(out, INDEX, message.index());
+            writeField(out, TYPE, message.type().ordinal());
+            writeField(out, TO, message.to());
+            writeField(out, FROM, message.from());
+            writeField(out, TERM, message.term());
+            writeField(out, LOG_TERM, message.logTerm());
+            writeField(out, INDEX, message.index());
             for (Entry entry : message.entries()) {
-                write(out, ENTRY, size(entry));
-                write(out, ENTRY_TYPE, entry.type().ordinal());
-                write(out, ENTRY_TERM, entry.term());
-                write(out, ENTRY_INDEX, entry.index());
-                write(out, ENTRY_DATA, entry.data());
+                writeField(out, ENTRY, encodedSize(entry));
+                writeField(out, ENTRY_TYPE, entry.type().ordinal());
+                writeField(out, ENTRY_TERM, entry.term());
+                writeField(out, ENTRY_INDEX, entry.index());
+                writeField(out, ENTRY_DATA, entry.data());
             }
-            write(out, COMMIT, message.commit());
-            write(out, SNAPSHOT, snapshot);
-            write(out, REJECT, message.reject() ? 1 : 0);
-            write(out, REJECT_HINT, message.rejectHint());
-            write(out, CONTEXT, message.context());
-            write(out, VOTE, message.vote());
+            writeField(out, COMMIT, message.commit());
+            writeField(out, SNAPSHOT, snapshot);
+            writeField(out, REJECT, message.reject() ? 1 : 0);
+            writeField(out, REJECT_HINT, message.rejectHint());
+            writeField(out, CONTEXT, message.context());
+            writeField(out, VOTE, message.vote());
         } catch (IOException e) {
             throw new AssertionError("computed message size is too small", e);
         }
@@ -91,42 +91,52 @@ public final class RaftMessageCodec {
         return bytes;
     }
 
-    private static void write(CodedOutputStream out, int tag, long number) throws IOException {
+    private static void writeField(CodedOutputStream out, int tag, long number) throws IOException {
         out.write((byte) tag);
         out.writeUInt64NoTag(number);
     }
 
-    private static void write(CodedOutputStream out, int tag, byte[] bytes) throws IOException {
+    private static void writeField(CodedOutputStream out, int tag, byte[] bytes)
+            throws IOException {
         if (bytes.length == 0) return;
         out.write((byte) tag);
         out.writeByteArrayNoTag(bytes);
     }
 
     /** Returns the encoded size, excluding the snapshot. */
-    private static long size(Message message) {
-        long size = size(message.type().ordinal()) + size(message.to()) + size(message.from());
-        size += size(message.term()) + size(message.logTerm()) + size(message.index());
-        size += size(message.commit()) + size(message.context()) + size(message.vote());
-        size += size(message.reject() ? 1 : 0) + size(message.rejectHint());
+    private static long encodedSize(Message message) {
+        long size =
+                encodedSize(message.type().ordinal())
+                        + encodedSize(message.to())
+                        + encodedSize(message.from());
+        size +=
+                encodedSize(message.term())
+                        + encodedSize(message.logTerm())
+                        + encodedSize(message.index());
+        size +=
+                encodedSize(message.commit())
+                        + encodedSize(message.context())
+                        + encodedSize(message.vote());
+        size += encodedSize(message.reject() ? 1 : 0) + encodedSize(message.rejectHint());
         for (Entry entry : message.entries()) {
-            int entryBytes = size(entry);
-            size += size(entryBytes) + entryBytes;
+            int entryBytes = encodedSize(entry);
+            size += encodedSize(entryBytes) + entryBytes;
         }
         return size;
     }
 
-    private static int size(Entry entry) {
-        return size(entry.type().ordinal())
-                + size(entry.term())
-                + size(entry.index())
-                + size(entry.data());
+    private static int encodedSize(Entry entry) {
+        return encodedSize(entry.type().ordinal())
+                + encodedSize(entry.term())
+                + encodedSize(entry.index())
+                + encodedSize(entry.data());
     }
 
-    private static int size(long number) {
+    private static int encodedSize(long number) {
         return 1 + computeUInt64SizeNoTag(number);
     }
 
-    private static int size(byte[] bytes) {
+    private static int encodedSize(byte[] bytes) {
         return bytes.length == 0 ? 0 : 1 + computeByteArraySizeNoTag(bytes);
     }
 
@@ -161,7 +171,7 @@ public final class RaftMessageCodec {
         List<Entry> entries = new ArrayList<>();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case TYPE -> type = byOrdinal(TYPES, in.readUInt64(), "message");
+                case TYPE -> type = byOrdinal(MESSAGE_TYPES, in.readUInt64(), "message");
                 case TO -> to = in.readUInt64();
                 case FROM -> from = in.readUInt64();
                 case TERM -> term = in.readUInt64();
@@ -207,7 +217,8 @@ public final class RaftMessageCodec {
                 case ENTRY_TERM -> term = in.readUInt64();
                 case ENTRY_INDEX -> index = in.readUInt64();
                 case ENTRY_DATA -> data = in.readByteArray();
-                // Dropping the field would make the local log differ from the leader's.
+                // Reject unknown fields: dropping one would make the local log differ from the
+                // leader's.
                 default ->
                         throw new IllegalArgumentException(
                                 "unknown entry field " + WireFormat.getTagFieldNumber(tag));
@@ -217,10 +228,10 @@ public final class RaftMessageCodec {
         return new Entry(term, index, type, data);
     }
 
-    private static <T> T byOrdinal(T[] types, long number, String kind) {
-        if (number < 0 || number >= types.length) {
-            throw new IllegalArgumentException("unknown " + kind + " type " + number);
+    private static <T> T byOrdinal(T[] types, long ordinal, String kind) {
+        if (ordinal < 0 || ordinal >= types.length) {
+            throw new IllegalArgumentException("unknown " + kind + " type " + ordinal);
         }
-        return types[(int) number];
+        return types[(int) ordinal];
     }
 }

@@ -146,7 +146,7 @@ public record NodeConfig(
     }
 
     /** Returns the configuration of a single-member cluster with etcd's defaults. */
-    public static NodeConfig single(
+    public static NodeConfig singleMember(
             String name, List<String> clientUrls, List<String> peerUrls, String clusterToken) {
         return new NodeConfig(
                 name,

@@ -45,14 +45,14 @@ final class LeaderSession {
     private final PeerHttpClient queryClient;
     private final Executor executor;
 
-    // Guarded by this. Futures are completed without the monitor.
+    // Guarded by this. Futures are completed without holding the lock.
     private final Queue<Renewal> queue = new ArrayDeque<>();
     private final Set<Thread> blockedThreads = new HashSet<>();
-    private boolean batching = true;
+    private boolean batchingSupported = true;
     private int activeSenders;
     private boolean closed;
 
-    private record Renewal(long lease, CompletableFuture<Long> ttl) {}
+    private record Renewal(long leaseId, CompletableFuture<Long> ttlFuture) {}
 
     /**
      * Creates a session.
@@ -78,20 +78,20 @@ final class LeaderSession {
     }
 
     /** Renews a lease; the result is its TTL in seconds, or 0 if it does not exist. */
-    CompletableFuture<Long> renew(long lease) {
-        var renewal = new Renewal(lease, new CompletableFuture<>());
+    CompletableFuture<Long> renew(long leaseId) {
+        var renewal = new Renewal(leaseId, new CompletableFuture<>());
         synchronized (this) {
             if (queue.size() >= MAX_QUEUED_RENEWALS) {
                 return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
             }
             queue.add(renewal);
-            startSender();
+            startSenderIfBelowLimit();
         }
-        return renewal.ttl;
+        return renewal.ttlFuture;
     }
 
     /** Queries the remaining time of a lease; the result is empty if it does not exist. */
-    CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long lease) {
+    CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long leaseId) {
         var result = new CompletableFuture<Optional<LeaseTimeToLive>>();
         executor.execute(() -> {
             try {
@@ -99,7 +99,7 @@ final class LeaderSession {
                         postForLease(
                                 queryClient,
                                 "/leases/internal",
-                                LeaseMessageCodec.encodeTimeToLiveRequest(lease));
+                                LeaseMessageCodec.encodeTimeToLiveRequest(leaseId));
                 result.complete(
                         body.isPresent()
                                 ? Optional.of(
@@ -122,8 +122,9 @@ final class LeaderSession {
         blockedThreads.forEach(Thread::interrupt);
     }
 
-    private synchronized void startSender() {
-        if (activeSenders < (batching ? MAX_BATCHES_IN_FLIGHT : PeerHttpClient.MAX_CONNECTIONS)) {
+    private synchronized void startSenderIfBelowLimit() {
+        if (activeSenders
+                < (batchingSupported ? MAX_BATCHES_IN_FLIGHT : PeerHttpClient.MAX_CONNECTIONS)) {
             activeSenders++;
             executor.execute(this::sendQueued);
         }
@@ -132,44 +133,45 @@ final class LeaderSession {
     private void sendQueued() {
         while (true) {
             boolean useBatch;
-            List<Renewal> drained;
+            List<Renewal> renewals;
             synchronized (this) {
                 if (queue.isEmpty()) {
                     activeSenders--;
                     return;
                 }
-                useBatch = batching;
-                drained = drain(useBatch ? LeaseMessageCodec.MAX_BATCH_SIZE : 1);
-                if (!queue.isEmpty()) startSender();
+                useBatch = batchingSupported;
+                renewals = drain(useBatch ? LeaseMessageCodec.MAX_BATCH_SIZE : 1);
+                if (!queue.isEmpty()) startSenderIfBelowLimit();
             }
             try {
-                if (useBatch) sendBatch(drained);
-                else sendOne(drained.getFirst());
+                if (useBatch) sendBatch(renewals);
+                else sendOne(renewals.getFirst());
             } catch (IOException | RuntimeException e) {
                 // The queued renewals would fail in the same way, each after its own timeout.
-                drained.addAll(drain(Integer.MAX_VALUE));
-                drained.forEach(renewal -> renewal.ttl.completeExceptionally(e));
+                renewals.addAll(drain(Integer.MAX_VALUE));
+                renewals.forEach(renewal -> renewal.ttlFuture.completeExceptionally(e));
             }
         }
     }
 
     private synchronized List<Renewal> drain(int limit) {
-        List<Renewal> drained = new ArrayList<>();
-        while (drained.size() < limit && !queue.isEmpty()) drained.add(queue.remove());
-        return drained;
+        List<Renewal> renewals = new ArrayList<>();
+        while (renewals.size() < limit && !queue.isEmpty()) renewals.add(queue.remove());
+        return renewals;
     }
 
     private void sendBatch(List<Renewal> batch) throws IOException {
         byte[] request =
-                LeaseMessageCodec.encodeBatch(batch.stream().mapToLong(Renewal::lease).toArray());
+                LeaseMessageCodec.encodeBatch(batch.stream().mapToLong(Renewal::leaseId).toArray());
         byte[] response;
         try {
             response = post(renewalClient, "/leases/batch", "application/octet-stream", request);
         } catch (PeerHttpClient.HttpStatusException e) {
-            // 403 and 405 come from a reverse proxy that passes only etcd's paths.
+            // Fall back to single renewals. 404 means that the leader has no batch endpoint; 403
+            // and 405 come from a reverse proxy that passes only etcd's paths.
             if (e.status() < 403 || e.status() > 405) throw e;
             synchronized (this) {
-                batching = false;
+                batchingSupported = false;
                 queue.addAll(batch);
             }
             return;
@@ -178,12 +180,12 @@ final class LeaderSession {
         IOException deferredError = null;
         for (int i = 0; i < ttls.length; i++) {
             if (ttls[i] >= 0) {
-                batch.get(i).ttl.complete(ttls[i]);
+                batch.get(i).ttlFuture.complete(ttls[i]);
             } else {
                 if (deferredError == null) {
                     deferredError = new IOException("the leader deferred the renewal");
                 }
-                batch.get(i).ttl.completeExceptionally(deferredError);
+                batch.get(i).ttlFuture.completeExceptionally(deferredError);
             }
         }
     }
@@ -193,12 +195,15 @@ final class LeaderSession {
                 postForLease(
                         renewalClient,
                         "/leases",
-                        LeaseMessageCodec.encodeRenewRequest(renewal.lease));
-        renewal.ttl.complete(
+                        LeaseMessageCodec.encodeRenewRequest(renewal.leaseId));
+        renewal.ttlFuture.complete(
                 body.isPresent() ? LeaseMessageCodec.decodeRenewResponse(body.get()) : 0);
     }
 
-    /** Returns empty if the lease does not exist. */
+    /**
+     * Sends a request for one lease and returns the response body, or empty if the lease does not
+     * exist.
+     */
     private Optional<byte[]> postForLease(PeerHttpClient client, String path, byte[] body)
             throws IOException {
         try {
@@ -222,7 +227,8 @@ final class LeaderSession {
         } finally {
             synchronized (this) {
                 blockedThreads.remove(Thread.currentThread());
-                // Dependent stages may run the Raft loop, where an interrupt would close files.
+                // Clear the interrupt: dependent stages may run the Raft loop, where an interrupt
+                // would close files.
                 if (closed) Thread.interrupted();
             }
         }

@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
  * reschedules the lease when that is reached, so a lease costs one queue operation per TTL however
  * often it is renewed.
  *
- * <p>Thread-safe. {@link #load} runs concurrently with the apply thread, which adds and removes
- * leases; each tolerates what the other has already done.
+ * <p>Thread-safe. {@link #loadLeases} runs concurrently with the apply thread, which adds and
+ * removes leases; a lease that is already tracked or revoked is skipped.
  */
 final class LeaseExpiryQueue {
     /** With at least this many leases, a new leader spreads their deadlines. */
@@ -39,7 +39,7 @@ final class LeaseExpiryQueue {
     private final StateMachine state;
     private final long checkpointIntervalNanos;
     private final Map<Long, LeaseTimer> timers = new ConcurrentHashMap<>();
-    private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    private final CompletableFuture<Void> closeFuture = new CompletableFuture<>();
 
     // Both guarded by this.
     private final PriorityQueue<ScheduledTimer> expiries =
@@ -64,22 +64,22 @@ final class LeaseExpiryQueue {
 
     /** Returns a future that completes when this member loses leadership. */
     CompletableFuture<Void> whenClosed() {
-        return closed;
+        return closeFuture;
     }
 
     boolean isClosed() {
-        return closed.isDone();
+        return closeFuture.isDone();
     }
 
     void close() {
-        closed.complete(null);
+        closeFuture.complete(null);
     }
 
     /**
      * Starts timers for all leases in the state. Each gets its granted or last checkpointed TTL,
      * plus one election timeout for the time without a leader.
      */
-    void load(long now, long electionTimeoutNanos) {
+    void loadLeases(long now, long electionTimeoutNanos) {
         List<Lease> leases = state.leases();
         leases.sort(Comparator.comparingLong(Lease::effectiveTtl));
         long[] deadlines = new long[leases.size()];
@@ -139,7 +139,7 @@ final class LeaseExpiryQueue {
             if (timer.isRevoked()) {
                 continue;
             }
-            if (timer.expire(now)) {
+            if (timer.expireIfDue(now)) {
                 expired.add(timer);
             } else {
                 expiries.add(new ScheduledTimer(timer, timer.deadline()));
@@ -149,7 +149,7 @@ final class LeaseExpiryQueue {
     }
 
     /** Reschedules an expired lease whose revocation failed. */
-    synchronized void retry(LeaseTimer timer, long time) {
+    synchronized void scheduleRevocationRetry(LeaseTimer timer, long time) {
         expiries.add(new ScheduledTimer(timer, time));
     }
 

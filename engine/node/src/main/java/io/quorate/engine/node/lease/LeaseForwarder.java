@@ -82,7 +82,8 @@ public final class LeaseForwarder {
 
     /** Renews a lease on the current leader; see {@link Lessor#renew}. */
     CompletableFuture<Long> renew(long id) {
-        return submit(deadline -> lessor.renew(id, deadline), leader -> leader.renew(id));
+        return submit(
+                deadline -> lessor.renew(id, deadline), leaderSession -> leaderSession.renew(id));
     }
 
     /**
@@ -92,8 +93,9 @@ public final class LeaseForwarder {
     CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id) {
         return submit(
                 deadline -> lessor.timeToLive(id, deadline),
-                leader ->
-                        leader.timeToLive(id)
+                leaderSession ->
+                        leaderSession
+                                .timeToLive(id)
                                 .thenCompose(timeToLive ->
                                         leadership
                                                 .readBarrier
@@ -163,7 +165,7 @@ public final class LeaseForwarder {
                         leader,
                         renewalClient,
                         queryClient,
-                        task -> workers.execute("ask-leader", task));
+                        task -> workers.execute("forward-to-leader", task));
         return session;
     }
 

@@ -95,7 +95,7 @@ public final class LeaseManager {
     public CompletableFuture<byte[]> handleRenewal(byte[] request) {
         long id = LeaseMessageCodec.decodeRenewRequest(request);
         return requireLeader()
-                .thenCompose(ignored -> lessor.renew(id, forwardedDeadline()))
+                .thenCompose(ignored -> lessor.renew(id, forwardedRequestDeadline()))
                 .thenApply(ttl -> {
                     if (ttl == 0) {
                         throw EtcdError.LEASE_NOT_FOUND.exception();
@@ -105,13 +105,13 @@ public final class LeaseManager {
     }
 
     /** Handles a batch of renewals that a follower forwarded. */
-    public CompletableFuture<byte[]> renewBatch(byte[] request) {
-        long[] batch = LeaseMessageCodec.decodeBatchRequest(request);
+    public CompletableFuture<byte[]> handleRenewalBatch(byte[] request) {
+        long[] leaseIds = LeaseMessageCodec.decodeBatchRequest(request);
         return requireLeader()
                 .thenCompose(ignored -> {
-                    long deadline = forwardedDeadline();
+                    long deadline = forwardedRequestDeadline();
                     List<CompletableFuture<Long>> ttls =
-                            Arrays.stream(batch)
+                            Arrays.stream(leaseIds)
                                     .mapToObj(id -> renewOrDefer(id, deadline))
                                     .toList();
                     return CompletableFuture.allOf(ttls.toArray(CompletableFuture<?>[]::new))
@@ -136,11 +136,11 @@ public final class LeaseManager {
         LeaseMessageCodec.TimeToLiveRequest query =
                 LeaseMessageCodec.decodeTimeToLiveRequest(request);
         return requireLeader()
-                .thenCompose(ignored -> lessor.timeToLive(query.id(), forwardedDeadline()))
+                .thenCompose(ignored -> lessor.timeToLive(query.id(), forwardedRequestDeadline()))
                 .thenApply(timeToLive ->
                         LeaseMessageCodec.encodeTimeToLiveResponse(
                                 timeToLive.orElseThrow(EtcdError.LEASE_NOT_FOUND::exception),
-                                query.keys() ? state.leaseKeys(query.id()) : List.of()));
+                                query.includeKeys() ? state.leaseKeys(query.id()) : List.of()));
     }
 
     private CompletableFuture<Void> requireLeader() {
@@ -153,7 +153,7 @@ public final class LeaseManager {
      * Returns a short deadline, so that a follower does not wait on a deposed leader and retries
      * with the new one.
      */
-    private long forwardedDeadline() {
+    private long forwardedRequestDeadline() {
         return nanoTime.getAsLong() + config.electionTimeout().toNanos();
     }
 

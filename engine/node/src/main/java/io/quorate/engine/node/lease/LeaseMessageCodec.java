@@ -99,9 +99,9 @@ final class LeaseMessageCodec {
     /**
      * A decoded time-to-live request.
      *
-     * @param keys whether to return the attached keys
+     * @param includeKeys whether to return the attached keys
      */
-    record TimeToLiveRequest(long id, boolean keys) {}
+    record TimeToLiveRequest(long id, boolean includeKeys) {}
 
     /**
      * Decodes a time-to-live request.

@@ -7,28 +7,28 @@ import io.quorate.api.metrics.MetricRegistry;
 /** Lease metrics under etcd's names. Thread-safe. */
 public final class LeaseMetrics {
     /** From one second to three months. */
-    private static final double[] TTL_BUCKETS = Histogram.exponential(1, 2, 24);
+    private static final double[] TTL_BUCKETS = Histogram.exponentialBuckets(1, 2, 24);
 
-    private final Counter granted;
-    private final Counter revoked;
+    private final Counter grantedCounter;
+    private final Counter revokedCounter;
     private final Histogram ttlHistogram;
-    final Counter renewed;
-    final Counter expired;
+    final Counter renewedCounter;
+    final Counter expiredCounter;
 
     public LeaseMetrics(MetricRegistry registry) {
-        granted =
+        grantedCounter =
                 registry.counter(
                         "etcd_debugging_lease_granted_total",
                         "The total number of granted leases.");
-        revoked =
+        revokedCounter =
                 registry.counter(
                         "etcd_debugging_lease_revoked_total",
                         "The total number of revoked leases.");
-        renewed =
+        renewedCounter =
                 registry.counter(
                         "etcd_debugging_lease_renewed_total",
                         "The number of renewed leases seen by the leader.");
-        expired =
+        expiredCounter =
                 registry.counter(
                         "etcd_debugging_server_lease_expired_total",
                         "The total number of expired leases.");
@@ -41,12 +41,12 @@ public final class LeaseMetrics {
 
     /** Records a grant with a TTL in seconds. */
     public void recordGrant(long ttl) {
-        granted.increment();
+        grantedCounter.increment();
         ttlHistogram.observe(ttl);
     }
 
     /** Records a revocation. */
     public void recordRevocation() {
-        revoked.increment();
+        revokedCounter.increment();
     }
 }

@@ -23,7 +23,7 @@ final class LeaseTimer {
     private long deadline;
     private boolean expired;
     private boolean revoked;
-    private @Nullable CompletableFuture<Void> revocation;
+    private @Nullable CompletableFuture<Void> revocationFuture;
 
     /**
      * Creates a running timer.
@@ -55,7 +55,7 @@ final class LeaseTimer {
     }
 
     /** Extends the deadline. Returns false if it has already passed. */
-    synchronized boolean renew(long now) {
+    synchronized boolean tryRenew(long now) {
         if (isDue(now)) {
             return false;
         }
@@ -67,7 +67,7 @@ final class LeaseTimer {
      * Marks the lease as expired if its deadline has passed. Returns false if it was renewed in
      * time.
      */
-    synchronized boolean expire(long now) {
+    synchronized boolean expireIfDue(long now) {
         expired |= deadline - now <= 0;
         return expired;
     }
@@ -82,7 +82,7 @@ final class LeaseTimer {
         CompletableFuture<Void> pendingRevocation;
         synchronized (this) {
             revoked = true;
-            pendingRevocation = revocation;
+            pendingRevocation = revocationFuture;
         }
         if (pendingRevocation != null) {
             pendingRevocation.complete(null);
@@ -98,9 +98,9 @@ final class LeaseTimer {
         if (revoked) {
             return CompletableFuture.completedFuture(null);
         }
-        if (revocation == null) {
-            revocation = new CompletableFuture<>();
+        if (revocationFuture == null) {
+            revocationFuture = new CompletableFuture<>();
         }
-        return revocation;
+        return revocationFuture;
     }
 }

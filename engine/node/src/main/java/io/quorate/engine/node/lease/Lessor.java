@@ -82,7 +82,7 @@ public final class Lessor implements EventLoop {
     /** The same queue once it has loaded all leases and can serve requests. */
     private volatile @Nullable LeaseExpiryQueue servingQueue;
 
-    private volatile long lastTick;
+    private volatile long lastTickNanos;
     private volatile boolean closed;
 
     // Guarded by this.
@@ -93,7 +93,7 @@ public final class Lessor implements EventLoop {
     private final Deque<LeaseTimer> pendingRevocations = new ArrayDeque<>();
     private @Nullable LeaseExpiryQueue revokingQueue;
     private int revokesInFlight;
-    private long lastScan;
+    private long lastScanNanos;
 
     /**
      * Creates a lessor in the follower state.
@@ -113,8 +113,8 @@ public final class Lessor implements EventLoop {
         this.nanoTime = nanoTime;
         this.timing = timing;
         this.onFailure = onFailure;
-        this.lastTick = nanoTime.getAsLong();
-        this.lastScan = lastTick;
+        this.lastTickNanos = nanoTime.getAsLong();
+        this.lastScanNanos = lastTickNanos;
     }
 
     /** The operations that the lessor needs from its member. */
@@ -193,7 +193,7 @@ public final class Lessor implements EventLoop {
 
     /** Called at each Raft tick. Thread-safe. */
     void tick() {
-        lastTick = nanoTime.getAsLong();
+        lastTickNanos = nanoTime.getAsLong();
         if (tickPosted.compareAndSet(false, true)) {
             mailbox.post(Event.Signal.TICK);
         }
@@ -226,9 +226,9 @@ public final class Lessor implements EventLoop {
     CompletableFuture<Long> renew(long id, long deadline) {
         LeaseExpiryQueue queue = servingQueue;
         if (queue == null) {
-            return awaitQueue(deadline).thenCompose(ready -> renew(id, deadline));
+            return awaitServingQueue(deadline).thenCompose(ready -> renew(id, deadline));
         }
-        if (nanoTime.getAsLong() - lastTick > MAX_MISSED_TICKS * timing.tickNanos) {
+        if (nanoTime.getAsLong() - lastTickNanos > MAX_MISSED_TICKS * timing.tickNanos) {
             return host.readBarrier().thenCompose(ignored -> renew(queue, id, deadline));
         }
         return renew(queue, id, deadline);
@@ -246,7 +246,8 @@ public final class Lessor implements EventLoop {
         if (queue.isClosed()) {
             return renew(id, deadline);
         }
-        // The grant may be committed but not yet applied.
+        // A missing timer may mean that the grant is committed but not yet applied, so look again
+        // after a read barrier.
         return timer != null
                 ? renew(queue, timer, deadline)
                 : host.readBarrier()
@@ -278,8 +279,8 @@ public final class Lessor implements EventLoop {
 
     private CompletableFuture<Long> renewNow(
             LeaseExpiryQueue queue, LeaseTimer timer, long deadline) {
-        if (timer.renew(nanoTime.getAsLong())) {
-            metrics.renewed.increment();
+        if (timer.tryRenew(nanoTime.getAsLong())) {
+            metrics.renewedCounter.increment();
             return CompletableFuture.completedFuture(timer.ttl());
         }
         return CompletableFuture.anyOf(timer.whenRevoked(), queue.whenClosed())
@@ -305,7 +306,7 @@ public final class Lessor implements EventLoop {
      * @param deadline the monotonic time until which to wait for leadership
      */
     CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id, long deadline) {
-        return awaitQueue(deadline)
+        return awaitServingQueue(deadline)
                 .thenCompose(
                         queue -> host.readBarrier().thenApply(ignored -> timeToLive(queue, id)));
     }
@@ -325,20 +326,22 @@ public final class Lessor implements EventLoop {
     List<Long> leaseIds() {
         LeaseExpiryQueue queue = servingQueue;
         long now = nanoTime.getAsLong();
-        record Remaining(long id, long nanos) {}
+        record RemainingTtl(long id, long nanos) {}
         return state.leases().stream()
                 .map(lease -> {
                     LeaseTimer timer = queue == null ? null : queue.timer(lease.id());
-                    return new Remaining(
+                    return new RemainingTtl(
                             lease.id(), timer == null ? Long.MAX_VALUE : timer.deadline() - now);
                 })
-                .sorted(Comparator.comparingLong(Remaining::nanos).thenComparingLong(Remaining::id))
-                .map(Remaining::id)
+                .sorted(
+                        Comparator.comparingLong(RemainingTtl::nanos)
+                                .thenComparingLong(RemainingTtl::id))
+                .map(RemainingTtl::id)
                 .toList();
     }
 
     /** Returns a future that completes when a queue is serving. */
-    private CompletableFuture<LeaseExpiryQueue> awaitQueue(long deadline) {
+    private CompletableFuture<LeaseExpiryQueue> awaitServingQueue(long deadline) {
         LeaseExpiryQueue currentQueue = servingQueue;
         if (currentQueue != null) {
             return CompletableFuture.completedFuture(currentQueue);
@@ -348,19 +351,19 @@ public final class Lessor implements EventLoop {
         // Checked after the add, so that a concurrent activation or stop cannot miss the waiter.
         LeaseExpiryQueue activatedQueue = servingQueue;
         if (activatedQueue != null) {
-            waiter.queue.complete(activatedQueue);
+            waiter.future.complete(activatedQueue);
         } else if (closed) {
-            waiter.queue.completeExceptionally(EtcdError.STOPPED.exception());
+            waiter.future.completeExceptionally(EtcdError.STOPPED.exception());
         }
-        return waiter.queue;
+        return waiter.future;
     }
 
     private void failWaiters(java.util.function.Predicate<Waiter> condition, EtcdError error) {
         waiters.removeIf(waiter -> {
-            if (!waiter.queue.isDone() && condition.test(waiter)) {
-                waiter.queue.completeExceptionally(error.exception());
+            if (!waiter.future.isDone() && condition.test(waiter)) {
+                waiter.future.completeExceptionally(error.exception());
             }
-            return waiter.queue.isDone();
+            return waiter.future.isDone();
         });
     }
 
@@ -392,14 +395,14 @@ public final class Lessor implements EventLoop {
 
     private void handle(Event event) {
         switch (event) {
-            case Event.Promoted(long term) -> activate(term);
-            case Event.Revoked revoked -> onRevoked(revoked);
+            case Event.Promoted(long term) -> activateExpiryQueue(term);
+            case Event.RevocationCompleted revoked -> onRevocationCompleted(revoked);
             case Event.Signal.TICK -> onTick();
             case Event.Signal.STOP -> {}
         }
     }
 
-    private void activate(long term) {
+    private void activateExpiryQueue(long term) {
         LeaseExpiryQueue queue = new LeaseExpiryQueue(term, state, timing.checkpointIntervalNanos);
         synchronized (this) {
             if (leaderTerm != term) {
@@ -407,7 +410,7 @@ public final class Lessor implements EventLoop {
             }
             trackingQueue = queue;
         }
-        queue.load(nanoTime.getAsLong(), timing.electionTimeoutNanos);
+        queue.loadLeases(nanoTime.getAsLong(), timing.electionTimeoutNanos);
         synchronized (this) {
             if (trackingQueue != queue) {
                 return;
@@ -415,7 +418,7 @@ public final class Lessor implements EventLoop {
             servingQueue = queue;
         }
         waiters.removeIf(waiter -> {
-            waiter.queue.complete(queue);
+            waiter.future.complete(queue);
             return true;
         });
     }
@@ -424,17 +427,17 @@ public final class Lessor implements EventLoop {
         tickPosted.set(false);
         long now = nanoTime.getAsLong();
         failWaiters(waiter -> now - waiter.deadline >= 0, EtcdError.TIMEOUT);
-        if (now - lastScan >= SCAN_INTERVAL_NANOS) {
-            lastScan = now;
+        if (now - lastScanNanos >= SCAN_INTERVAL_NANOS) {
+            lastScanNanos = now;
             LeaseExpiryQueue queue = servingQueue;
             if (queue != null) {
-                expire(queue, now);
-                checkpoint(queue, now);
+                revokeExpiredLeases(queue, now);
+                proposeCheckpoints(queue, now);
             }
         }
     }
 
-    private void expire(LeaseExpiryQueue queue, long now) {
+    private void revokeExpiredLeases(LeaseExpiryQueue queue, long now) {
         if (queue != revokingQueue) {
             revokingQueue = queue;
             pendingRevocations.clear();
@@ -455,15 +458,15 @@ public final class Lessor implements EventLoop {
             revokesInFlight++;
             host.propose(new Command.LeaseRevoke(timer.id()), queue.term())
                     .whenComplete((done, thrown) ->
-                            mailbox.post(new Event.Revoked(queue, timer, thrown)));
+                            mailbox.post(new Event.RevocationCompleted(queue, timer, thrown)));
         }
     }
 
-    private void onRevoked(Event.Revoked outcome) {
+    private void onRevocationCompleted(Event.RevocationCompleted outcome) {
         revokesInFlight--;
         EtcdError error = toEtcdError(outcome.thrown);
         if (outcome.thrown == null) {
-            metrics.expired.increment();
+            metrics.expiredCounter.increment();
         } else if (!outcome.queue.isClosed() && error != EtcdError.LEASE_NOT_FOUND) {
             LOG.log(
                     WARNING,
@@ -473,7 +476,8 @@ public final class Lessor implements EventLoop {
                             "%016x".formatted(outcome.timer.id()),
                             "error",
                             String.valueOf(outcome.thrown.getMessage())));
-            outcome.queue.retry(outcome.timer, nanoTime.getAsLong() + timing.requestTimeoutNanos);
+            outcome.queue.scheduleRevocationRetry(
+                    outcome.timer, nanoTime.getAsLong() + timing.requestTimeoutNanos);
         }
         proposeRevokes();
     }
@@ -487,9 +491,10 @@ public final class Lessor implements EventLoop {
     }
 
     /**
-     * Proposes the due checkpoints. A failed one is not retried, because the next supersedes it.
+     * Proposes the due checkpoints. A failed checkpoint is not retried, because the next checkpoint
+     * supersedes it.
      */
-    private void checkpoint(LeaseExpiryQueue queue, long now) {
+    private void proposeCheckpoints(LeaseExpiryQueue queue, long now) {
         for (int batch = 0; batch < MAX_CHECKPOINT_BATCHES_PER_SCAN; batch++) {
             List<Command.Checkpoint> dueCheckpoints =
                     queue.pollCheckpoints(now, MAX_CHECKPOINT_BATCH_SIZE);
@@ -501,13 +506,14 @@ public final class Lessor implements EventLoop {
     }
 
     /** A request that is waiting for this member to become the leader. */
-    private record Waiter(CompletableFuture<LeaseExpiryQueue> queue, long deadline) {}
+    private record Waiter(CompletableFuture<LeaseExpiryQueue> future, long deadline) {}
 
     private sealed interface Event {
         record Promoted(long term) implements Event {}
 
         /** The outcome of a revocation. {@code thrown} is null if it was applied. */
-        record Revoked(LeaseExpiryQueue queue, LeaseTimer timer, @Nullable Throwable thrown)
+        record RevocationCompleted(
+                LeaseExpiryQueue queue, LeaseTimer timer, @Nullable Throwable thrown)
                 implements Event {}
 
         enum Signal implements Event {

@@ -29,7 +29,7 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
     private final Host host;
     private final LongSupplier nanoTime;
     private final String mode;
-    private final Map<String, Object> settingField;
+    private final Map<String, Object> retentionLogField;
     private long ticks;
     private CompletableFuture<?> pendingCompaction = CompletableFuture.completedFuture(null);
 
@@ -37,13 +37,14 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
      * Creates a compactor.
      *
      * @param mode the name of the mode in log messages
-     * @param settingField the retention setting, as a log field
+     * @param retentionLogField the retention setting, as a log field
      */
-    AutoCompactor(Host host, LongSupplier nanoTime, String mode, Map<String, Object> settingField) {
+    AutoCompactor(
+            Host host, LongSupplier nanoTime, String mode, Map<String, Object> retentionLogField) {
         this.host = host;
         this.nanoTime = nanoTime;
         this.mode = mode;
-        this.settingField = settingField;
+        this.retentionLogField = retentionLogField;
     }
 
     /** The operations that a compactor needs from its member. */
@@ -89,7 +90,7 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
         pendingCompaction = host.compact.apply(revision);
         pendingCompaction.whenComplete((result, thrown) -> {
             var fields = logFields(revision);
-            if (thrown == null || isCompacted(thrown)) {
+            if (thrown == null || isAlreadyCompactedError(thrown)) {
                 synchronized (this) {
                     onCompacted(revision);
                 }
@@ -105,12 +106,12 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
 
     private Map<String, Object> logFields(long revision) {
         Map<String, Object> fields = LogFields.of("revision", revision);
-        fields.putAll(settingField);
+        fields.putAll(retentionLogField);
         return fields;
     }
 
     /** Returns whether the revision was already compacted, which counts as success. */
-    private static boolean isCompacted(Throwable thrown) {
+    private static boolean isAlreadyCompactedError(Throwable thrown) {
         Throwable cause = thrown instanceof CompletionException e ? e.getCause() : thrown;
         return cause instanceof EtcdException rejection && rejection.error() == EtcdError.COMPACTED;
     }

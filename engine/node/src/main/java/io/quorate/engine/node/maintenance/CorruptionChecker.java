@@ -32,10 +32,10 @@ public final class CorruptionChecker {
 
     private final long memberId;
     private final Host host;
-    private final PeerHashes peers;
+    private final PeerHashes peerHashes;
     private final V2StoreChecker v2Checker;
     private final LongConsumer raiseAlarm;
-    private long checkedRevision;
+    private long lastCheckedRevision;
 
     /**
      * Creates a checker.
@@ -46,12 +46,12 @@ public final class CorruptionChecker {
     public CorruptionChecker(
             long memberId,
             Host host,
-            PeerHashes peers,
+            PeerHashes peerHashes,
             V2StoreChecker v2Checker,
             LongConsumer raiseAlarm) {
         this.memberId = memberId;
         this.host = host;
-        this.peers = peers;
+        this.peerHashes = peerHashes;
         this.v2Checker = v2Checker;
         this.raiseAlarm = raiseAlarm;
     }
@@ -74,10 +74,10 @@ public final class CorruptionChecker {
      * @throws StorageException.CorruptionException if a peer has a different hash
      */
     public void initialCheck() {
-        LOG.log(INFO, "starting initial corruption check", localFields());
+        LOG.log(INFO, "starting initial corruption check", localMemberLogFields());
         KvHash localHash = host.hash.apply(0);
         int mismatches = v2Checker.findMismatchesAtStartup().size();
-        for (PeerHash peer : peers.fetch(localHash.hashRevision())) {
+        for (PeerHash peer : peerHashes.fetch(localHash.hashRevision())) {
             mismatches += hasInitialMismatch(localHash, peer) ? 1 : 0;
         }
         if (mismatches > 0) {
@@ -87,7 +87,7 @@ public final class CorruptionChecker {
                             + " cluster and add it again with an empty data directory",
                     null);
         }
-        LOG.log(INFO, "initial corruption checking passed; no corruption", localFields());
+        LOG.log(INFO, "initial corruption checking passed; no corruption", localMemberLogFields());
     }
 
     private boolean hasInitialMismatch(KvHash localHash, PeerHash peer) {
@@ -102,7 +102,7 @@ public final class CorruptionChecker {
                         comparable
                                 ? "found different hash values from remote peer"
                                 : "found different compact revision values from remote peer",
-                        comparisonFields("local-member", localHash, "remote-peer", id, hash));
+                        comparisonLogFields("local-member", localHash, "remote-peer", id, hash));
                 yield comparable;
             }
             case Unavailable(long id, String reason) -> {
@@ -129,7 +129,7 @@ public final class CorruptionChecker {
      */
     void periodicCheck() {
         KvHash hashBefore = host.hash.apply(0);
-        List<PeerHash> responses = peers.fetch(hashBefore.hashRevision());
+        List<PeerHash> responses = peerHashes.fetch(hashBefore.hashRevision());
         host.readBarrier.run();
         KvHash hashAfter = host.hash.apply(0);
         List<Long> corruptMemberIds = new ArrayList<>();
@@ -140,7 +140,7 @@ public final class CorruptionChecker {
             LOG.log(
                     WARNING,
                     "found hash mismatch",
-                    comparisonFields("first", hashBefore, "second", memberId, hashAfter));
+                    comparisonLogFields("first", hashBefore, "second", memberId, hashAfter));
             corruptMemberIds.add(memberId);
         }
         int checkedCount = 0;
@@ -178,7 +178,7 @@ public final class CorruptionChecker {
         LOG.log(
                 WARNING,
                 violation,
-                comparisonFields("leader", hashAfter, "follower-peer", id, followerHash));
+                comparisonLogFields("leader", hashAfter, "follower-peer", id, followerHash));
         return true;
     }
 
@@ -187,16 +187,16 @@ public final class CorruptionChecker {
      * compared with all peers.
      */
     void compactionCheck() {
-        LOG.log(INFO, "starting compact hash check", localFields());
+        LOG.log(INFO, "starting compact hash check", localMemberLogFields());
         v2Checker.findMismatches().forEach(raiseAlarm::accept);
         int checkedCount = 0;
         for (KvHash localHash : host.compactionHashes.get().reversed()) {
-            if (localHash.hashRevision() <= checkedRevision) {
+            if (localHash.hashRevision() <= lastCheckedRevision) {
                 break;
             }
             checkedCount++;
-            List<PeerHash> responses = peers.fetch(localHash.hashRevision());
-            if (!responses.isEmpty() && compare(localHash, responses)) {
+            List<PeerHash> responses = peerHashes.fetch(localHash.hashRevision());
+            if (!responses.isEmpty() && compareCompactionHashes(localHash, responses)) {
                 break;
             }
         }
@@ -210,7 +210,7 @@ public final class CorruptionChecker {
      * Compares the peers' hashes with the local hash, and raises alarms if they differ. Returns
      * false if some peer could not be compared, in which case an older hash should be tried.
      */
-    private boolean compare(KvHash localHash, List<PeerHash> responses) {
+    private boolean compareCompactionHashes(KvHash localHash, List<PeerHash> responses) {
         Map<Integer, List<Long>> membersByHash = new TreeMap<>(Integer::compareUnsigned);
         membersByHash.computeIfAbsent(localHash.hash(), hash -> new ArrayList<>()).add(memberId);
         int comparedCount = 0;
@@ -222,14 +222,14 @@ public final class CorruptionChecker {
                     comparedCount++;
                 }
                 case Available(long id, KvHash hash) ->
-                        logSkipped(
+                        logSkippedPeer(
                                 id,
                                 "the peer's CompactRevision "
                                         + hash.compactRevision()
                                         + " doesn't match leader's CompactRevision "
                                         + localHash.compactRevision());
                 case Unavailable(long id, String reason) ->
-                        logSkipped(id, "no response: " + reason);
+                        logSkippedPeer(id, "no response: " + reason);
             }
         }
         if (membersByHash.size() > 1) {
@@ -240,14 +240,14 @@ public final class CorruptionChecker {
             LOG.log(
                     WARNING,
                     "skipped revision in compaction hash check; was not able to check all peers",
-                    checkFields(localHash, comparedCount));
+                    compactionCheckLogFields(localHash, comparedCount));
             return false;
         }
         LOG.log(
                 INFO,
                 "successfully checked hash on whole cluster",
-                checkFields(localHash, comparedCount));
-        checkedRevision = localHash.hashRevision();
+                compactionCheckLogFields(localHash, comparedCount));
+        lastCheckedRevision = localHash.hashRevision();
         return true;
     }
 
@@ -267,7 +267,7 @@ public final class CorruptionChecker {
             if (hasMajority) {
                 ids.forEach(raiseAlarm::accept);
             }
-            var fields = checkFields(localHash, memberCount - 1);
+            var fields = compactionCheckLogFields(localHash, memberCount - 1);
             fields.put("peer-hash", Integer.toUnsignedLong(hash));
             fields.put("peer-ids", ids.stream().map(CorruptionChecker::hex).toList());
             fields.put("quorum-exist", hasMajority);
@@ -275,18 +275,18 @@ public final class CorruptionChecker {
         });
     }
 
-    private void logSkipped(long peer, String reason) {
+    private void logSkippedPeer(long peerId, String reason) {
         LOG.log(
                 WARNING,
                 "Skipped peer's hash",
-                LogFields.of("leader-id", hex(memberId), "peer-id", hex(peer), "reason", reason));
+                LogFields.of("leader-id", hex(memberId), "peer-id", hex(peerId), "reason", reason));
     }
 
-    private Map<String, Object> localFields() {
+    private Map<String, Object> localMemberLogFields() {
         return LogFields.of("local-member-id", hex(memberId));
     }
 
-    private Map<String, Object> checkFields(KvHash localHash, int comparedCount) {
+    private Map<String, Object> compactionCheckLogFields(KvHash localHash, int comparedCount) {
         return LogFields.of(
                 "leader-id",
                 hex(memberId),
@@ -300,7 +300,7 @@ public final class CorruptionChecker {
                 Integer.toUnsignedLong(localHash.hash()));
     }
 
-    private static Map<String, Object> comparisonFields(
+    private static Map<String, Object> comparisonLogFields(
             String prefix, KvHash hash, String otherPrefix, long otherId, KvHash otherHash) {
         return LogFields.of(
                 prefix + "-revision",

@@ -48,7 +48,7 @@ public final class MaintenanceOperations {
                 registry.histogram(
                         "etcd_disk_backend_defrag_duration_seconds",
                         "The latency distribution of backend defragmentation.",
-                        Histogram.exponential(0.1, 2, 13));
+                        Histogram.exponentialBuckets(0.1, 2, 13));
         this.defragInflight =
                 registry.gauge(
                         "etcd_disk_defrag_inflight",
@@ -58,12 +58,12 @@ public final class MaintenanceOperations {
                 registry.histogram(
                         "etcd_mvcc_hash_duration_seconds",
                         "The latency distribution of storage hash operation.",
-                        Histogram.exponential(0.01, 2, 15));
+                        Histogram.exponentialBuckets(0.01, 2, 15));
         this.hashRevDuration =
                 registry.histogram(
                         "etcd_mvcc_hash_rev_duration_seconds",
                         "The latency distribution of storage hash by revision operation.",
-                        Histogram.exponential(0.01, 2, 15));
+                        Histogram.exponentialBuckets(0.01, 2, 15));
         this.nanoTime = nanoTime;
         this.onFailure = onFailure;
     }
@@ -78,10 +78,10 @@ public final class MaintenanceOperations {
         return timed(hashDuration, state::hash);
     }
 
-    private <T> T timed(Histogram duration, Supplier<T> work) {
+    private <T> T timed(Histogram durationHistogram, Supplier<T> work) {
         long start = nanoTime.getAsLong();
         T result = work.get();
-        duration.observeNanos(nanoTime.getAsLong() - start);
+        durationHistogram.observeNanos(nanoTime.getAsLong() - start);
         return result;
     }
 
@@ -94,7 +94,7 @@ public final class MaintenanceOperations {
         long sizeBefore = state.sizeOnDisk();
         long inUseBefore = state.sizeInUse();
         long start = nanoTime.getAsLong();
-        LOG.log(INFO, "defragmenting", sizeFields(sizeBefore, inUseBefore));
+        LOG.log(INFO, "defragmenting", sizeLogFields(sizeBefore, inUseBefore));
         try {
             state.defragment();
             defragDuration.observeNanos(nanoTime.getAsLong() - start);
@@ -109,14 +109,14 @@ public final class MaintenanceOperations {
         }
         long size = state.sizeOnDisk();
         long inUse = state.sizeInUse();
-        Map<String, Object> fields = sizeFields(size, inUse);
+        Map<String, Object> fields = sizeLogFields(size, inUse);
         fields.put("current-db-size-bytes-diff", size - sizeBefore);
         fields.put("current-db-size-in-use-bytes-diff", inUse - inUseBefore);
         fields.put("took", Duration.ofNanos(nanoTime.getAsLong() - start));
         LOG.log(INFO, "finished defragmenting directory", fields);
     }
 
-    private static Map<String, Object> sizeFields(long size, long inUse) {
+    private static Map<String, Object> sizeLogFields(long size, long inUse) {
         return LogFields.of(
                 "current-db-size-bytes",
                 size,

@@ -18,9 +18,9 @@ final class PeriodicCompactor extends AutoCompactor {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final int SAMPLES_PER_COMPACTION = 10;
 
-    private final Duration interval;
+    private final Duration sampleInterval;
     private final int maxSamples;
-    private final Deque<Long> samples = new ArrayDeque<>();
+    private final Deque<Long> revisionSamples = new ArrayDeque<>();
     private long lastCompactedRevision;
     private long lastCompactionTick;
 
@@ -34,21 +34,21 @@ final class PeriodicCompactor extends AutoCompactor {
                 LogFields.of("compact-period", setting.period().toString()));
         Duration period = setting.period();
         Duration compactionInterval = period.compareTo(HOUR) > 0 ? HOUR : period;
-        interval = compactionInterval.dividedBy(SAMPLES_PER_COMPACTION);
-        long intervalNanos = interval.toNanos();
+        sampleInterval = compactionInterval.dividedBy(SAMPLES_PER_COMPACTION);
+        long intervalNanos = sampleInterval.toNanos();
         maxSamples = Math.toIntExact(period.toNanos() / intervalNanos) + 1;
         ticksBetweenCompactions = (period.toNanos() + intervalNanos - 1) / intervalNanos;
-        sample(host.revision().getAsLong());
+        recordSample(host.revision().getAsLong());
     }
 
     @Override
     Duration interval() {
-        return interval;
+        return sampleInterval;
     }
 
     @Override
     long dueRevision(long currentRevision) {
-        long oldestRevision = samples.getFirst();
+        long oldestRevision = revisionSamples.getFirst();
         if (ticks() - lastCompactionTick < ticksBetweenCompactions
                 || oldestRevision == lastCompactedRevision) {
             return NONE;
@@ -65,13 +65,13 @@ final class PeriodicCompactor extends AutoCompactor {
 
     @Override
     void afterTick(long currentRevision) {
-        sample(currentRevision);
+        recordSample(currentRevision);
     }
 
-    private void sample(long revision) {
-        samples.addLast(revision);
-        if (samples.size() > maxSamples) {
-            samples.removeFirst();
+    private void recordSample(long revision) {
+        revisionSamples.addLast(revision);
+        if (revisionSamples.size() > maxSamples) {
+            revisionSamples.removeFirst();
         }
     }
 }

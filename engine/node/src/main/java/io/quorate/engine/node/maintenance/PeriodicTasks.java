@@ -38,16 +38,17 @@ public final class PeriodicTasks implements AutoCloseable {
             case AutoCompaction.Revisions revisions ->
                     start(ticker, new RevisionCompactor(revisions, compactionHost, nanoTime));
         }
-        MaintenanceConfig.CorruptCheck check = config.corruptCheck();
-        start(ticker, check.period(), isLeader, checker::periodicCheck);
-        start(ticker, check.compactionPeriod(), isLeader, checker::compactionCheck);
+        MaintenanceConfig.CorruptCheck corruptionCheck = config.corruptCheck();
+        start(ticker, corruptionCheck.period(), isLeader, checker::periodicCheck);
+        start(ticker, corruptionCheck.compactionPeriod(), isLeader, checker::compactionCheck);
     }
 
     private void start(Ticker ticker, AutoCompactor compactor) {
         tickHandles.add(ticker.start(compactor.interval(), compactor::tick));
     }
 
-    private void start(Ticker ticker, Duration period, BooleanSupplier isLeader, Runnable check) {
+    private void start(
+            Ticker ticker, Duration period, BooleanSupplier isLeader, Runnable corruptionCheck) {
         if (period.isZero()) {
             return;
         }
@@ -56,15 +57,15 @@ public final class PeriodicTasks implements AutoCloseable {
                         period,
                         () -> {
                             if (isLeader.getAsBoolean()) {
-                                runCheck(check);
+                                runCheck(corruptionCheck);
                             }
                         }));
     }
 
     /** Logs a failed check instead of throwing, which would cancel the schedule. */
-    private static void runCheck(Runnable check) {
+    private static void runCheck(Runnable corruptionCheck) {
         try {
-            check.run();
+            corruptionCheck.run();
         } catch (RuntimeException e) {
             LOG.log(
                     WARNING,

@@ -20,7 +20,7 @@ public final class V2StoreChecker {
 
     private final long memberId;
     private final V2Store store;
-    private final PeerV2Hashes peers;
+    private final PeerV2Hashes peerHashes;
     private final Runnable readBarrier;
 
     /**
@@ -28,10 +28,11 @@ public final class V2StoreChecker {
      *
      * @param readBarrier blocks until a local read is linearizable
      */
-    public V2StoreChecker(long memberId, V2Store store, PeerV2Hashes peers, Runnable readBarrier) {
+    public V2StoreChecker(
+            long memberId, V2Store store, PeerV2Hashes peerHashes, Runnable readBarrier) {
         this.memberId = memberId;
         this.store = store;
-        this.peers = peers;
+        this.peerHashes = peerHashes;
         this.readBarrier = readBarrier;
     }
 
@@ -51,7 +52,7 @@ public final class V2StoreChecker {
 
     /** Returns the peers whose hash differs at this member's latest index. */
     List<Long> findMismatchesAtStartup() {
-        return findMismatches(peers.fetch(store.index()));
+        return findMismatches(peerHashes.fetch(store.index()));
     }
 
     /**
@@ -59,10 +60,10 @@ public final class V2StoreChecker {
      * members differ from it, or if its own hashes are inconsistent.
      */
     List<Long> findMismatches() {
-        Map<Long, V2StoreHash> responses = peers.fetch(0);
+        Map<Long, V2StoreHash> responses = peerHashes.fetch(0);
         // Afterwards this member has applied every change that the peers had.
         readBarrier.run();
-        if (!matchesLocal(store.hash())) {
+        if (!isConsistentWithLocalHash(store.hash())) {
             logMismatch(memberId, store.hash());
             return List.of(memberId);
         }
@@ -77,7 +78,7 @@ public final class V2StoreChecker {
     private List<Long> findMismatches(Map<Long, V2StoreHash> responses) {
         List<Long> mismatches = new ArrayList<>();
         responses.forEach((id, hash) -> {
-            if (!matchesLocal(hash)) {
+            if (!isConsistentWithLocalHash(hash)) {
                 logMismatch(id, hash);
                 mismatches.add(id);
             }
@@ -89,7 +90,7 @@ public final class V2StoreChecker {
      * Returns whether a hash equals the local hash at the same index, or the local hash at that
      * index is no longer available.
      */
-    private boolean matchesLocal(V2StoreHash other) {
+    private boolean isConsistentWithLocalHash(V2StoreHash other) {
         return store.hash(other.index()).orElse(other.hash()) == other.hash();
     }
 

@@ -57,13 +57,13 @@ public record Bootstrap(
             checkTransportConfigured(config, cluster);
         }
         if (!FirstStartValidator.isFirstStart(log, state.applied())) {
-            Bootstrap restart = restart(log, state);
+            Bootstrap restartedBootstrap = restart(log, state);
             if (cluster.forceNewCluster()) {
-                ForceNewCluster.appendRemovals(log, state, restart.identity);
+                ForceNewCluster.appendRemovals(log, state, restartedBootstrap.identity);
             }
-            return restart;
+            return restartedBootstrap;
         }
-        return cluster.join()
+        return cluster.clusterToJoin()
                 .map(existingCluster -> join(config, existingCluster, log))
                 .orElseGet(() -> newCluster(config, log));
     }
@@ -138,9 +138,9 @@ public record Bootstrap(
     }
 
     private static LogIdentity identity(NodeConfig config, List<Member> members) {
-        Set<Long> ids = new HashSet<>();
+        Set<Long> memberIds = new HashSet<>();
         for (Member member : members) {
-            if (!ids.add(member.id())) {
+            if (!memberIds.add(member.id())) {
                 throw new IllegalArgumentException(
                         "two members of the initial cluster have the peer URLs "
                                 + member.peerUrls()
@@ -164,7 +164,7 @@ public record Bootstrap(
                                                 + config.name()
                                                 + "\" in the initial cluster"
                                                 + " configuration"));
-        return new LogIdentity(MemberIds.clusterId(ids), self.id());
+        return new LogIdentity(MemberIds.clusterId(memberIds), self.id());
     }
 
     private static Bootstrap restart(RaftLog log, StateMachine state) {
@@ -172,7 +172,7 @@ public record Bootstrap(
         List<Member> members = state.members();
         LogIdentity identity = log.identity();
         if (identity == null) {
-            throw corrupt(
+            throw corruptionError(
                     "the state is at index %d, but the Raft log is empty; restore the log directory"
                             + " that belongs to this state, or restore from a snapshot",
                     applied.index());
@@ -180,9 +180,9 @@ public record Bootstrap(
         // Checked before the log is reset, so that another member's state cannot destroy entries. A
         // removed member may start once more, to report its removal.
         if (!members.isEmpty()
-                && !isKnown(state, identity.memberId())
+                && !isCurrentOrRemovedMember(state, identity.memberId())
                 && !mayPrecedeOwnAddition(log, state, identity.memberId())) {
-            throw corrupt(
+            throw corruptionError(
                     "the log belongs to %s, which is not a member in the state at index %d; use the"
                             + " log and state of the same member, or remove this member and add it"
                             + " again",
@@ -226,7 +226,8 @@ public record Bootstrap(
         }
         if (log.baseIndex() == 0
                 && addedMemberIds(log, 1, 1)
-                        .anyMatch(firstMemberId -> !isKnown(state, firstMemberId))) {
+                        .anyMatch(
+                                firstMemberId -> !isCurrentOrRemovedMember(state, firstMemberId))) {
             return false;
         }
         // A member campaigns only after it has applied its own addition.
@@ -240,13 +241,13 @@ public record Bootstrap(
 
     /** Returns the IDs of the members that the entries in {@code [first, last]} add. */
     private static LongStream addedMemberIds(RaftLog log, long first, long last) {
-        return MembershipChangeCodec.read(log, first, last).stream()
+        return MembershipChangeCodec.readChanges(log, first, last).stream()
                 .filter(Command.MemberAdd.class::isInstance)
                 .mapToLong(change -> ((Command.MemberAdd) change).member().id());
     }
 
     /** Tests whether the state lists a member, as current or as removed. */
-    private static boolean isKnown(StateMachine state, long memberId) {
+    private static boolean isCurrentOrRemovedMember(StateMachine state, long memberId) {
         return state.isRemovedMember(memberId)
                 || state.members().stream().anyMatch(member -> member.id() == memberId);
     }
@@ -264,7 +265,7 @@ public record Bootstrap(
     /** Verifies that the log contains the state's index, with the same term. */
     private static void checkLogContinuesState(RaftLog log, LogPosition applied) {
         if (applied.index() < log.baseIndex()) {
-            throw corrupt(
+            throw corruptionError(
                     "the state is at index %d, but the log starts after index %d, so entries"
                             + " are missing; restore log and state from the same backup, or remove"
                             + " this member from the cluster and add it again",
@@ -272,14 +273,15 @@ public record Bootstrap(
         }
         long term = log.term(applied.index());
         if (term != applied.term()) {
-            throw corrupt(
+            throw corruptionError(
                     "the state is at index %d with term %d, but the log has term %d at that index;"
                             + " use the log and state of the same member",
                     applied.index(), applied.term(), term);
         }
     }
 
-    private static StorageException.CorruptionException corrupt(String format, Object... args) {
+    private static StorageException.CorruptionException corruptionError(
+            String format, Object... args) {
         return new StorageException.CorruptionException(format.formatted(args), null);
     }
 

@@ -11,8 +11,8 @@ import java.util.Optional;
  *     peers
  * @param strictReconfigCheck whether to reject membership changes that endanger the quorum
  * @param maxLearners the maximum number of learners in the cluster
- * @param join for a new data directory, the existing cluster to which this member was added; empty
- *     to bootstrap a new cluster
+ * @param clusterToJoin for a new data directory, the existing cluster to which this member was
+ *     added; empty to bootstrap a new cluster
  * @param forceNewCluster whether to remove all other members and continue with the local data
  * @param electionTickAdvance whether to shorten the first election timeout once peers are connected
  */
@@ -20,7 +20,7 @@ public record ClusterSettings(
         Optional<TransportFactory> transportFactory,
         boolean strictReconfigCheck,
         int maxLearners,
-        Optional<ExistingCluster> join,
+        Optional<ExistingCluster> clusterToJoin,
         boolean forceNewCluster,
         boolean electionTickAdvance) {
     public static final int DEFAULT_MAX_LEARNERS = 1;

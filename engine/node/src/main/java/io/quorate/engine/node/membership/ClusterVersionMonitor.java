@@ -65,28 +65,30 @@ public final class ClusterVersionMonitor {
      */
     public void updateIfNeeded() {
         DowngradeInfo downgrade = state.downgrade();
-        if (downgrade.enabled()) propose(downgrade.targetVersion(), true);
+        if (downgrade.enabled()) proposeVersionIfNeeded(downgrade.targetVersion(), true);
         else if (!state.compatibilityMode().isEtcdCompatible()) {
-            propose(ServerVersion.CLUSTER, false);
+            proposeVersionIfNeeded(ServerVersion.CLUSTER, false);
         } else if (state.etcdReleaseLine() == EtcdReleaseLine.EARLIER && isLeader.getAsBoolean()) {
-            queryPeers();
+            proposeLowestPeerVersion();
         }
     }
 
-    private void queryPeers() {
+    private void proposeLowestPeerVersion() {
         if (!queryInFlight.compareAndSet(false, true)) return;
         lowestPeerVersion
                 .get()
                 .whenComplete((version, thrown) -> {
                     queryInFlight.set(false);
-                    if (thrown == null) propose(version.orElse(PROVISIONAL_VERSION), false);
+                    if (thrown == null) {
+                        proposeVersionIfNeeded(version.orElse(PROVISIONAL_VERSION), false);
+                    }
                     if (thrown != null || version.isEmpty()) retry.schedule();
                 });
     }
 
-    private void propose(String target, boolean mayLower) {
+    private void proposeVersionIfNeeded(String target, boolean allowDowngrade) {
         String current = state.clusterVersion().orElse("");
-        boolean isDowngrade = mayLower && ServerVersion.isOlder(target, current);
+        boolean isDowngrade = allowDowngrade && ServerVersion.isOlder(target, current);
         if (!isLeader.getAsBoolean() || !(isDowngrade || ServerVersion.isOlder(current, target))) {
             return;
         }

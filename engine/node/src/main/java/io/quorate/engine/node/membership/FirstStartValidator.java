@@ -57,7 +57,8 @@ public final class FirstStartValidator {
      * @throws IllegalArgumentException if the cluster already lists client URLs for the member
      */
     public void requireNotBootstrapped(long memberId) {
-        // On a full disk a member publishes its client URLs before its first log record is durable.
+        // Skip the check after an interrupted first start: on a full disk, a member publishes its
+        // client URLs before its first log record is durable.
         if (logIdentity.isPresent()) return;
         boolean published =
                 clusterProbe.get().stream()
@@ -83,20 +84,22 @@ public final class FirstStartValidator {
             List<String> ownUrls,
             Collection<List<String>> configuredPeerUrls,
             BiPredicate<List<String>, List<String>> sameUrls) {
-        Optional<ExistingCluster> found = clusterProbe.get();
-        if (logIdentity.isPresent()) return resume(logIdentity.get(), ownUrls, found, sameUrls);
+        Optional<ExistingCluster> probedCluster = clusterProbe.get();
+        if (logIdentity.isPresent()) {
+            return resume(logIdentity.get(), ownUrls, probedCluster, sameUrls);
+        }
         ExistingCluster existingCluster =
-                found.orElseThrow(() ->
+                probedCluster.orElseThrow(() ->
                         new IllegalArgumentException(
                                 "cannot fetch cluster info from peer urls: could not retrieve"
                                         + " cluster information from the given URLs"));
         List<List<String>> unmatchedPeerUrls = new ArrayList<>(configuredPeerUrls);
         if (unmatchedPeerUrls.size() != existingCluster.members().size()) {
-            throw mismatch(existingCluster, "member count is unequal");
+            throw peerUrlMismatchError(existingCluster, "member count is unequal");
         }
         for (Member member : existingCluster.members()) {
             if (!unmatchedPeerUrls.removeIf(urls -> sameUrls.test(urls, member.peerUrls()))) {
-                throw mismatch(
+                throw peerUrlMismatchError(
                         existingCluster,
                         "PeerURLs: no match found for existing member (%x, %s)"
                                 .formatted(member.id(), member.peerUrls()));
@@ -112,19 +115,20 @@ public final class FirstStartValidator {
     private static ExistingCluster resume(
             LogIdentity identity,
             List<String> ownUrls,
-            Optional<ExistingCluster> found,
+            Optional<ExistingCluster> probedCluster,
             BiPredicate<List<String>, List<String>> sameUrls) {
         List<Member> members = new ArrayList<>();
-        found.ifPresent(cluster -> members.addAll(cluster.members()));
+        probedCluster.ifPresent(cluster -> members.addAll(cluster.members()));
         members.removeIf(member ->
                 member.id() == identity.memberId() || sameUrls.test(ownUrls, member.peerUrls()));
         members.add(new Member(identity.memberId(), "", ownUrls, List.of(), false));
         // The bootstrap rejects a cluster ID that differs from the stored one.
         return new ExistingCluster(
-                found.map(ExistingCluster::clusterId).orElse(identity.clusterId()), members);
+                probedCluster.map(ExistingCluster::clusterId).orElse(identity.clusterId()),
+                members);
     }
 
-    private static IllegalArgumentException mismatch(
+    private static IllegalArgumentException peerUrlMismatchError(
             ExistingCluster existingCluster, String reason) {
         List<String> members = new ArrayList<>();
         for (Member member : existingCluster.members()) {

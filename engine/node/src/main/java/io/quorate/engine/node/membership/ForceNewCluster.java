@@ -24,8 +24,9 @@ import java.util.TreeMap;
  * appending the removal of all other members to the log as committed entries.
  *
  * <p>All existing entries are kept and treated as committed. No other member remains to decide
- * that, and an acknowledged write is in this log if this member was part of its quorum. This
- * deliberately violates Raft's safety guarantees: the other members must never be started again.
+ * which entries are committed, and an acknowledged write is in this log if this member was part of
+ * its quorum. This deliberately violates Raft's safety guarantees: the other members must never be
+ * started again.
  */
 public final class ForceNewCluster {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -37,7 +38,7 @@ public final class ForceNewCluster {
      * already the only voter and member.
      */
     static void appendRemovals(RaftLog log, StateMachine state, LogIdentity identity) {
-        Map<Long, Member> members = finalMembers(log, state);
+        Map<Long, Member> members = membersAfterReplay(log, state);
         Member self = members.get(identity.memberId());
         if (self == null) {
             throw new IllegalArgumentException(
@@ -84,9 +85,10 @@ public final class ForceNewCluster {
     }
 
     /** Returns the members, by ID, that result from applying the whole log. */
-    public static Map<Long, Member> finalMembers(RaftLog log, StateMachine state) {
+    public static Map<Long, Member> membersAfterReplay(RaftLog log, StateMachine state) {
         List<Command> changes =
-                MembershipChangeCodec.read(log, state.applied().index() + 1, log.lastIndex());
+                MembershipChangeCodec.readChanges(
+                        log, state.applied().index() + 1, log.lastIndex());
         Map<Long, Member> members = new TreeMap<>();
         state.membersAfter(changes).forEach(member -> members.put(member.id(), member));
         return members;

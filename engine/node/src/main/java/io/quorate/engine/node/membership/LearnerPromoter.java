@@ -107,7 +107,7 @@ public final class LearnerPromoter {
             return forwardToLeader("/members/promote/", change.id(), token)
                     .thenCompose(done -> host.readBarrier().thenApply(ignored -> done));
         }
-        return check(change)
+        return checkPromotable(change)
                 .thenCompose(checked -> host.propose(change))
                 .whenComplete((done, thrown) -> {
                     if (thrown != null) {
@@ -120,15 +120,15 @@ public final class LearnerPromoter {
     }
 
     /** Checks on the leader whether a learner may be promoted, without proposing anything. */
-    public CompletableFuture<Void> check(Command.MemberPromote change) {
-        return validator.check(change, host::raftStatus);
+    public CompletableFuture<Void> checkPromotable(Command.MemberPromote change) {
+        return validator.validate(change, host::raftStatus);
     }
 
     private CompletableFuture<Result> forwardToLeader(String path, long learnerId, String token) {
         Optional<Member> leader = validator.member(host.leader());
         CompletableFuture<Result> future = new CompletableFuture<>();
         Thread.ofVirtual()
-                .name("ask-leader")
+                .name("forward-to-leader")
                 .start(() -> {
                     try {
                         post(
@@ -168,7 +168,7 @@ public final class LearnerPromoter {
         } catch (PeerHttpClient.HttpStatusException e) {
             EtcdError error = ERRORS_BY_MESSAGE.get(e.body());
             if (error != null) throw error.exception();
-            // etcd has no /members/promotable.
+            // etcd has no /members/promotable endpoint, so an etcd leader responds with 404.
             if (e.status() == 404) throw EtcdError.NOT_LEADER.exception();
             throw e;
         }

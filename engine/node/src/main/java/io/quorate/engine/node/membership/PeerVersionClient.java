@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 
 /** Queries the server versions of the other members. Thread-safe. */
 public final class PeerVersionClient {
-    private static final Pattern RELEASE = Pattern.compile("(\\d{1,4}\\.\\d{1,4})\\..*");
+    private static final Pattern RELEASE_PATTERN = Pattern.compile("(\\d{1,4}\\.\\d{1,4})\\..*");
 
     private final long memberId;
     private final Supplier<List<Member>> members;
@@ -34,11 +34,11 @@ public final class PeerVersionClient {
     }
 
     /**
-     * Returns the highest cluster version that all members support, or empty if one does not
+     * Returns the highest cluster version that all members support, or empty if any member does not
      * respond. Blocks.
      */
     public Optional<String> fetchLowestVersion() {
-        String lowest = ServerVersion.CLUSTER;
+        String lowestVersion = ServerVersion.CLUSTER;
         for (Member member : members.get()) {
             if (member.id() == memberId) continue;
             Optional<String> version =
@@ -46,9 +46,9 @@ public final class PeerVersionClient {
                             .flatMap(url -> fetchVersion(url).stream())
                             .findFirst();
             if (version.isEmpty()) return version;
-            if (ServerVersion.isOlder(version.get(), lowest)) lowest = version.get();
+            if (ServerVersion.isOlder(version.get(), lowestVersion)) lowestVersion = version.get();
         }
-        return Optional.of(lowest);
+        return Optional.of(lowestVersion);
     }
 
     private Optional<String> fetchVersion(String url) {
@@ -57,7 +57,7 @@ public final class PeerVersionClient {
                     new String(
                             client.send(url, client.request("GET", "/version")),
                             StandardCharsets.UTF_8);
-            return parse(body);
+            return parseClusterVersion(body);
         } catch (IOException | IllegalArgumentException e) {
             return Optional.empty();
         }
@@ -68,9 +68,9 @@ public final class PeerVersionClient {
      *
      * @throws IllegalArgumentException if the response is not JSON
      */
-    static Optional<String> parse(String body) {
+    static Optional<String> parseClusterVersion(String body) {
         if (!(JsonReader.parse(body) instanceof Map<?, ?> fields)) return Optional.empty();
-        Matcher release = RELEASE.matcher(String.valueOf(fields.get("etcdserver")));
+        Matcher release = RELEASE_PATTERN.matcher(String.valueOf(fields.get("etcdserver")));
         return release.matches() ? Optional.of(release.group(1) + ".0") : Optional.empty();
     }
 }

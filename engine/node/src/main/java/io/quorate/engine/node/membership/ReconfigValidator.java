@@ -65,7 +65,7 @@ public final class ReconfigValidator {
      * @param raftStatus supplies the Raft status; called only for promotions
      * @throws IllegalArgumentException if the command is not a membership change
      */
-    public CompletableFuture<Void> check(
+    public CompletableFuture<Void> validate(
             Command change, Supplier<CompletableFuture<RaftStatus>> raftStatus) {
         try {
             return switch (change) {
@@ -106,11 +106,11 @@ public final class ReconfigValidator {
     private void checkQuorumAfterAdd(Member member) {
         List<Member> voters = voters();
         if (!member.learner() && !hasStartedQuorum(countStarted(voters), voters.size() + 1)) {
-            throw reject("add", member.id(), EtcdError.NOT_ENOUGH_STARTED);
+            throw logRejection("add", member.id(), EtcdError.NOT_ENOUGH_STARTED);
         }
         // The new member counts as disconnected.
         if (voters.size() > 1 && countHealthy(voters) < quorum(voters.size() + 1)) {
-            throw reject("add", member.id(), EtcdError.UNHEALTHY_CLUSTER);
+            throw logRejection("add", member.id(), EtcdError.UNHEALTHY_CLUSTER);
         }
     }
 
@@ -131,14 +131,14 @@ public final class ReconfigValidator {
         List<Member> voters = voters();
         List<Member> remainingVoters = voters.stream().filter(m -> m.id() != id).toList();
         if (countStarted(remainingVoters) < quorum(remainingVoters.size())) {
-            throw reject("remove", id, EtcdError.NOT_ENOUGH_STARTED);
+            throw logRejection("remove", id, EtcdError.NOT_ENOUGH_STARTED);
         }
         // Removing a disconnected member does not reduce the active quorum.
         if (id != memberId && connectivity.isPresent() && connectedSince(id).isEmpty()) {
             return;
         }
         if (countHealthy(voters) - 1 < 1 + (voters.size() - 1) / 2) {
-            throw reject("remove", id, EtcdError.UNHEALTHY_CLUSTER);
+            throw logRejection("remove", id, EtcdError.UNHEALTHY_CLUSTER);
         }
     }
 
@@ -146,19 +146,19 @@ public final class ReconfigValidator {
         if (status.progress().isEmpty()) {
             throw EtcdError.NOT_LEADER.exception();
         }
-        RaftStatus.ProgressStatus learner = status.progress().get(id);
-        if (learner == null) {
+        RaftStatus.ProgressStatus learnerProgress = status.progress().get(id);
+        if (learnerProgress == null) {
             throw EtcdError.MEMBER_NOT_FOUND.exception();
         }
         long leaderMatch = requireNonNull(status.progress().get(memberId)).match();
-        if (learner.match() < leaderMatch * LEARNER_READY_RATIO) {
-            throw reject("promote", id, EtcdError.LEARNER_NOT_READY);
+        if (learnerProgress.match() < leaderMatch * LEARNER_READY_RATIO) {
+            throw logRejection("promote", id, EtcdError.LEARNER_NOT_READY);
         }
         List<Member> voters = voters();
         // The promoted learner counts as started.
         if (settings.strictReconfigCheck()
                 && countStarted(voters) + 1 < quorum(voters.size() + 1)) {
-            throw reject("promote", id, EtcdError.NOT_ENOUGH_STARTED);
+            throw logRejection("promote", id, EtcdError.NOT_ENOUGH_STARTED);
         }
     }
 
@@ -181,7 +181,7 @@ public final class ReconfigValidator {
         return voters().stream().anyMatch(member -> member.id() == id);
     }
 
-    public boolean isOnlyVoter() {
+    public boolean hasAtMostOneVoter() {
         return voters().size() < 2;
     }
 
@@ -189,15 +189,15 @@ public final class ReconfigValidator {
      * Returns whether the leader has been connected since the given monotonic time. On the leader
      * itself, returns whether a quorum has been connected since then.
      */
-    public boolean isConnectedSince(long leader, long nanos) {
+    public boolean isConnectedSince(long leaderId, long sinceNanos) {
         if (connectivity.isEmpty()) {
             return true;
         }
-        if (leader == memberId) {
+        if (leaderId == memberId) {
             List<Member> members = state.members();
-            return countConnectedSince(nanos, members) >= quorum(members.size());
+            return countConnectedSince(sinceNanos, members) >= quorum(members.size());
         }
-        return isPeerConnectedSince(leader, nanos);
+        return isPeerConnectedSince(leaderId, sinceNanos);
     }
 
     private int countHealthy(List<Member> members) {
@@ -205,7 +205,7 @@ public final class ReconfigValidator {
     }
 
     /** Counts the members that have been connected since the given time, including this member. */
-    private int countConnectedSince(long nanos, List<Member> members) {
+    private int countConnectedSince(long sinceNanos, List<Member> members) {
         // A standalone member is the only member.
         return connectivity.isEmpty()
                 ? 1
@@ -213,13 +213,13 @@ public final class ReconfigValidator {
                         members.stream()
                                 .filter(member ->
                                         member.id() == memberId
-                                                || isPeerConnectedSince(member.id(), nanos))
+                                                || isPeerConnectedSince(member.id(), sinceNanos))
                                 .count();
     }
 
-    private boolean isPeerConnectedSince(long id, long nanos) {
+    private boolean isPeerConnectedSince(long id, long sinceNanos) {
         OptionalLong since = connectedSince(id);
-        return since.isPresent() && since.getAsLong() - nanos <= 0;
+        return since.isPresent() && since.getAsLong() - sinceNanos <= 0;
     }
 
     private OptionalLong connectedSince(long id) {
@@ -250,7 +250,7 @@ public final class ReconfigValidator {
         return state.members().stream().filter(member -> member.id() == id).findFirst();
     }
 
-    private EtcdException reject(String operation, long id, EtcdError error) {
+    private EtcdException logRejection(String operation, long id, EtcdError error) {
         LOG.log(
                 WARNING,
                 "rejecting member " + operation + " request",

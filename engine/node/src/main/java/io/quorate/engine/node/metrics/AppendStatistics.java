@@ -48,12 +48,12 @@ public final class AppendStatistics {
         }
     }
 
-    public void recordFailure(long follower) {
-        trackerFor(follower).recordFailure();
+    public void recordFailure(long followerId) {
+        trackerFor(followerId).recordFailure();
     }
 
-    private LatencyTracker trackerFor(long id) {
-        return followers.computeIfAbsent(id, key -> new LatencyTracker());
+    private LatencyTracker trackerFor(long followerId) {
+        return followers.computeIfAbsent(followerId, key -> new LatencyTracker());
     }
 
     /** Returns the rate of append messages sent as leader. */
@@ -67,8 +67,8 @@ public final class AppendStatistics {
     }
 
     /** Returns the latency and counts of append messages to one member. */
-    public FollowerStats followerStats(long member) {
-        return trackerFor(member).followerStats();
+    public FollowerStats followerStats(long memberId) {
+        return trackerFor(memberId).followerStats();
     }
 
     /**

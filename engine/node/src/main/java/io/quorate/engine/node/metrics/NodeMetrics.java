@@ -16,11 +16,11 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The metrics of a member, under etcd's names. */
 public final class NodeMetrics {
-    private static final double[] APPLY_BUCKETS = Histogram.exponential(0.0001, 2, 20);
+    private static final double[] APPLY_BUCKETS = Histogram.exponentialBuckets(0.0001, 2, 20);
 
-    private static final double[] DISK_BUCKETS = Histogram.exponential(0.001, 2, 14);
+    private static final double[] DISK_BUCKETS = Histogram.exponentialBuckets(0.001, 2, 14);
 
-    private static final double[] REQUEST_BUCKETS = Histogram.exponential(0.001, 2, 14);
+    private static final double[] REQUEST_BUCKETS = Histogram.exponentialBuckets(0.001, 2, 14);
 
     public final Gauge hasLeader;
     public final Gauge isLeader;
@@ -36,14 +36,14 @@ public final class NodeMetrics {
     public final Gauge putBytes;
     public final Counter compactedKeys;
     public final Histogram compactionPause;
-    public final Histogram compactionTotal;
+    public final Histogram compactionTotalDuration;
     public final Counter learnersPromoted;
     public final Counter lateHeartbeats;
     public final Gauge snapshotApplyInProgress;
     public final Gauge logBytesWritten;
     public final Gauge openViews;
-    public final Gauge lastCompaction;
-    public final Checkpoints checkpoints;
+    public final Gauge lastCompactionTime;
+    public final CheckpointDurations checkpoints;
     public final SnapshotMetrics snapshots;
     public final LeaseMetrics leases;
     public final Histogram indexCompactionPause;
@@ -110,12 +110,12 @@ public final class NodeMetrics {
                 registry.histogram(
                         "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
                         "Bucketed histogram of db compaction pause duration.",
-                        Histogram.exponential(1, 2, 13));
-        compactionTotal =
+                        Histogram.exponentialBuckets(1, 2, 13));
+        compactionTotalDuration =
                 registry.histogram(
                         "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
                         "Bucketed histogram of db compaction total duration.",
-                        Histogram.exponential(100, 2, 14));
+                        Histogram.exponentialBuckets(100, 2, 14));
         lateHeartbeats =
                 registry.counter(
                         "etcd_server_heartbeat_send_failures_total",
@@ -132,12 +132,12 @@ public final class NodeMetrics {
                 registry.gauge(
                         "etcd_mvcc_db_open_read_transactions",
                         "The number of currently open read transactions");
-        lastCompaction =
+        lastCompactionTime =
                 registry.gauge(
                         "etcd_debugging_mvcc_db_compaction_last",
                         "The unix time of the last db compaction. Resets to 0 on start.");
         checkpoints =
-                new Checkpoints(
+                new CheckpointDurations(
                         registry.histogram(
                                 "etcd_debugging_snap_save_marshalling_duration_seconds",
                                 "The marshalling cost distributions of save called by snapshot.",
@@ -156,7 +156,7 @@ public final class NodeMetrics {
                 registry.histogram(
                         "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
                         "Bucketed histogram of index compaction pause duration.",
-                        Histogram.exponential(0.5, 2, 14));
+                        Histogram.exponentialBuckets(0.5, 2, 14));
         PlaceholderMetrics.register(registry);
         registry.gauge(
                 "etcd_server_go_version",
@@ -180,7 +180,7 @@ public final class NodeMetrics {
      * @param flush the time from then until they are durable
      * @param total the sum of both
      */
-    public record Checkpoints(Histogram submit, Histogram flush, Histogram total) {}
+    public record CheckpointDurations(Histogram submit, Histogram flush, Histogram total) {}
 
     /**
      * Recomputes the member and alarm gauges from the state, at startup and after a snapshot is
@@ -188,8 +188,8 @@ public final class NodeMetrics {
      */
     public void reloadStateGauges(long localId, StateMachine state) {
         Set<Gauge> activeGauges = new HashSet<>();
-        state.members().forEach(member -> activeGauges.add(knownPeer(localId, member.id())));
-        state.alarms().forEach(alarm -> activeGauges.add(alarm(alarm)));
+        state.members().forEach(member -> activeGauges.add(knownPeerGauge(localId, member.id())));
+        state.alarms().forEach(alarm -> activeGauges.add(alarmGauge(alarm)));
         stateGauges.forEach(gauge -> gauge.set(activeGauges.contains(gauge) ? 1 : 0));
     }
 
@@ -222,7 +222,7 @@ public final class NodeMetrics {
                 ServerVersion.majorMinor(version));
     }
 
-    public Gauge alarm(Alarm alarm) {
+    public Gauge alarmGauge(Alarm alarm) {
         return stateGauge(
                 "etcd_debugging_server_alarms",
                 "Alarms for every member in cluster. 1 for 'server_id' label with current ID. 2 for"
@@ -234,7 +234,7 @@ public final class NodeMetrics {
     }
 
     /** Returns the gauge that is 1 for a current member and 0 for a removed one. */
-    public Gauge knownPeer(long localId, long remoteId) {
+    public Gauge knownPeerGauge(long localId, long remoteId) {
         return stateGauge(
                 "etcd_network_known_peers",
                 "The current number of known peers.",
@@ -268,12 +268,14 @@ public final class NodeMetrics {
         String key = success ? type : type + "!";
         Histogram histogram = requestDurations.get(key);
         if (histogram == null) {
-            histogram = requestDurations.computeIfAbsent(key, k -> requestDuration(type, success));
+            histogram =
+                    requestDurations.computeIfAbsent(
+                            key, k -> requestDurationHistogram(type, success));
         }
         histogram.observeNanos(nanos);
     }
 
-    private Histogram requestDuration(String type, boolean success) {
+    private Histogram requestDurationHistogram(String type, boolean success) {
         return registry.histogram(
                 "etcd_server_request_duration_seconds",
                 "Response latency distribution in seconds for each type.",
@@ -293,12 +295,13 @@ public final class NodeMetrics {
         String key = success ? op : op + "!";
         Histogram histogram = applyDurations.get(key);
         if (histogram == null) {
-            histogram = applyDurations.computeIfAbsent(key, k -> applyDuration(op, success));
+            histogram =
+                    applyDurations.computeIfAbsent(key, k -> applyDurationHistogram(op, success));
         }
         histogram.observeNanos(nanos);
     }
 
-    private Histogram applyDuration(String op, boolean success) {
+    private Histogram applyDurationHistogram(String op, boolean success) {
         return registry.histogram(
                 "etcd_server_apply_duration_seconds",
                 "The latency distributions of v2 apply called by backend.",

@@ -5,7 +5,7 @@ import io.quorate.api.metrics.MetricRegistry;
 
 /** Metrics of snapshot transfers, under etcd's names. Thread-safe. */
 public final class SnapshotMetrics {
-    private static final double[] DURATION_BUCKETS = Histogram.exponential(0.1, 2, 10);
+    private static final double[] DURATION_BUCKETS = Histogram.exponentialBuckets(0.1, 2, 10);
 
     private final MetricRegistry registry;
     private final Histogram saveDuration;
@@ -22,7 +22,7 @@ public final class SnapshotMetrics {
                 registry.histogram(
                         "etcd_snap_db_fsync_duration_seconds",
                         "The latency distributions of fsyncing .snap.db file",
-                        Histogram.exponential(0.001, 2, 14));
+                        Histogram.exponentialBuckets(0.001, 2, 14));
     }
 
     /** Starts tracking a snapshot that is sent to a peer. */

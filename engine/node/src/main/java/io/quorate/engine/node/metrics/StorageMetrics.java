@@ -6,7 +6,7 @@ import io.quorate.spi.storage.StorageEnv;
 
 /** Records the durations that storage backends report, under etcd's metric names. Thread-safe. */
 public final class StorageMetrics {
-    private static final double[] BUCKETS = Histogram.exponential(0.001, 2, 14);
+    private static final double[] BUCKETS = Histogram.exponentialBuckets(0.001, 2, 14);
 
     private final Histogram fsyncDuration;
     private final Histogram writeDuration;
@@ -31,15 +31,15 @@ public final class StorageMetrics {
                         "etcd_disk_backend_commit_duration_seconds",
                         "The latency distributions of commit called by backend.",
                         BUCKETS);
-        commitWriteDuration = commitStep(metrics, "write");
-        commitRebalanceDuration = commitStep(metrics, "rebalance");
-        commitSpillDuration = commitStep(metrics, "spill");
+        commitWriteDuration = commitPhaseHistogram(metrics, "write");
+        commitRebalanceDuration = commitPhaseHistogram(metrics, "rebalance");
+        commitSpillDuration = commitPhaseHistogram(metrics, "spill");
     }
 
-    private static Histogram commitStep(MetricRegistry metrics, String step) {
+    private static Histogram commitPhaseHistogram(MetricRegistry metrics, String phase) {
         return metrics.histogram(
-                "etcd_debugging_disk_backend_commit_" + step + "_duration_seconds",
-                "The latency distributions of commit." + step + " called by bboltdb backend.",
+                "etcd_debugging_disk_backend_commit_" + phase + "_duration_seconds",
+                "The latency distributions of commit." + phase + " called by bboltdb backend.",
                 BUCKETS);
     }
 
@@ -51,7 +51,8 @@ public final class StorageMetrics {
             case STATE_COMMIT -> {
                 commitDuration.observeNanos(nanos);
                 commitWriteDuration.observeNanos(nanos);
-                // These phases of a bbolt commit have no equivalent here.
+                // These phases of a bbolt commit have no equivalent here, so they are recorded as
+                // zero.
                 commitRebalanceDuration.observe(0);
                 commitSpillDuration.observe(0);
             }

@@ -31,7 +31,7 @@ public final class PeerHttpClient implements AutoCloseable {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Members request no keys from each other, so all responses are short. */
+    /** Members never request key-value data from each other, so all responses are small. */
     private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
     private final Duration timeout;
@@ -127,7 +127,10 @@ public final class PeerHttpClient implements AutoCloseable {
         throw lastError;
     }
 
-    /** Created on first use, so that a member without peers does not load the HTTP library. */
+    /**
+     * Returns the HTTP client. It is created on first use, so that a member without peers does not
+     * load the HTTP library.
+     */
     private synchronized HttpClient client() throws IOException {
         if (closed) throw new IOException("this member is stopping");
         if (client == null) client = new HttpClient(tls, CONNECT_TIMEOUT, MAX_CONNECTIONS);

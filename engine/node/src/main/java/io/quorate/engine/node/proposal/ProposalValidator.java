@@ -38,8 +38,8 @@ import java.util.Optional;
  */
 public final class ProposalValidator {
     /**
-     * Names are keys of the state store. This is the key size limit of bbolt, and the smallest one
-     * that a storage plugin may have.
+     * User and role names are keys in the state store. This is bbolt's key size limit, and the
+     * lowest limit that a storage plugin may impose.
      */
     private static final int MAX_NAME_BYTES = 32 << 10;
 
@@ -55,7 +55,7 @@ public final class ProposalValidator {
             case Command.Put put -> RequestValidator.check(put);
             case Command.DeleteRange delete -> RequestValidator.check(delete);
             case Command.Txn txn -> {
-                checkNesting(txn, 1);
+                checkNestingDepth(txn, 1);
                 // --max-txn-ops may differ between members; the KV service enforces it.
                 RequestValidator.check(txn, Integer.MAX_VALUE);
             }
@@ -109,9 +109,10 @@ public final class ProposalValidator {
 
     private static void validate(AuthCommand command) {
         switch (command) {
-            case AuthCommand.UserAdd add -> checkName(add.name());
-            case AuthCommand.RoleAdd add -> checkName(add.name());
-            // These store no new name, and must work on long names that are already stored.
+            case AuthCommand.UserAdd add -> checkNameLength(add.name());
+            case AuthCommand.RoleAdd add -> checkNameLength(add.name());
+            // These commands store no new name, and must accept overlong names that are already
+            // stored.
             case AuthCommand.Enable _,
                     AuthCommand.Disable _,
                     AuthCommand.Status _,
@@ -133,11 +134,11 @@ public final class ProposalValidator {
     private static void validate(V2Command command) {
         switch (command) {
             case V2Command.Set set -> {
-                checkNewPath(set.path());
+                checkPathLimits(set.path());
                 checkUnicode(set.path(), set.value());
             }
             case V2Command.Create create -> {
-                checkNewPath(create.path());
+                checkPathLimits(create.path());
                 checkUnicode(create.path(), create.value());
             }
             case V2Command.Update update -> checkUnicode(update.path(), update.value());
@@ -151,32 +152,36 @@ public final class ProposalValidator {
     }
 
     /** Rejects a transaction that the other members could not decode from the log. */
-    private static void checkNesting(Command.Txn txn, int depth) {
+    private static void checkNestingDepth(Command.Txn txn, int depth) {
         if (depth > CommandCodec.MAX_TXN_DEPTH) throw EtcdError.TOO_MANY_OPS.exception();
         for (Command.Op op : txn.success()) {
-            if (op instanceof Command.TxnOp(Command.Txn nested)) checkNesting(nested, depth + 1);
+            if (op instanceof Command.TxnOp(Command.Txn nested)) {
+                checkNestingDepth(nested, depth + 1);
+            }
         }
         for (Command.Op op : txn.failure()) {
-            if (op instanceof Command.TxnOp(Command.Txn nested)) checkNesting(nested, depth + 1);
+            if (op instanceof Command.TxnOp(Command.Txn nested)) {
+                checkNestingDepth(nested, depth + 1);
+            }
         }
     }
 
     private static void checkPeerUrls(List<String> urls) {
         urls.forEach(ProposalValidator::checkUnicode);
         try {
-            RequestValidator.peerUrls(urls);
+            RequestValidator.parsePeerUrls(urls);
         } catch (InvalidValueException e) {
             throw EtcdError.BAD_MEMBER_URLS.exception();
         }
     }
 
-    private static void checkName(String name) {
+    private static void checkNameLength(String name) {
         if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
             throw EtcdError.NAME_TOO_LONG.exception();
         }
     }
 
-    private static void checkNewPath(String path) {
+    private static void checkPathLimits(String path) {
         int start = V2Store.KEYS_ROOT.length();
         int segments = 0;
         for (int slash = path.indexOf('/', start);

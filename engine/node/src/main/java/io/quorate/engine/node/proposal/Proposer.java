@@ -33,9 +33,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Admits commands to the Raft loop. A command is rejected without being proposed if the member is
- * stopping, {@link ProposalValidator} rejects it, the disk or the quota is full, the backlog is too
- * long, or the command is too large. Otherwise it is encoded, registered and posted. Thread-safe;
- * all work is done on the caller's thread, without locks.
+ * stopping, {@link ProposalValidator} rejects it, the disk is full, the quota is exceeded, the
+ * backlog is too long, or the command is too large. Otherwise it is encoded, registered and posted.
+ * Thread-safe; all work is done on the caller's thread, without locks.
  */
 public final class Proposer {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -121,8 +121,8 @@ public final class Proposer {
     }
 
     /**
-     * Proposes a command of the member itself that may be applied more than once. It is submitted
-     * again when it may have been lost; see {@link ProposalRetries}.
+     * Proposes an internal command that is safe to apply more than once. It is resubmitted if it
+     * may have been lost; see {@link ProposalRetries}.
      */
     public CompletableFuture<Result> proposeIdempotent(Command command) {
         return propose(command, Caller.ANONYMOUS, ANY_TERM, true);
@@ -153,14 +153,14 @@ public final class Proposer {
         }
         return state.compatibilityMode().isEtcdCompatible()
                 ? postInMixedCluster(command, caller, term, idempotent)
-                : post(command, caller, term, idempotent);
+                : encodeAndPost(command, caller, term, idempotent);
     }
 
-    /** Rejects commands that etcd members would apply differently, or not at all. */
+    /** Posts a command, unless etcd members would apply it differently or not at all. */
     private CompletableFuture<Result> postInMixedCluster(
             Command command, Caller caller, long term, boolean idempotent) {
         var compatibility = new EtcdCompatibility(state);
-        Optional<String> incompatibility = compatibility.incompatibility(command, caller);
+        Optional<String> incompatibility = compatibility.findIncompatibility(command, caller);
         if (incompatibility.isPresent()) {
             if (loggedIncompatibilities.add(incompatibility.get())) {
                 LOG.log(
@@ -171,14 +171,14 @@ public final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.NOT_CAPABLE.exception());
         }
         try {
-            return post(
+            return encodeAndPost(
                     command, compatibility.checkBeforeProposal(command, caller), term, idempotent);
         } catch (EtcdException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
-    private CompletableFuture<Result> post(
+    private CompletableFuture<Result> encodeAndPost(
             Command command, Caller caller, long term, boolean idempotent) {
         long id = requestIds.next();
         byte[] data =
@@ -199,7 +199,7 @@ public final class Proposer {
                         term,
                         idempotent,
                         new CompletableFuture<>());
-        recordLatency(proposal);
+        recordLatencyOnCompletion(proposal);
         if (pendingProposals.add(proposal)) {
             raftEventSink.accept(new RaftEvent.Propose(proposal));
         }
@@ -207,7 +207,7 @@ public final class Proposer {
     }
 
     /** Records the request latency. As in etcd, membership changes are excluded. */
-    private void recordLatency(PendingProposal proposal) {
+    private void recordLatencyOnCompletion(PendingProposal proposal) {
         if (MembershipChangeCodec.isMembershipChange(proposal.command())) {
             return;
         }

@@ -27,7 +27,7 @@ public final class ElectionTickAdvance implements AutoCloseable {
 
     private static final int REMAINING_TICKS = 2;
 
-    private final String memberHex;
+    private final String memberIdHex;
     private final int electionTicks;
     private final IntSupplier activePeers;
     private final IntConsumer advanceTicks;
@@ -48,7 +48,7 @@ public final class ElectionTickAdvance implements AutoCloseable {
             IntConsumer advanceTicks,
             LongSupplier nanoTime,
             Ticker ticker) {
-        this.memberHex = Long.toHexString(memberId);
+        this.memberIdHex = Long.toHexString(memberId);
         this.electionTicks = electionTicks;
         this.activePeers = activePeers;
         this.advanceTicks = advanceTicks;
@@ -74,7 +74,7 @@ public final class ElectionTickAdvance implements AutoCloseable {
                     "initialized peer connections; fast-forwarding election ticks",
                     LogFields.of(
                             "local-member-id",
-                            memberHex,
+                            memberIdHex,
                             "forward-ticks",
                             ticks,
                             "election-ticks",

@@ -21,26 +21,26 @@ import java.util.function.Predicate;
 public final class ForwardedProposalBuffer {
     public static final long MAX_BYTES = 16 << 20;
 
-    private record BufferedProposal(Message proposal, long bytes, long expiryTick) {}
+    private record BufferedProposal(Message message, long bytes, long expiryTick) {}
 
     private final Deque<BufferedProposal> proposals = new ArrayDeque<>();
-    private final int maxTicks;
+    private final int maxAgeTicks;
     private long bytes;
     private long ticks;
 
     /**
-     * Creates a buffer that keeps proposals for two election timeouts; a leadership transfer may
-     * take one.
+     * Creates a buffer that keeps proposals for two election timeouts, because a leadership
+     * transfer can take a full election timeout.
      */
     public ForwardedProposalBuffer(int electionTicks) {
-        maxTicks = 2 * electionTicks;
+        maxAgeTicks = 2 * electionTicks;
     }
 
     /** Buffers a dropped proposal, or discards it if the buffer is full. */
     public void add(Message proposal) {
         long size = Entry.dataBytes(proposal.entries());
         if (bytes + size > MAX_BYTES) return;
-        proposals.add(new BufferedProposal(proposal, size, ticks + maxTicks));
+        proposals.add(new BufferedProposal(proposal, size, ticks + maxAgeTicks));
         bytes += size;
     }
 
@@ -56,7 +56,7 @@ public final class ForwardedProposalBuffer {
      *     buffer
      */
     public void retry(Predicate<Message> submitter) {
-        removeWhile(oldest -> submitter.test(oldest.proposal));
+        removeWhile(oldest -> submitter.test(oldest.message));
     }
 
     private void removeWhile(Predicate<BufferedProposal> condition) {

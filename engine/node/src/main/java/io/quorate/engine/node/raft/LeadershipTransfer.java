@@ -49,24 +49,24 @@ public final class LeadershipTransfer {
         if (!reconfigValidator.isVoter(target)) {
             return CompletableFuture.failedFuture(EtcdError.BAD_LEADER_TRANSFEREE.exception());
         }
-        String self = Long.toHexString(memberId);
-        String transferee = Long.toHexString(target);
+        String localIdHex = Long.toHexString(memberId);
+        String transfereeIdHex = Long.toHexString(target);
         LOG.log(
                 INFO,
                 "leadership transfer starting",
                 LogFields.of(
                         "local-member-id",
-                        self,
+                        localIdHex,
                         "current-leader-member-id",
-                        self,
+                        localIdHex,
                         "transferee-member-id",
-                        transferee));
+                        transfereeIdHex));
         var transfer =
                 new PendingLeaderTransfer(
                         target,
                         nanoTime.getAsLong() + timeout.toNanos(),
                         new CompletableFuture<>());
-        inbox.transfer(transfer);
+        inbox.postLeaderTransfer(transfer);
         return transfer.future()
                 .thenRun(() ->
                         LOG.log(
@@ -74,11 +74,11 @@ public final class LeadershipTransfer {
                                 "leadership transfer finished",
                                 LogFields.of(
                                         "local-member-id",
-                                        self,
+                                        localIdHex,
                                         "old-leader-member-id",
-                                        self,
+                                        localIdHex,
                                         "new-leader-member-id",
-                                        transferee)));
+                                        transfereeIdHex)));
     }
 
     /**
@@ -87,7 +87,7 @@ public final class LeadershipTransfer {
      */
     public void transferOnShutdown() {
         OptionalLong transferee = reconfigValidator.longestConnectedVoter();
-        if (!isLeader() || reconfigValidator.isOnlyVoter() || transferee.isEmpty()) {
+        if (!isLeader() || reconfigValidator.hasAtMostOneVoter() || transferee.isEmpty()) {
             return;
         }
         try {

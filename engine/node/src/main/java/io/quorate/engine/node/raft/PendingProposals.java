@@ -44,10 +44,10 @@ public final class PendingProposals {
      */
     public @Nullable PendingProposal find(long id, byte[] data) {
         PendingProposal proposal = byId.get(id);
-        boolean same =
+        boolean dataMatches =
                 proposal != null
                         && (proposal.data() == data || Arrays.equals(proposal.data(), data));
-        return same ? proposal : null;
+        return dataMatches ? proposal : null;
     }
 
     public void complete(PendingProposal proposal, Result result) {
@@ -96,7 +96,8 @@ public final class PendingProposals {
 
     /**
      * Fails the proposals that are bound to a term before that of the last applied entry. They can
-     * no longer appear in the log, though a snapshot may have contained them.
+     * no longer appear in the log, although they may already have been applied as part of a
+     * snapshot.
      */
     void expireTermsBefore(long appliedTerm) {
         for (PendingProposal proposal : byId.values()) {

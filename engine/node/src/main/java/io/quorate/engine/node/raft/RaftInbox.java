@@ -71,7 +71,7 @@ public final class RaftInbox {
     }
 
     /** Starts a leadership transfer. */
-    void transfer(PendingLeaderTransfer transfer) {
+    void postLeaderTransfer(PendingLeaderTransfer transfer) {
         mailbox.post(new RaftEvent.TransferLeader(transfer));
         if (stopped.getAsBoolean()) {
             transfer.abort();

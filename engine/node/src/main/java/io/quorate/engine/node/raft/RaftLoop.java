@@ -85,7 +85,7 @@ public final class RaftLoop implements EventLoop {
     private int snapshotsInFlight;
     private boolean proposalsPaused;
     // Whether the read-index round in flight was started while no leader was reachable.
-    private boolean readUnsent;
+    private boolean readIndexNeedsResend;
     private boolean mayCampaign = true;
     private long leaderReadyTerm;
     private boolean stopping;
@@ -293,10 +293,11 @@ public final class RaftLoop implements EventLoop {
                 raft.reportSnapshot(to, received);
             }
             case RaftEvent.Unreachable(long peer) -> raft.reportUnreachable(peer);
-            case RaftEvent.TransferLeader(PendingLeaderTransfer transfer) -> transfer(transfer);
+            case RaftEvent.TransferLeader(PendingLeaderTransfer transfer) ->
+                    startLeaderTransfer(transfer);
             case RaftEvent.AdvanceTicks(int ticks) -> handleAdvanceTicks(ticks);
             case RaftEvent.GetStatus(var future) -> future.complete(raft.status());
-            case RaftEvent.EntriesApplied report -> onEntriesApplied(report);
+            case RaftEvent.EntriesApplied appliedEvent -> onEntriesApplied(appliedEvent);
             // Do not compact while a snapshot is being sent, because its receiver needs the
             // following entries, or while one is being installed, because the state is then ahead
             // of the log.
@@ -344,7 +345,8 @@ public final class RaftLoop implements EventLoop {
         waitingProposals.addAll(retries.tick(applied.term()));
         waitingProposals.removeIf(proposal -> !proposals.isPending(proposal));
         forwardedProposals.tick();
-        // A failed leadership transfer ends without a leader change.
+        // Retry here too, because a failed leadership transfer ends without the leader change that
+        // normally triggers a retry.
         if (view.isLeader) {
             forwardedProposals.retry(this::step);
         }
@@ -361,10 +363,10 @@ public final class RaftLoop implements EventLoop {
 
     /**
      * Transfers leadership away from a leader whose disk is full, because it cannot apply entries
-     * although the other members could. This requires a majority of other members that have the
-     * last entry. Without a majority no write can succeed anyway, and a leader that stays can still
-     * confirm reads. A member that lacks the last entry may have a full disk too; its vote would
-     * wait for space, and the election would stall.
+     * although the other members could. The transfer requires that the other members that have the
+     * last entry form a majority. Without a majority no write can succeed anyway, and keeping the
+     * current leader still allows linearizable reads. A member that lacks the last entry may have a
+     * full disk too; its vote could not be persisted, and the election would stall.
      */
     private void transferLeadershipOnFullDisk() {
         RaftStatus status = raft.status();
@@ -393,23 +395,24 @@ public final class RaftLoop implements EventLoop {
         }
     }
 
-    private void onEntriesApplied(RaftEvent.EntriesApplied report) throws ProposalDroppedException {
-        // Raft adopts a snapshot's configuration immediately, and that includes all earlier
-        // changes.
-        if (report.position().index() > snapshotApplier.lastAcceptedIndex()) {
-            report.changes().forEach(this::applyConfChange);
+    private void onEntriesApplied(RaftEvent.EntriesApplied appliedEvent)
+            throws ProposalDroppedException {
+        // Raft adopts a snapshot's configuration immediately. Changes up to the snapshot index are
+        // part of that configuration and must not be applied again.
+        if (appliedEvent.position().index() > snapshotApplier.lastAcceptedIndex()) {
+            appliedEvent.changes().forEach(this::applyConfChange);
         }
-        if (!report.changes().isEmpty()) {
+        if (!appliedEvent.changes().isEmpty()) {
             callbacks.onMembershipChanged();
         }
-        for (Message response : report.responses()) {
+        for (Message response : appliedEvent.responses()) {
             raft.step(response);
         }
-        applied = report.position();
+        applied = appliedEvent.position();
         storage.applied(applied.index());
         // A restart must not fall back to the previous configuration: its majority may include a
         // member that has just been removed and is about to exit.
-        if (!report.changes().isEmpty() && !snapshotApplier.ownsLog()) {
+        if (!appliedEvent.changes().isEmpty() && !snapshotApplier.ownsLog()) {
             storage.saveCommit();
         }
         reads.onApplied(applied.index());
@@ -438,7 +441,7 @@ public final class RaftLoop implements EventLoop {
         }
     }
 
-    private void transfer(PendingLeaderTransfer transfer) {
+    private void startLeaderTransfer(PendingLeaderTransfer transfer) {
         if (!transfer.completeIfLeader(view.leader)) {
             transfers.add(transfer);
             raft.transferLeader(transfer.target());
@@ -460,16 +463,16 @@ public final class RaftLoop implements EventLoop {
 
     private void startRead() {
         if (reads.canStart()) {
-            readUnsent = !canReachLeader();
+            readIndexNeedsResend = !canReachLeader();
             reads.start(raft);
         } else if (mayResendRead()) {
-            readUnsent = false;
+            readIndexNeedsResend = false;
             reads.resend(raft);
         }
     }
 
     private boolean mayResendRead() {
-        return readUnsent && canReachLeader();
+        return readIndexNeedsResend && canReachLeader();
     }
 
     /**
@@ -483,8 +486,9 @@ public final class RaftLoop implements EventLoop {
 
     private void propose() {
         // Forwarding to a remote leader needs no local disk space.
-        boolean writing = writes.hasPendingEntries() && (view.isLeader || !writes.isDiskFull());
-        if (waitingProposals.isEmpty() || writing || proposalsPaused || !canReachLeader()) {
+        boolean writeInProgress =
+                writes.hasPendingEntries() && (view.isLeader || !writes.isDiskFull());
+        if (waitingProposals.isEmpty() || writeInProgress || proposalsPaused || !canReachLeader()) {
             return;
         }
         List<Entry> entries = new ArrayList<>(waitingProposals.size());
@@ -492,7 +496,7 @@ public final class RaftLoop implements EventLoop {
         long bytes = 0;
         while (!waitingProposals.isEmpty() && (bytes < MAX_BATCH_BYTES || batch.isEmpty())) {
             PendingProposal proposal = waitingProposals.poll();
-            // Do not propose what has already timed out.
+            // Skip proposals that have already timed out.
             if (!proposals.isPending(proposal)) {
                 continue;
             }

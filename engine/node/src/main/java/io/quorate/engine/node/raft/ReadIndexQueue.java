@@ -36,8 +36,8 @@ public final class ReadIndexQueue {
     private List<Waiter> inFlightReads = List.of();
 
     // The range of request IDs used for the round in flight.
-    private long firstId;
-    private long lastId;
+    private long firstRequestId;
+    private long lastRequestId;
     private int ticksInFlight;
 
     /**
@@ -47,7 +47,7 @@ public final class ReadIndexQueue {
      */
     public ReadIndexQueue(NodeMetrics metrics, long initialId) {
         this.metrics = metrics;
-        this.lastId = initialId;
+        this.lastRequestId = initialId;
     }
 
     void add(Waiter waiter) {
@@ -64,16 +64,16 @@ public final class ReadIndexQueue {
         if (canStart()) {
             inFlightReads = queuedReads;
             queuedReads = new ArrayList<>();
-            firstId = lastId + 1;
+            firstRequestId = lastRequestId + 1;
             ticksInFlight = 0;
-            raft.readIndex(nextContext());
+            raft.readIndex(nextRequestContext());
         }
     }
 
-    /** Requests the round in flight again, if there is one. */
+    /** Resends the ReadIndex request of the round in flight, if there is one. */
     void resend(RawNode raft) {
         if (!inFlightReads.isEmpty()) {
-            raft.readIndex(nextContext());
+            raft.readIndex(nextRequestContext());
         }
     }
 
@@ -106,7 +106,7 @@ public final class ReadIndexQueue {
     /** Retries the round in flight if it is overdue, and fails reads that have timed out. */
     void tick(RawNode raft, long now) {
         if (!inFlightReads.isEmpty() && ++ticksInFlight % RETRY_TICKS == 0) {
-            raft.readIndex(nextContext());
+            raft.readIndex(nextRequestContext());
         }
         queuedReads = failExpired(queuedReads, now);
         inFlightReads = failExpired(inFlightReads, now);
@@ -121,7 +121,10 @@ public final class ReadIndexQueue {
         }
     }
 
-    /** Fails the round in flight with LEADER_CHANGED, because the new leader does not know it. */
+    /**
+     * Fails the round in flight with LEADER_CHANGED, because the new leader never received its
+     * request.
+     */
     void onLeaderChanged() {
         fail(inFlightReads, EtcdError.LEADER_CHANGED);
         inFlightReads = List.of();
@@ -140,14 +143,14 @@ public final class ReadIndexQueue {
      * Returns a unique context. An etcd 3.5 or 3.6 leader identifies heartbeat rounds by their
      * context, and would count late responses to an earlier attempt towards a retry.
      */
-    private byte[] nextContext() {
-        return ByteBuffer.allocate(Long.BYTES).putLong(++lastId).array();
+    private byte[] nextRequestContext() {
+        return ByteBuffer.allocate(Long.BYTES).putLong(++lastRequestId).array();
     }
 
     private boolean belongsToCurrentRound(byte[] context) {
         if (context.length != Long.BYTES) return false;
-        long attempt = ByteBuffer.wrap(context).getLong() - firstId;
-        return attempt >= 0 && attempt <= lastId - firstId;
+        long attempt = ByteBuffer.wrap(context).getLong() - firstRequestId;
+        return attempt >= 0 && attempt <= lastRequestId - firstRequestId;
     }
 
     private List<Waiter> failExpired(List<Waiter> waiters, long now) {

@@ -51,14 +51,15 @@ final class SnapshotApplier {
     private final DiskSpaceMonitor diskMonitor;
     private final LogWriteQueue writes;
     private final Consumer<ReceivedSnapshot> replaceState;
-    private final List<Message> deferred = new ArrayList<>();
+    private final List<Message> deferredMessages = new ArrayList<>();
     private State state = State.IDLE;
     // Set from OFFERED onward.
     private @Nullable ReceivedSnapshot snapshot;
     // The STORAGE_APPEND message with the snapshot; set from WRITING onward.
     private @Nullable Message appendMessage;
     private long lastAcceptedIndex;
-    // Both are used in DISK_FULL.
+    // The snapshot position and the countdown to the next log reset attempt; used only in
+    // DISK_FULL.
     private @Nullable LogPosition installedPosition;
     private int ticksUntilRetry;
 
@@ -96,12 +97,12 @@ final class SnapshotApplier {
      * Registers a received snapshot before it is stepped into Raft. If another is in progress,
      * fails it and returns false.
      */
-    boolean offer(ReceivedSnapshot received) {
+    boolean offer(ReceivedSnapshot receivedSnapshot) {
         if (state != State.IDLE) {
-            received.fail(new IllegalStateException("another snapshot is being installed"));
+            receivedSnapshot.fail(new IllegalStateException("another snapshot is being installed"));
             return false;
         }
-        snapshot = received;
+        snapshot = receivedSnapshot;
         state = State.OFFERED;
         return true;
     }
@@ -129,7 +130,7 @@ final class SnapshotApplier {
 
     /** Defers a log write. Allowed only while {@link #ownsLog} is true. */
     void defer(Message message) {
-        deferred.add(message);
+        deferredMessages.add(message);
     }
 
     /** Starts replacing the state once all queued log writes are durable. */
@@ -171,8 +172,8 @@ final class SnapshotApplier {
         writes.add(List.of(), null, requireNonNull(appendMessage).responses());
         requireSnapshot().future().complete(null);
         clear();
-        List<Message> deferredWrites = List.copyOf(deferred);
-        deferred.clear();
+        List<Message> deferredWrites = List.copyOf(deferredMessages);
+        deferredMessages.clear();
         return deferredWrites;
     }
 

@@ -62,7 +62,7 @@ public final class EventLoopThread implements Workers.Worker {
         if (keepRunning) {
             running.set(false);
         } else {
-            terminated = true; // "running" stays set, so no further iteration starts
+            terminated = true; // The running flag stays set, so no further iteration starts.
         }
     }
 

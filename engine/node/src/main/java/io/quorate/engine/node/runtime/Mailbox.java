@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * first, so messages posted while it is busy form a batch.
  */
 public final class Mailbox<T> {
-    private final AtomicReference<Link<T>> newest = new AtomicReference<>();
+    private final AtomicReference<Link<T>> newestLink = new AtomicReference<>();
     private volatile Runnable wakeup = () -> {};
 
     /** Registers the callback that a producer invokes when it posts to an empty mailbox. */
@@ -24,21 +24,21 @@ public final class Mailbox<T> {
         Link<T> link = new Link<>(message);
         Link<T> previous;
         do {
-            previous = newest.get();
+            previous = newestLink.get();
             link.next = previous;
-        } while (!newest.compareAndSet(previous, link));
+        } while (!newestLink.compareAndSet(previous, link));
         if (previous == null) {
             wakeup.run();
         }
     }
 
     public boolean isEmpty() {
-        return newest.get() == null;
+        return newestLink.get() == null;
     }
 
     /** Appends all posted messages to {@code target}. Returns false if there were none. */
     public boolean drainTo(Deque<T> target) {
-        Link<T> link = newest.getAndSet(null);
+        Link<T> link = newestLink.getAndSet(null);
         if (link == null) {
             return false;
         }

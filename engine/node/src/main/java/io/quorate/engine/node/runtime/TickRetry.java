@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Retries an action at the next Raft tick. A member rejects proposals while its apply backlog is
- * long, and retrying immediately would keep it from working off that backlog. Thread-safe.
+ * long, and retrying immediately would prevent it from draining that backlog. Thread-safe.
  */
 public final class TickRetry {
     private final AtomicBoolean scheduled = new AtomicBoolean();

@@ -31,20 +31,20 @@ import java.util.Map;
  * left to the {@link io.quorate.spi.transport.Transport}.
  */
 public final class SnapshotStreamCodec {
-    private static final int END = 0;
+    private static final int END_MARKER = 0;
     private static final int BUFFER_BYTES = 64 << 10;
 
     /** Upper bound for a key or value; a larger length indicates corruption. */
     private static final int MAX_FIELD_BYTES = 1 << 30;
 
-    private static final Map<Integer, Keyspace> BY_ID = byId();
+    private static final Map<Integer, Keyspace> KEYSPACES_BY_ID = indexKeyspacesById();
 
     private SnapshotStreamCodec() {}
 
-    private static Map<Integer, Keyspace> byId() {
-        Map<Integer, Keyspace> byId = new HashMap<>();
-        Keyspaces.ALL.forEach(keyspace -> byId.put(keyspace.id(), keyspace));
-        return byId;
+    private static Map<Integer, Keyspace> indexKeyspacesById() {
+        Map<Integer, Keyspace> keyspacesById = new HashMap<>();
+        Keyspaces.ALL.forEach(keyspace -> keyspacesById.put(keyspace.id(), keyspace));
+        return keyspacesById;
     }
 
     /** Writes all records of a view. */
@@ -61,7 +61,7 @@ public final class SnapshotStreamCodec {
                 }
             }
         }
-        out.writeByte(END);
+        out.writeByte(END_MARKER);
         out.writeLong(recordCount);
         out.flush();
     }
@@ -79,8 +79,8 @@ public final class SnapshotStreamCodec {
     public static void read(InputStream source, SnapshotInstaller installer) throws IOException {
         DataInputStream in = new DataInputStream(new BufferedInputStream(source, BUFFER_BYTES));
         long recordCount = 0;
-        for (int id = in.readUnsignedByte(); id != END; id = in.readUnsignedByte()) {
-            Keyspace keyspace = BY_ID.get(id);
+        for (int id = in.readUnsignedByte(); id != END_MARKER; id = in.readUnsignedByte()) {
+            Keyspace keyspace = KEYSPACES_BY_ID.get(id);
             if (keyspace == null) {
                 throw new IOException(
                         "snapshot contains keyspace "

@@ -47,7 +47,8 @@ public final class DiskSpaceMonitor {
         LOG("Raft log"),
         STATE("state"),
         /**
-         * A received snapshot. This does not block client writes, which may need much less space.
+         * A received snapshot. A failure to store it does not block client writes, which may need
+         * much less space.
          */
         SNAPSHOT("snapshot from the leader");
 
@@ -90,7 +91,7 @@ public final class DiskSpaceMonitor {
                             + " data directory, then clear the alarm with etcdctl alarm disarm",
                     LogFields.of(
                             "local-member-id",
-                            memberHex(),
+                            memberIdHex(),
                             "error",
                             String.valueOf(cause.getMessage())));
         }
@@ -107,11 +108,11 @@ public final class DiskSpaceMonitor {
             LOG.log(
                     INFO,
                     "disk space is available again for the " + component.description,
-                    LogFields.of("local-member-id", memberHex()));
+                    LogFields.of("local-member-id", memberIdHex()));
         }
     }
 
-    private String memberHex() {
+    private String memberIdHex() {
         return Long.toHexString(alarm.memberId());
     }
 
@@ -128,8 +129,8 @@ public final class DiskSpaceMonitor {
     }
 
     /**
-     * Returns the active alarms, including this member's NOSPACE alarm if it could not be
-     * replicated yet.
+     * Returns the active alarms, including this member's NOSPACE alarm if the disk is full but the
+     * alarm has not been replicated yet.
      */
     public List<Alarm> alarms() {
         List<Alarm> currentAlarms = activeAlarms.get();
@@ -146,10 +147,10 @@ public final class DiskSpaceMonitor {
         if (rejectingWrites && ++ticksWhileFull % RETRY_TICKS == 0) {
             retryCommit.run();
         }
-        raiseAlarm();
+        raiseAlarmIfPending();
     }
 
-    private void raiseAlarm() {
+    private void raiseAlarmIfPending() {
         if (!alarmPending) {
             return;
         }

@@ -130,8 +130,9 @@ public final class LogWriteQueue {
         try {
             write.durable = storage.append(write.entries, first ? write.commit : 0);
         } catch (StorageException.NoSpaceException | IllegalArgumentException e) {
-            // The log may have rolled back an earlier write without our noticing, so that this one
-            // leaves a gap. The cause is examined when this write reaches the head of the queue.
+            // The log may have rolled back an earlier write whose failure has not been observed
+            // yet, so that this write leaves a gap. The cause is examined when this write reaches
+            // the head of the queue.
             write.durable = CompletableFuture.failedFuture(e);
         }
         if (!write.durable.isDone()) {
@@ -164,7 +165,10 @@ public final class LogWriteQueue {
         return oldestWrite.responses;
     }
 
-    /** Requeues all writes in flight: they were rolled back too, or must follow the failed one. */
+    /**
+     * Requeues all writes in flight, because each was either rolled back too or must follow the
+     * failed write.
+     */
     private void onNoSpace(StorageException.NoSpaceException cause) {
         inFlightWrites.reversed().forEach(waitingWrites::addFirst);
         inFlightWrites.clear();
@@ -206,7 +210,7 @@ public final class LogWriteQueue {
         // Raft's commit index when the write was queued. It may cover these entries and all earlier
         // ones.
         private final long commit;
-        // Both fields describe the most recent submission.
+        // This field and the next describe the most recent submission of the write.
         private boolean truncates;
 
         @SuppressWarnings("NullAway.Init") // Set by submit, before the write is in flight.

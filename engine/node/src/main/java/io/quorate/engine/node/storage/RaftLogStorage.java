@@ -38,7 +38,7 @@ public final class RaftLogStorage implements LogStorage {
 
     private static final int HARD_STATE_BYTES = 3 * Long.BYTES;
 
-    private static final long SCAN_BYTES = 4 << 20;
+    private static final long SCAN_BATCH_BYTES = 4 << 20;
 
     private final RaftLog log;
     private final LongConsumer bytesWritten;
@@ -87,7 +87,7 @@ public final class RaftLogStorage implements LogStorage {
         long commit = storedCommit;
         long lastChange = storedCommit;
         for (long next = Math.max(storedCommit, log.baseIndex()) + 1; next <= log.lastIndex(); ) {
-            for (LogEntry entry : log.read(next, log.lastIndex() + 1, SCAN_BYTES)) {
+            for (LogEntry entry : log.read(next, log.lastIndex() + 1, SCAN_BATCH_BYTES)) {
                 if (TYPES[entry.type()] != EntryType.NORMAL) {
                     commit = lastChange;
                     lastChange = entry.index();
@@ -186,7 +186,7 @@ public final class RaftLogStorage implements LogStorage {
         return durable;
     }
 
-    /** Evicts the entries up to the applied index from the cache. */
+    /** Records the applied index and evicts the entries up to it from the cache. */
     public void applied(long index) {
         applied = index;
         cache.evictThrough(index);

@@ -41,7 +41,7 @@ class CodecFuzzTest {
     private static final byte[] KEY = {'k'};
     private static final byte[] EMPTY = {};
 
-    @FuzzTarget(rejects = IllegalArgumentException.class, saveGenerated = false)
+    @FuzzTarget(allowedExceptions = IllegalArgumentException.class, saveGeneratedInputs = false)
     void message(byte[] input) {
         byte[] encoded = RaftMessageCodec.encode(RaftMessageCodec.decode(input));
         assertArrayEquals(
@@ -54,47 +54,46 @@ class CodecFuzzTest {
         var entry = new Entry(2, 4, EntryType.NORMAL, EMPTY);
         var snapshot = new Snapshot(9, 2, ConfState.ofVoters(List.of(1L, 2L)), EMPTY);
         return List.of(
-                encode(MessageType.APP, List.of(entry), null),
-                encode(MessageType.SNAP, List.of(), snapshot));
+                encodeMessage(MessageType.APP, List.of(entry), null),
+                encodeMessage(MessageType.SNAP, List.of(), snapshot));
     }
 
-    private static byte[] encode(MessageType type, List<Entry> entries, Snapshot snapshot) {
+    private static byte[] encodeMessage(MessageType type, List<Entry> entries, Snapshot snapshot) {
         return RaftMessageCodec.encode(
                 new Message(
                         type, 1, 2, 2, 2, 3, entries, 3, 0, snapshot, false, 0, KEY, List.of()));
     }
 
     @FuzzTarget(
-            rejects = {
+            allowedExceptions = {
                 InvalidProtocolBufferException.class,
                 IllegalArgumentException.class,
                 StorageException.CorruptionException.class
             },
-            saveGenerated = false)
+            saveGeneratedInputs = false)
     void command(byte[] input) throws InvalidProtocolBufferException {
         CommandCodec.requestId(input);
         CommandCodec.Request request = CommandCodec.decode(input);
         if (!request.hasEffect()) return;
-        byte[] encoded = CommandCodec.encode(1, request.decodeCommand(), request.caller());
+        byte[] encoded = CommandCodec.encode(1, request.command(), request.caller());
         CommandCodec.Request decoded = assertDoesNotThrow(() -> CommandCodec.decode(encoded));
-        assertArrayEquals(
-                encoded, CommandCodec.encode(1, decoded.decodeCommand(), decoded.caller()));
+        assertArrayEquals(encoded, CommandCodec.encode(1, decoded.command(), decoded.caller()));
     }
 
     static List<byte[]> commandSeeds() {
         var put = new Command.Put(KEY, KEY, 7, true, false, false);
         var compare =
                 new Command.Compare(
-                        KEY, EMPTY, Command.Target.MOD, Command.Relation.LESS, 5, EMPTY);
+                        KEY, EMPTY, Command.Target.MOD, Command.CompareResult.LESS, 5, EMPTY);
         var range = new Command.RangeOp(RangeQuery.single(KEY));
-        var inner = new Command.Txn(List.of(), List.of(range), List.of());
+        var nestedTxn = new Command.Txn(List.of(), List.of(range), List.of());
         return Stream.<Command>of(
                         put,
                         new Command.DeleteRange(KEY, EMPTY, true),
                         new Command.Txn(
                                 List.of(compare),
                                 List.of(new Command.PutOp(put)),
-                                List.of(new Command.TxnOp(inner))),
+                                List.of(new Command.TxnOp(nestedTxn))),
                         new Command.LeaseGrant(7, 60),
                         new Command.LeaseCheckpoint(List.of(new Command.Checkpoint(7, 30))),
                         new Command.MemberAttributes(1, "a", List.of("http://a:2379")),
@@ -107,7 +106,7 @@ class CodecFuzzTest {
                 .toList();
     }
 
-    @FuzzTarget(rejects = IOException.class)
+    @FuzzTarget(allowedExceptions = IOException.class)
     void snapshotStream(byte[] input) throws IOException {
         try (StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
                 SnapshotInstaller installer = store.beginInstall(new LogPosition(1, 1))) {

@@ -71,7 +71,7 @@ class CommandCodecTest {
         RequestValidator.check(txn, RequestValidator.MAX_TXN_OPS);
         byte[] data = CommandCodec.encode(7, txn, Caller.ANONYMOUS);
 
-        Command decoded = CommandCodec.decode(data).decodeCommand();
+        Command decoded = CommandCodec.decode(data).command();
 
         assertArrayEquals(data, CommandCodec.encode(7, decoded, Caller.ANONYMOUS));
     }
@@ -166,16 +166,18 @@ class CommandCodecTest {
 
     private V2Command randomV2Command() {
         long time = random.nextLong();
-        long expires = random.nextLong();
-        var expected = new V2Command.Precondition("v", random.nextLong());
+        long expiresAt = random.nextLong();
+        var precondition = new V2Command.Precondition("v", random.nextLong());
         boolean flag = random.nextBoolean();
         return switch (random.nextInt(7)) {
-            case 0 -> new V2Command.Set("/1/é", "v", flag, expires, random.nextBoolean(), time);
-            case 1 -> new V2Command.Create("/1/é", "v", flag, random.nextBoolean(), expires, time);
-            case 2 -> new V2Command.Update("/1/é", "v", expires, flag, time);
-            case 3 -> new V2Command.CompareAndSwap("/1/é", expected, "v", expires, flag, time);
+            case 0 -> new V2Command.Set("/1/é", "v", flag, expiresAt, random.nextBoolean(), time);
+            case 1 ->
+                    new V2Command.Create("/1/é", "v", flag, random.nextBoolean(), expiresAt, time);
+            case 2 -> new V2Command.Update("/1/é", "v", expiresAt, flag, time);
+            case 3 ->
+                    new V2Command.CompareAndSwap("/1/é", precondition, "v", expiresAt, flag, time);
             case 4 -> new V2Command.Delete("/1/é", flag, random.nextBoolean(), time);
-            case 5 -> new V2Command.CompareAndDelete("/1/é", expected, time);
+            case 5 -> new V2Command.CompareAndDelete("/1/é", precondition, time);
             default -> new V2Command.Expire(time);
         };
     }
@@ -209,7 +211,7 @@ class CommandCodecTest {
                 randomBytes(),
                 randomBytes(),
                 target,
-                randomElement(Command.Relation.values()),
+                randomElement(Command.CompareResult.values()),
                 byValue ? 0 : random.nextLong(),
                 byValue ? randomBytes() : new byte[0]);
     }

@@ -73,7 +73,7 @@ final class RaftMessageCodecTest {
                         new byte[] {44},
                         List.of());
         assertArrayEquals(
-                hex(
+                parseHex(
                         "0803 1002 1801 2005 2804 3007 3a09 0801 1005 1808 22012a 4006"
                                 + " 4a17 0a012b 1212 0a0c 0801 0802 1003 1804 2005 2801 1009 1805"
                                 + " 5001 5803 62012c 6800"),
@@ -82,19 +82,21 @@ final class RaftMessageCodecTest {
 
     @Test
     void emptySnapshotFromEtcd35DecodesAsNull() {
-        Message heartbeat = RaftMessageCodec.decode(hex("0808 1002 4a0a 1208 0a02 2800 1000 1800"));
+        Message heartbeat =
+                RaftMessageCodec.decode(parseHex("0808 1002 4a0a 1208 0a02 2800 1000 1800"));
         assertEquals(MessageType.HEARTBEAT, heartbeat.type());
         assertNull(heartbeat.snapshot());
     }
 
-    private static void assertRejected(String bytes, String reason) {
+    private static void assertRejected(String hexBytes, String reason) {
         var thrown =
                 assertThrows(
-                        IllegalArgumentException.class, () -> RaftMessageCodec.decode(hex(bytes)));
+                        IllegalArgumentException.class,
+                        () -> RaftMessageCodec.decode(parseHex(hexBytes)));
         assertTrue(thrown.getMessage().contains(reason), thrown.getMessage());
     }
 
-    private static byte[] hex(String digits) {
+    private static byte[] parseHex(String digits) {
         return HexFormat.of().parseHex(digits.replace(" ", ""));
     }
 
@@ -144,8 +146,8 @@ final class RaftMessageCodecTest {
         return random.nextLong() >>> random.nextInt(64);
     }
 
-    private static byte[] randomBytes(Random random, int max) {
-        byte[] bytes = new byte[random.nextInt(max)];
+    private static byte[] randomBytes(Random random, int lengthBound) {
+        byte[] bytes = new byte[random.nextInt(lengthBound)];
         random.nextBytes(bytes);
         return bytes;
     }

@@ -46,11 +46,11 @@ class LeaseForwardingTest {
     private final PeerHttpClient renewalClient = new PeerHttpClient(TIMEOUT, Optional.empty());
     private final PeerHttpClient queryClient = new PeerHttpClient(TIMEOUT, Optional.empty());
     private final List<ServerSocket> listeners = new ArrayList<>();
-    private final AtomicInteger connections = new AtomicInteger();
-    private final AtomicInteger requests = new AtomicInteger();
-    private final AtomicLong now = new AtomicLong();
+    private final AtomicInteger connectionCount = new AtomicInteger();
+    private final AtomicInteger requestCount = new AtomicInteger();
+    private final AtomicLong nowNanos = new AtomicLong();
     private volatile Member leader;
-    private final LeaseForwarder follower =
+    private final LeaseForwarder forwarder =
             new LeaseForwarder(
                     null,
                     new LeaseForwarder.Leadership(
@@ -60,7 +60,7 @@ class LeaseForwardingTest {
                     renewalClient,
                     queryClient,
                     Workers.threads(),
-                    now::get,
+                    nowNanos::get,
                     TIMEOUT.toNanos(),
                     TIMEOUT.toNanos());
 
@@ -72,7 +72,7 @@ class LeaseForwardingTest {
 
     @AfterEach
     void close() throws IOException {
-        follower.stop();
+        forwarder.stop();
         renewalClient.close();
         queryClient.close();
         for (ServerSocket listener : listeners) listener.close();
@@ -80,57 +80,57 @@ class LeaseForwardingTest {
 
     @Test
     void waitingRenewalsAreBatchedOnFewConnections() throws IOException {
-        CountDownLatch queued = new CountDownLatch(1);
+        CountDownLatch allQueued = new CountDownLatch(1);
         leader =
                 member(
                         1,
                         serve((path, body) -> {
-                            queued.await();
+                            allQueued.await();
                             return batchReply(body, id -> id + 1);
                         }));
-        var ttls = LongStream.range(0, 10_000).mapToObj(follower::renew).toList();
-        queued.countDown();
-        for (int id = 0; id < ttls.size(); id++) assertEquals(id + 1, await(ttls.get(id)));
-        assertTrue(requests.get() <= 5, requests + " requests");
-        assertTrue(connections.get() <= 2, connections + " connections");
+        var ttls = LongStream.range(0, 10_000).mapToObj(forwarder::renew).toList();
+        allQueued.countDown();
+        for (int id = 0; id < ttls.size(); id++) assertEquals(id + 1, tickUntilDone(ttls.get(id)));
+        assertTrue(requestCount.get() <= 5, requestCount + " requests");
+        assertTrue(connectionCount.get() <= 2, connectionCount + " connections");
     }
 
     @Test
     void leaderWithoutBatchEndpointGetsConcurrentSingleRenewals() throws IOException {
-        CountDownLatch concurrent = new CountDownLatch(PeerHttpClient.MAX_CONNECTIONS);
+        CountDownLatch concurrentRequests = new CountDownLatch(PeerHttpClient.MAX_CONNECTIONS);
         leader =
                 member(
                         1,
                         serve((path, body) -> {
                             if (!path.equals("/leases")) return notFound("404 page not found\n");
-                            concurrent.countDown();
-                            concurrent.await();
+                            concurrentRequests.countDown();
+                            concurrentRequests.await();
                             long id = LeaseMessageCodec.decodeRenewRequest(body);
                             return id == 0
                                     ? notFound("lease not found\n")
                                     : new Reply(200, LeaseMessageCodec.encodeRenewResponse(id, id));
                         }));
-        var ttls = LongStream.range(0, 500).mapToObj(follower::renew).toList();
-        for (int id = 0; id < ttls.size(); id++) assertEquals(id, await(ttls.get(id)));
-        assertTrue(requests.get() <= 502, requests + " requests");
-        assertEquals(PeerHttpClient.MAX_CONNECTIONS, connections.get());
+        var ttls = LongStream.range(0, 500).mapToObj(forwarder::renew).toList();
+        for (int id = 0; id < ttls.size(); id++) assertEquals(id, tickUntilDone(ttls.get(id)));
+        assertTrue(requestCount.get() <= 502, requestCount + " requests");
+        assertEquals(PeerHttpClient.MAX_CONNECTIONS, connectionCount.get());
     }
 
     @Test
-    void requestsToAPausedLeaderMoveToTheNextOneWithoutATimeout() throws Exception {
-        CountDownLatch arrived = new CountDownLatch(2);
-        CountDownLatch resumed = new CountDownLatch(1);
+    void requestsToPausedLeaderAreRetriedOnNewLeaderBeforeTimeout() throws Exception {
+        CountDownLatch requestsArrived = new CountDownLatch(2);
+        CountDownLatch leaderResumed = new CountDownLatch(1);
         leader =
                 member(
                         1,
                         serve((path, body) -> {
-                            arrived.countDown();
-                            resumed.await();
+                            requestsArrived.countDown();
+                            leaderResumed.await();
                             return notFound("");
                         }));
-        var timeToLiveFuture = follower.timeToLive(7);
-        var ttl = follower.renew(7);
-        arrived.await();
+        var timeToLiveFuture = forwarder.timeToLive(7);
+        var ttl = forwarder.renew(7);
+        requestsArrived.await();
 
         LeaseTimeToLive timeToLive = new LeaseTimeToLive(7, 10, 9);
         leader =
@@ -144,9 +144,9 @@ class LeaseForwardingTest {
                                                         timeToLive, List.of()))
                                         : batchReply(body, id -> 10)));
 
-        assertEquals(10, await(ttl));
-        assertEquals(Optional.of(timeToLive), await(timeToLiveFuture));
-        resumed.countDown();
+        assertEquals(10, tickUntilDone(ttl));
+        assertEquals(Optional.of(timeToLive), tickUntilDone(timeToLiveFuture));
+        leaderResumed.countDown();
     }
 
     @Test
@@ -157,11 +157,11 @@ class LeaseForwardingTest {
                         1,
                         serve((path, body) ->
                                 batchReply(body, id -> id == 8 ? 10 : revoked.get() ? 0 : -1)));
-        var expiredLeaseRenewal = follower.renew(7);
-        assertEquals(10, await(follower.renew(8)));
+        var expiredLeaseRenewal = forwarder.renew(7);
+        assertEquals(10, tickUntilDone(forwarder.renew(8)));
         assertFalse(expiredLeaseRenewal.isDone());
         revoked.set(true);
-        assertEquals(0, await(expiredLeaseRenewal));
+        assertEquals(0, tickUntilDone(expiredLeaseRenewal));
     }
 
     @Test
@@ -174,24 +174,24 @@ class LeaseForwardingTest {
                 });
         String workingUrl = serve((path, body) -> batchReply(body, id -> 10));
         leader = member(1, "127.0.0.1:9", "http://127.0.0.1:1", closingUrl, workingUrl);
-        for (int i = 0; i < 5; i++) assertEquals(10, await(follower.renew(7)));
+        for (int i = 0; i < 5; i++) assertEquals(10, tickUntilDone(forwarder.renew(7)));
         assertEquals(1, failedRequests.get());
     }
 
     @Test
-    void malformedBatchResponseEndsInATimeoutAndNotInALostLease() throws IOException {
+    void malformedBatchResponseCausesTimeoutInsteadOfLeaseNotFound() throws IOException {
         leader = member(1, serve((path, body) -> new Reply(200, new byte[0])));
-        var ttl = follower.renew(7);
-        now.set(TIMEOUT.toNanos());
-        var failure = assertThrows(CompletionException.class, () -> await(ttl));
+        var ttl = forwarder.renew(7);
+        nowNanos.set(TIMEOUT.toNanos());
+        var failure = assertThrows(CompletionException.class, () -> tickUntilDone(ttl));
         assertEquals(EtcdError.TIMEOUT, ((EtcdException) failure.getCause()).error());
     }
 
     /** Ticks until the future is complete. */
-    private <T> T await(CompletableFuture<T> future) {
+    private <T> T tickUntilDone(CompletableFuture<T> future) {
         while (!future.isDone()) {
             assertFalse(Thread.interrupted(), "the test timed out");
-            follower.tick();
+            forwarder.tick();
             LockSupport.parkNanos(1_000_000);
         }
         return future.join();
@@ -201,9 +201,11 @@ class LeaseForwardingTest {
         return new Member(id, "m" + id, List.of(urls), List.of(), false);
     }
 
-    private static Reply batchReply(byte[] request, LongUnaryOperator ttl) {
+    private static Reply batchReply(byte[] request, LongUnaryOperator ttlForLeaseId) {
         long[] ttls =
-                Arrays.stream(LeaseMessageCodec.decodeBatchRequest(request)).map(ttl).toArray();
+                Arrays.stream(LeaseMessageCodec.decodeBatchRequest(request))
+                        .map(ttlForLeaseId)
+                        .toArray();
         return new Reply(200, LeaseMessageCodec.encodeBatch(ttls));
     }
 
@@ -219,7 +221,7 @@ class LeaseForwardingTest {
             try {
                 while (true) {
                     Socket socket = listener.accept();
-                    connections.incrementAndGet();
+                    connectionCount.incrementAndGet();
                     Thread.startVirtualThread(() -> serve(socket, handler));
                 }
             } catch (IOException e) {
@@ -236,7 +238,7 @@ class LeaseForwardingTest {
             for (int next = in.read(); next >= 0; next = in.read()) {
                 if (head.append((char) next).indexOf("\r\n\r\n") < 0) continue;
                 String length = head.toString().replaceAll("(?s).*Content-Length: (\\d+).*", "$1");
-                requests.incrementAndGet();
+                requestCount.incrementAndGet();
                 Reply reply =
                         handler.handle(
                                 head.toString().split(" ")[1],

@@ -13,9 +13,9 @@ import java.util.List;
 class LeaseMessageCodecFuzzTest {
     /** The first byte selects the message type. */
     @FuzzTarget(
-            rejects = {IllegalArgumentException.class, IOException.class},
+            allowedExceptions = {IllegalArgumentException.class, IOException.class},
             maxLength = 256,
-            saveGenerated = false)
+            saveGeneratedInputs = false)
     void message(byte[] input) throws IOException {
         if (input.length == 0) return;
         byte[] body = Arrays.copyOfRange(input, 1, input.length);

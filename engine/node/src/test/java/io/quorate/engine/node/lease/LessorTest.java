@@ -45,40 +45,40 @@ class LessorTest {
     /** Starts just before the monotonic clock wraps around. */
     private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1);
 
-    private final Member a = new Member();
-    private final Member b = new Member();
+    private final Member memberA = new Member();
+    private final Member memberB = new Member();
     private long index;
     private long term;
     private Member leader;
 
     @AfterEach
     void stop() throws InterruptedException {
-        a.stop();
-        b.stop();
+        memberA.stop();
+        memberB.stop();
     }
 
     @Test
     @Tag("T13")
     void deposedLeaderCannotRevokeLeaseRenewedByNewLeader() throws Exception {
-        elect(a);
+        elect(memberA);
         grant(7, 10);
         advanceClock(Duration.ofSeconds(9));
-        elect(b);
+        elect(memberB);
         advanceClock(Duration.ofSeconds(2));
-        assertEquals(10, await(b.lessor.renew(7)));
+        assertEquals(10, await(memberB.lessor.renew(7)));
         // The old leader resumes and finds the lease expired. It does not know that it was deposed.
-        a.lessor.tick();
-        assertEquals(new Proposal(new Command.LeaseRevoke(7), 1), a.takeRejectedProposal());
-        assertTrue(b.state.lease(7).isPresent());
-        assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 10)), await(b.lessor.timeToLive(7)));
-        // Before it renews a lease, the old leader must confirm its leadership with a quorum, and
-        // it cannot.
+        memberA.lessor.tick();
+        assertEquals(new Proposal(new Command.LeaseRevoke(7), 1), memberA.takeRejectedProposal());
+        assertTrue(memberB.state.lease(7).isPresent());
+        assertEquals(
+                Optional.of(new LeaseTimeToLive(7, 10, 10)), await(memberB.lessor.timeToLive(7)));
+        // The old leader cannot renew the lease, because a quorum does not confirm its leadership.
         advanceClock(Duration.ofSeconds(1));
-        CompletableFuture<Long> renewal = a.lessor.renew(7);
+        CompletableFuture<Long> renewal = memberA.lessor.renew(7);
         assertFalse(renewal.isDone());
-        a.lessor.demote();
-        a.lessor.stop();
-        a.quorumConfirmation.complete(null);
+        memberA.lessor.demote();
+        memberA.lessor.stop();
+        memberA.quorumConfirmation.complete(null);
         assertEquals(EtcdError.STOPPED, errorOf(renewal));
     }
 
@@ -86,45 +86,51 @@ class LessorTest {
     @Tag("T13")
     @Tag("SE-72")
     void newLeaderNeverShortensRemainingTtl() {
-        elect(a);
+        elect(memberA);
         grant(7, 10);
         advanceClock(Duration.ofSeconds(4));
-        elect(b);
-        assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 11)), await(b.lessor.timeToLive(7)));
+        elect(memberB);
+        assertEquals(
+                Optional.of(new LeaseTimeToLive(7, 10, 11)), await(memberB.lessor.timeToLive(7)));
     }
 
     @Test
     @Tag("T13")
     @Tag("LE-07")
     void renewalOnFollowerWaitsForLeadershipOrTimesOut() throws Exception {
-        elect(a);
+        elect(memberA);
         grant(7, 10);
-        CompletableFuture<Long> earlyRenewal = b.lessor.renew(7);
-        CompletableFuture<Optional<LeaseTimeToLive>> query = b.lessor.timeToLive(7);
+        CompletableFuture<Long> earlyRenewal = memberB.lessor.renew(7);
+        CompletableFuture<Optional<LeaseTimeToLive>> timeToLiveFuture =
+                memberB.lessor.timeToLive(7);
         assertFalse(earlyRenewal.isDone());
-        elect(b);
+        elect(memberB);
         assertEquals(10, await(earlyRenewal));
-        assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 10)), await(query));
-        a.lessor.demote();
-        CompletableFuture<Long> lateRenewal = a.lessor.renew(7);
+        assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 10)), await(timeToLiveFuture));
+        memberA.lessor.demote();
+        CompletableFuture<Long> lateRenewal = memberA.lessor.renew(7);
         advanceClock(Duration.ofSeconds(8));
-        a.lessor.tick();
+        memberA.lessor.tick();
         assertEquals(EtcdError.TIMEOUT, errorOf(lateRenewal));
     }
 
-    /** The grant may be committed but not yet applied. */
+    /**
+     * The lease grant may be committed but not yet applied, so the lease must not be reported as
+     * missing before the read barrier completes.
+     */
     @Test
     @Tag("SE-77")
     void renewalOfUnknownLeaseWaitsForReadBarrier() {
-        elect(a);
-        a.lagging = true;
-        CompletableFuture<Long> earlyRenewal = a.lessor.renew(7);
-        CompletableFuture<Long> unknownLeaseRenewal = a.lessor.renew(8);
+        elect(memberA);
+        memberA.lagging = true;
+        CompletableFuture<Long> earlyRenewal = memberA.lessor.renew(7);
+        CompletableFuture<Long> unknownLeaseRenewal = memberA.lessor.renew(8);
         assertFalse(earlyRenewal.isDone());
         grant(7, 10);
-        assertEquals(10, await(a.lessor.renew(7)), "renewing a known lease needs no read barrier");
+        assertEquals(
+                10, await(memberA.lessor.renew(7)), "renewing a known lease needs no read barrier");
         assertFalse(earlyRenewal.isDone());
-        a.quorumConfirmation.complete(null);
+        memberA.quorumConfirmation.complete(null);
         assertEquals(10, await(earlyRenewal));
         assertEquals(0, await(unknownLeaseRenewal));
     }
@@ -132,35 +138,36 @@ class LessorTest {
     @Test
     @Tag("SE-72")
     void reelectedLeaderRestartsTimersInNewTerm() throws Exception {
-        elect(a);
+        elect(memberA);
         grant(7, 10);
         advanceClock(Duration.ofSeconds(9));
-        elect(a);
-        assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 11)), await(a.lessor.timeToLive(7)));
+        elect(memberA);
+        assertEquals(
+                Optional.of(new LeaseTimeToLive(7, 10, 11)), await(memberA.lessor.timeToLive(7)));
         advanceClock(Duration.ofSeconds(11));
-        a.lessor.tick();
-        assertEquals(new Proposal(new Command.LeaseRevoke(7), 2), a.takeAcceptedProposal());
-        assertTrue(a.state.lease(7).isEmpty());
-        assertTrue(b.state.lease(7).isEmpty());
+        memberA.lessor.tick();
+        assertEquals(new Proposal(new Command.LeaseRevoke(7), 2), memberA.takeAcceptedProposal());
+        assertTrue(memberA.state.lease(7).isEmpty());
+        assertTrue(memberB.state.lease(7).isEmpty());
     }
 
     @Test
     @Tag("SE-71")
     void failedRevokeIsRetried() throws Exception {
-        elect(a);
+        elect(memberA);
         grant(7, 10);
-        a.injectedError = EtcdError.TOO_MANY_REQUESTS;
+        memberA.injectedError = EtcdError.TOO_MANY_REQUESTS;
         advanceClock(Duration.ofSeconds(10));
-        a.lessor.tick();
-        a.takeRejectedProposal();
+        memberA.lessor.tick();
+        memberA.takeRejectedProposal();
         // The renewal completes only after the revocation has been retried.
         advanceClock(Duration.ofSeconds(1));
-        CompletableFuture<Long> renewal = a.lessor.renew(7);
+        CompletableFuture<Long> renewal = memberA.lessor.renew(7);
         assertFalse(renewal.isDone());
-        a.injectedError = null;
+        memberA.injectedError = null;
         while (!renewal.isDone()) {
             advanceClock(Duration.ofSeconds(1));
-            a.lessor.tick();
+            memberA.lessor.tick();
             Thread.onSpinWait();
         }
         assertEquals(0, await(renewal));
@@ -179,8 +186,8 @@ class LessorTest {
         leader.acceptedProposals.clear();
     }
 
-    private void advanceClock(Duration time) {
-        nanos.addAndGet(time.toNanos());
+    private void advanceClock(Duration duration) {
+        nanos.addAndGet(duration.toNanos());
     }
 
     private record Proposal(Command command, long term) {}
@@ -217,8 +224,8 @@ class LessorTest {
                 }
                 index++;
                 try {
-                    Result result = a.apply(command);
-                    b.apply(command);
+                    Result result = memberA.apply(command);
+                    memberB.apply(command);
                     return CompletableFuture.completedFuture(result);
                 } catch (EtcdException e) {
                     return CompletableFuture.failedFuture(e);

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 class AutoCompactorTest {
     private final List<String> compactions = new ArrayList<>();
     private long revision = 1;
-    private long tick;
+    private long tickCount;
     private boolean isLeader = true;
     private CompletableFuture<Object> compactionResult = CompletableFuture.completedFuture(null);
 
@@ -29,20 +29,20 @@ class AutoCompactorTest {
             new AutoCompactor.Host(
                     () -> revision,
                     () -> isLeader,
-                    to -> {
-                        compactions.add(tick + ":" + to);
+                    compactRevision -> {
+                        compactions.add(tickCount + ":" + compactRevision);
                         return compactionResult;
                     });
 
-    private AutoCompactor periodic(Duration period) {
+    private AutoCompactor newPeriodicCompactor(Duration period) {
         return new PeriodicCompactor(new AutoCompaction.Periodic(period), host, () -> 0);
     }
 
     /** At tick n the revision is n * 100 + 1. */
     private void advanceTicks(AutoCompactor compactor, int count) {
         for (int i = 0; i < count; i++) {
-            tick++;
-            revision = tick * 100 + 1;
+            tickCount++;
+            revision = tickCount * 100 + 1;
             compactor.tick();
         }
     }
@@ -50,7 +50,7 @@ class AutoCompactorTest {
     @Test
     @Tag("SE-60")
     void shortPeriodCompactsOncePerPeriod() {
-        AutoCompactor compactor = periodic(Duration.ofMinutes(5));
+        AutoCompactor compactor = newPeriodicCompactor(Duration.ofMinutes(5));
         assertEquals(Duration.ofSeconds(30), compactor.interval());
         advanceTicks(compactor, 31);
         assertEquals(List.of("10:1", "20:901", "30:1901"), compactions);
@@ -59,7 +59,7 @@ class AutoCompactorTest {
     @Test
     @Tag("SE-60")
     void longPeriodCompactsHourly() {
-        AutoCompactor compactor = periodic(Duration.ofMinutes(100));
+        AutoCompactor compactor = newPeriodicCompactor(Duration.ofMinutes(100));
         assertEquals(Duration.ofMinutes(6), compactor.interval());
         advanceTicks(compactor, 40);
         assertEquals(List.of("17:1", "27:1001", "37:2001"), compactions);
@@ -68,7 +68,7 @@ class AutoCompactorTest {
     @Test
     @Tag("SE-60")
     void failedCompactionIsRetriedAtNextTick() {
-        AutoCompactor compactor = periodic(Duration.ofMinutes(5));
+        AutoCompactor compactor = newPeriodicCompactor(Duration.ofMinutes(5));
         compactionResult = CompletableFuture.failedFuture(EtcdError.TIMEOUT.exception());
         advanceTicks(compactor, 11);
         compactionResult = CompletableFuture.completedFuture(null);
@@ -79,7 +79,7 @@ class AutoCompactorTest {
     @Test
     @Tag("SE-64")
     void sameRevisionIsNotCompactedTwice() {
-        AutoCompactor compactor = periodic(Duration.ofMinutes(5));
+        AutoCompactor compactor = newPeriodicCompactor(Duration.ofMinutes(5));
         for (int i = 0; i < 40; i++) {
             compactor.tick();
         }
@@ -89,7 +89,7 @@ class AutoCompactorTest {
     @Test
     @Tag("SE-64")
     void alreadyCompactedCountsAsSuccess() {
-        AutoCompactor compactor = periodic(Duration.ofMinutes(5));
+        AutoCompactor compactor = newPeriodicCompactor(Duration.ofMinutes(5));
         compactionResult = CompletableFuture.failedFuture(EtcdError.COMPACTED.exception());
         advanceTicks(compactor, 19);
         assertEquals(List.of("10:1"), compactions);
@@ -97,7 +97,7 @@ class AutoCompactorTest {
 
     @Test
     void compactionsDoNotOverlap() {
-        AutoCompactor compactor = periodic(Duration.ofMinutes(5));
+        AutoCompactor compactor = newPeriodicCompactor(Duration.ofMinutes(5));
         compactionResult = new CompletableFuture<>();
         advanceTicks(compactor, 14);
         compactionResult.complete(null);
@@ -107,8 +107,8 @@ class AutoCompactorTest {
 
     @Test
     @Tag("SE-63")
-    void followerOnlySamplesAndCompactsOnceLeader() {
-        AutoCompactor compactor = periodic(Duration.ofMinutes(5));
+    void followerSamplesRevisionsButCompactsOnlyAfterBecomingLeader() {
+        AutoCompactor compactor = newPeriodicCompactor(Duration.ofMinutes(5));
         isLeader = false;
         advanceTicks(compactor, 25);
         isLeader = true;

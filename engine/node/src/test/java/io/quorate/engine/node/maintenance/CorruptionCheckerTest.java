@@ -30,8 +30,8 @@ class CorruptionCheckerTest {
     private final Deque<KvHash> localHashes = new ArrayDeque<>();
     private final List<KvHash> compactionHashes = new ArrayList<>();
     private final List<Long> requestedRevisions = new ArrayList<>();
-    private final List<Long> alarms = new ArrayList<>();
-    private Map<Long, List<PeerHash>> responses = Map.of();
+    private final List<Long> alarmedMemberIds = new ArrayList<>();
+    private Map<Long, List<PeerHash>> peerResponsesByRevision = Map.of();
     private final V2Store v2Store = new V2Store();
     private final Map<Long, V2StoreHash> peerV2Hashes = new TreeMap<>();
 
@@ -47,13 +47,13 @@ class CorruptionCheckerTest {
                             () -> {}),
                     revision -> {
                         requestedRevisions.add(revision);
-                        return responses.getOrDefault(revision, List.of());
+                        return peerResponsesByRevision.getOrDefault(revision, List.of());
                     },
                     new V2StoreChecker(1, v2Store, index -> peerV2Hashes, () -> {}),
-                    alarms::add);
+                    alarmedMemberIds::add);
 
-    private void setPeerResponses(long revision, PeerHash... peers) {
-        responses = Map.of(revision, List.of(peers));
+    private void setPeerResponses(long revision, PeerHash... peerHashes) {
+        peerResponsesByRevision = Map.of(revision, List.of(peerHashes));
     }
 
     @Test
@@ -66,7 +66,7 @@ class CorruptionCheckerTest {
         checker.initialCheck();
         setPeerResponses(10, new Available(2, HASH), new Available(3, new KvHash(8, 3, 10, 12)));
         assertThrows(StorageException.CorruptionException.class, checker::initialCheck);
-        assertEquals(List.of(), alarms);
+        assertEquals(List.of(), alarmedMemberIds);
     }
 
     @Test
@@ -79,7 +79,7 @@ class CorruptionCheckerTest {
                 new Available(3, new KvHash(9, 2, 10, 10)),
                 new Unavailable(4, "no route"));
         checker.periodicCheck();
-        assertEquals(List.of(), alarms);
+        assertEquals(List.of(), alarmedMemberIds);
     }
 
     @Test
@@ -92,7 +92,7 @@ class CorruptionCheckerTest {
                 new Available(3, new KvHash(8, 3, 10, 10)),
                 new Available(4, new KvHash(8, 3, 10, 10)));
         checker.periodicCheck();
-        assertEquals(List.of(3L), alarms);
+        assertEquals(List.of(3L), alarmedMemberIds);
     }
 
     @Test
@@ -103,7 +103,7 @@ class CorruptionCheckerTest {
         checker.periodicCheck();
         setPeerResponses(10, new Available(3, new KvHash(7, 4, 10, 10)));
         checker.periodicCheck();
-        assertEquals(List.of(2L, 3L), alarms);
+        assertEquals(List.of(2L, 3L), alarmedMemberIds);
     }
 
     @Test
@@ -112,7 +112,7 @@ class CorruptionCheckerTest {
         localHashes.add(HASH);
         localHashes.add(new KvHash(8, 3, 10, 10));
         checker.periodicCheck();
-        assertEquals(List.of(1L), alarms);
+        assertEquals(List.of(1L), alarmedMemberIds);
     }
 
     private void addCompactionHashes(KvHash... hashes) {
@@ -124,7 +124,7 @@ class CorruptionCheckerTest {
     void compactionCheckStopsAtNewestHashKnownToAllPeers() {
         KvHash olderHash = new KvHash(5, 3, 8, 10);
         addCompactionHashes(olderHash, HASH);
-        responses =
+        peerResponsesByRevision =
                 Map.of(
                         10L,
                         List.of(new Available(2, HASH), new Unavailable(3, "future")),
@@ -135,7 +135,7 @@ class CorruptionCheckerTest {
         checker.compactionCheck();
         assertEquals(
                 List.of(10L, 8L, 10L), requestedRevisions, "revision 8 has already been checked");
-        assertEquals(List.of(), alarms);
+        assertEquals(List.of(), alarmedMemberIds);
     }
 
     @Test
@@ -145,11 +145,11 @@ class CorruptionCheckerTest {
         KvHash wrongHash = new KvHash(8, 3, 10, 10);
         setPeerResponses(10, new Available(2, HASH), new Available(3, wrongHash));
         checker.compactionCheck();
-        assertEquals(List.of(3L), alarms);
-        alarms.clear();
+        assertEquals(List.of(3L), alarmedMemberIds);
+        alarmedMemberIds.clear();
         setPeerResponses(10, new Available(2, wrongHash), new Available(3, wrongHash));
         checker.compactionCheck();
-        assertEquals(List.of(1L), alarms);
+        assertEquals(List.of(1L), alarmedMemberIds);
     }
 
     @Test
@@ -158,7 +158,7 @@ class CorruptionCheckerTest {
         addCompactionHashes(HASH);
         setPeerResponses(10, new Available(2, new KvHash(8, 3, 10, 10)));
         checker.compactionCheck();
-        assertEquals(List.of(0L), alarms);
+        assertEquals(List.of(0L), alarmedMemberIds);
     }
 
     @Test
@@ -167,10 +167,10 @@ class CorruptionCheckerTest {
         addCompactionHashes(HASH);
         setPeerResponses(10, new Available(2, new KvHash(8, 2, 10, 10)));
         checker.compactionCheck();
-        assertEquals(List.of(), alarms);
+        assertEquals(List.of(), alarmedMemberIds);
     }
 
-    /** All three checks include the v2 store. */
+    /** The initial, periodic and compaction checks all compare the v2 store. */
     @Test
     @Tag("SE-65")
     @Tag("SE-66")
@@ -182,7 +182,7 @@ class CorruptionCheckerTest {
         peerV2Hashes.put(3L, new V2StoreHash(v2Store.index(), 7));
         checker.periodicCheck();
         checker.compactionCheck();
-        assertEquals(List.of(3L, 3L), alarms);
+        assertEquals(List.of(3L, 3L), alarmedMemberIds);
         assertThrows(StorageException.CorruptionException.class, checker::initialCheck);
     }
 }

@@ -9,7 +9,7 @@ import java.util.List;
 
 /** Fuzz target for the responses of peers to the corruption check. */
 class PeerHashClientFuzzTest {
-    @FuzzTarget(rejects = IOException.class, maxLength = 512)
+    @FuzzTarget(allowedExceptions = IOException.class, maxLength = 512)
     void response(byte[] input) throws IOException {
         String text = new String(input, UTF_8);
         PeerHashClient.parseV2Hash(text);

@@ -29,10 +29,10 @@ class V2KeyExpirerTest {
             new V2KeyExpirer(store, () -> isLeader, () -> now, this::propose);
 
     private CompletableFuture<?> propose(Command command) {
-        V2Command change = ((Command.V2Write) command).command();
-        proposalSeconds.add(TimeUnit.NANOSECONDS.toSeconds(change.time() - START_NANOS));
+        V2Command v2Command = ((Command.V2Write) command).command();
+        proposalSeconds.add(TimeUnit.NANOSECONDS.toSeconds(v2Command.time() - START_NANOS));
         if (proposalResult.isDone() && !proposalResult.isCompletedExceptionally()) {
-            store.apply(change, V2RecordSink.DISCARD);
+            store.apply(v2Command, V2RecordSink.DISCARD);
         }
         return proposalResult;
     }
@@ -51,7 +51,7 @@ class V2KeyExpirerTest {
 
     @Test
     @Tag("V2-52")
-    void onlyLeaderProposesExpiryOnceDue() {
+    void onlyLeaderProposesExpiryAfterTtlElapses() {
         setWithTtl("/1/a", 5);
         tickAt(4);
         isLeader = false;

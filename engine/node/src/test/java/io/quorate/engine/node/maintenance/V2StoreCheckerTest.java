@@ -37,14 +37,14 @@ class V2StoreCheckerTest {
         store.apply(new V2Command.Set(path, value, false, 0, false, 0), V2RecordSink.DISCARD);
     }
 
-    private void setEverywhere(String path, String value) {
+    private void setOnAllMembers(String path, String value) {
         set(localStore, path, value);
         peerStores.values().forEach(store -> set(store, path, value));
     }
 
     @Test
     void comparesMembersAtDifferentIndexes() {
-        setEverywhere("/1/a", "1");
+        setOnAllMembers("/1/a", "1");
         set(localStore, "/1/a", "2");
         set(peerStores.get(2L), "/1/a", "2");
         set(localStore, "/1/a", "3");
@@ -54,8 +54,8 @@ class V2StoreCheckerTest {
     }
 
     @Test
-    void reportsItselfIfMostPeersDiffer() {
-        setEverywhere("/1/a", "1");
+    void reportsLocalMemberIfMostPeersDiffer() {
+        setOnAllMembers("/1/a", "1");
         set(localStore, "/1/b", "x");
         peerStores.values().forEach(store -> set(store, "/1/b", "y"));
         assertEquals(List.of(1L), checker.findMismatches());
@@ -63,7 +63,7 @@ class V2StoreCheckerTest {
 
     @Test
     void startupCheckComparesAtLocalIndex() {
-        setEverywhere("/1/a", "1");
+        setOnAllMembers("/1/a", "1");
         peerStores.values().forEach(store -> set(store, "/1/a", "2"));
         assertEquals(List.of(), checker.findMismatchesAtStartup());
         set(localStore, "/1/a", "other");

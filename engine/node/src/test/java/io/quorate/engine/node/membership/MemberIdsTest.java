@@ -22,15 +22,15 @@ class MemberIdsTest {
     @Tag("ID-02")
     @Tag("ID-03")
     void matchesEtcdIdsOfThreeMemberCluster() {
-        long first = MemberIds.memberId(List.of("http://192.168.99.100:2380"), "docker-etcd");
-        long second = MemberIds.memberId(List.of("http://192.168.99.101:2380"), "docker-etcd");
-        long third = MemberIds.memberId(List.of("http://192.168.99.102:2380"), "docker-etcd");
-        assertEquals("c88e2cccbb287a01", Long.toHexString(first));
-        assertEquals("773d30c9fc6640b4", Long.toHexString(second));
-        assertEquals("cbd7fa8d01297113", Long.toHexString(third));
+        long firstId = MemberIds.memberId(List.of("http://192.168.99.100:2380"), "docker-etcd");
+        long secondId = MemberIds.memberId(List.of("http://192.168.99.101:2380"), "docker-etcd");
+        long thirdId = MemberIds.memberId(List.of("http://192.168.99.102:2380"), "docker-etcd");
+        assertEquals("c88e2cccbb287a01", Long.toHexString(firstId));
+        assertEquals("773d30c9fc6640b4", Long.toHexString(secondId));
+        assertEquals("cbd7fa8d01297113", Long.toHexString(thirdId));
         assertEquals(
                 "f84185fa5f91bdf6",
-                Long.toHexString(MemberIds.clusterId(List.of(first, second, third))));
+                Long.toHexString(MemberIds.clusterId(List.of(firstId, secondId, thirdId))));
     }
 
     @Test
@@ -75,16 +75,16 @@ class MemberIdsTest {
 
     @Test
     void requestIdsAreUniqueAcrossMembersAndRestarts() {
-        Set<Long> seen = new HashSet<>();
-        for (long member : List.of(1L, 2L)) {
-            for (long start : List.of(1_700_000_000_000L, 1_700_000_000_001L)) {
-                RequestIdGenerator ids = new RequestIdGenerator(member, start);
+        Set<Long> seenIds = new HashSet<>();
+        for (long memberId : List.of(1L, 2L)) {
+            for (long startMillis : List.of(1_700_000_000_000L, 1_700_000_000_001L)) {
+                RequestIdGenerator generator = new RequestIdGenerator(memberId, startMillis);
                 for (int i = 0; i < 255; i++) {
-                    assertEquals(true, seen.add(ids.next()));
+                    assertEquals(true, seenIds.add(generator.next()));
                 }
             }
         }
-        assertNotEquals(0, seen.iterator().next());
+        assertNotEquals(0, seenIds.iterator().next());
     }
 
     @Test

@@ -11,9 +11,12 @@ import java.util.List;
 
 /** Fuzz target for the responses of peers to {@code GET /version}. */
 class PeerVersionClientFuzzTest {
-    @FuzzTarget(rejects = IllegalArgumentException.class, maxLength = 256, saveGenerated = false)
+    @FuzzTarget(
+            allowedExceptions = IllegalArgumentException.class,
+            maxLength = 256,
+            saveGeneratedInputs = false)
     void response(byte[] input) {
-        String version = PeerVersionClient.parse(new String(input, UTF_8)).orElse("");
+        String version = PeerVersionClient.parseClusterVersion(new String(input, UTF_8)).orElse("");
         assertDoesNotThrow(() -> ServerVersion.isOlder(version, ServerVersion.CLUSTER));
     }
 

@@ -71,13 +71,13 @@ final class ReconfigValidatorTest {
         addStartedMember(2);
         addUnstartedMember(3);
         connect(LONG_AGO, 2, 3);
-        // Two of four are not a quorum.
+        // Two started members of four are not a quorum.
         assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), validateAdd(false));
         addStartedMember(3);
         assertEquals(Optional.empty(), validateAdd(false));
         addUnstartedMember(4);
         connect(LONG_AGO, 4);
-        // Three of five are a quorum.
+        // Three started members of five are a quorum.
         assertEquals(Optional.empty(), validateAdd(false));
     }
 
@@ -95,7 +95,7 @@ final class ReconfigValidatorTest {
         connect(LONG_AGO, 3);
         assertEquals(Optional.empty(), validateAdd(false));
         addStartedMember(4);
-        // Three of five are enough, although member 4 is disconnected.
+        // Three healthy members of five are a quorum, although member 4 is disconnected.
         assertEquals(Optional.empty(), validateAdd(false));
     }
 
@@ -115,9 +115,11 @@ final class ReconfigValidatorTest {
     void duplicateLearnerIsNotRejectedByLearnerLimit() {
         addStartedMember(1);
         apply(new Command.MemberAdd(member(2, true)));
-        Member sameAddress = new Member(99, "", member(1, false).peerUrls(), List.of(), true);
+        Member learnerWithSamePeerUrls =
+                new Member(99, "", member(1, false).peerUrls(), List.of(), true);
         assertEquals(
-                Optional.empty(), validate(validator(true), new Command.MemberAdd(sameAddress)));
+                Optional.empty(),
+                validate(validator(true), new Command.MemberAdd(learnerWithSamePeerUrls)));
         assertEquals(
                 Optional.empty(),
                 validate(validator(true), new Command.MemberAdd(member(2, true))));
@@ -132,7 +134,7 @@ final class ReconfigValidatorTest {
         addStartedMember(2);
         addUnstartedMember(3);
         connect(LONG_AGO, 2);
-        // One of two is not a quorum. The unstarted member may be removed.
+        // One started member of two is not a quorum. The unstarted member may be removed.
         assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), validateRemove(2));
         assertEquals(Optional.empty(), validateRemove(3));
     }
@@ -142,7 +144,8 @@ final class ReconfigValidatorTest {
     void removeIsRejectedIfItBreaksActiveQuorum() {
         for (long id = 1; id <= 3; id++) addStartedMember(id);
         connect(LONG_AGO, 2);
-        // Two members are connected; removing one would leave one of the two required.
+        // Only members 1 and 2 are active; removing either would leave one active member, but the
+        // quorum is two.
         assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), validateRemove(2));
         assertEquals(Optional.of(EtcdError.UNHEALTHY_CLUSTER), validateRemove(1), "itself");
         assertEquals(Optional.empty(), validateRemove(3), "a disconnected member may be removed");
@@ -181,7 +184,8 @@ final class ReconfigValidatorTest {
         setMatchIndex(4, 89);
         assertEquals(Optional.of(EtcdError.LEARNER_NOT_READY), validatePromote(4));
         setMatchIndex(4, 90);
-        // This member and the learner are only two of four.
+        // After the promotion, this member and the learner would be only two started voters of
+        // four.
         assertEquals(Optional.of(EtcdError.NOT_ENOUGH_STARTED), validatePromote(4));
         addStartedMember(2);
         assertEquals(Optional.empty(), validatePromote(4));
@@ -224,7 +228,7 @@ final class ReconfigValidatorTest {
 
     private Optional<EtcdError> validate(ReconfigValidator validator, Command change) {
         CompletableFuture<Void> result =
-                validator.check(change, () -> CompletableFuture.completedFuture(raftStatus()));
+                validator.validate(change, () -> CompletableFuture.completedFuture(raftStatus()));
         assertTrue(result.isDone());
         if (result.isCompletedExceptionally()) return Optional.of(errorOf(result));
         await(result);
@@ -280,7 +284,7 @@ final class ReconfigValidatorTest {
         state.apply(command, new LogPosition(++index, 1));
     }
 
-    private static Member member(long id, boolean learner) {
-        return new Member(id, "", List.of("http://member:" + id), List.of(), learner);
+    private static Member member(long id, boolean isLearner) {
+        return new Member(id, "", List.of("http://member:" + id), List.of(), isLearner);
     }
 }

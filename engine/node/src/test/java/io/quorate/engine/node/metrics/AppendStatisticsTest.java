@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Member 1 is the leader and member 2 its follower. */
 final class AppendStatisticsTest {
-    private long millis = 7_000;
+    private long nowMillis = 7_000;
     private final AppendStatistics statistics =
-            new AppendStatistics(() -> TimeUnit.MILLISECONDS.toNanos(millis));
+            new AppendStatistics(() -> TimeUnit.MILLISECONDS.toNanos(nowMillis));
 
     @Test
     @Tag("VM-13")
@@ -25,11 +25,11 @@ final class AppendStatisticsTest {
     void reportsLatencyInMilliseconds() {
         assertEquals(new FollowerStats(0, 0, 0, 0, 0, 0, 0), statistics.followerStats(2));
         append(5);
-        millis += 2;
+        nowMillis += 2;
         append(6);
         acknowledge(5);
         append(7);
-        millis += 4;
+        nowMillis += 4;
         acknowledge(6);
         acknowledge(7);
         assertEquals(new FollowerStats(4, 3, 1, 2, 4, 0, 3), statistics.followerStats(2));
@@ -40,9 +40,9 @@ final class AppendStatisticsTest {
     void lostMessageIsNotSampled() {
         append(5);
         statistics.recordFailure(2);
-        millis += 1_000;
+        nowMillis += 1_000;
         append(5);
-        millis += 1;
+        nowMillis += 1;
         acknowledge(5);
         assertEquals(new FollowerStats(1, 1, 0, 1, 1, 1, 1), statistics.followerStats(2));
     }
@@ -52,18 +52,18 @@ final class AppendStatisticsTest {
     void rateCoversRecentMessagesAndDropsToZeroWhenIdle() {
         for (int i = 0; i < 5; i++) {
             append(i);
-            millis += 250;
+            nowMillis += 250;
         }
         assertEquals(new Rate(5, 5, 500), statistics.sent());
         assertEquals(new Rate(0, 0, 0), statistics.received());
-        millis += 1_000;
+        nowMillis += 1_000;
         assertEquals(new Rate(5, 0, 0), statistics.sent());
     }
 
     @Test
     @Tag("VM-13")
     void commitNoticeIsNotSampled() {
-        byte[] notice = {1};
+        byte[] commitNoticeContext = {1};
         statistics.sent(
                 new Message(
                         MessageType.APP,
@@ -78,12 +78,12 @@ final class AppendStatisticsTest {
                         null,
                         false,
                         0,
-                        notice,
+                        commitNoticeContext,
                         List.of()),
                 10);
-        millis += 60_000;
+        nowMillis += 60_000;
         append(5);
-        millis += 1;
+        nowMillis += 1;
         acknowledge(5);
         assertEquals(new FollowerStats(1, 1, 0, 1, 1, 0, 1), statistics.followerStats(2));
     }

@@ -20,42 +20,42 @@ final class HeartbeatDelayDetectorTest {
             metrics.counter(METRIC_NAME, "Heartbeats that were late.");
     private final HeartbeatDelayDetector detector =
             new HeartbeatDelayDetector(Duration.ofMillis(100), lateHeartbeats);
-    private long millis = 5_000;
+    private long nowMillis = 5_000;
 
     @Test
     void heartbeatAfterMoreThanTwoIntervalsIsLate() throws IOException {
-        send(1);
-        send(2);
+        sendHeartbeat(1);
+        sendHeartbeat(2);
         advanceClock(200);
-        send(1);
-        assertLate(0);
+        sendHeartbeat(1);
+        assertLateCount(0);
         advanceClock(1);
-        send(2);
-        assertLate(1);
+        sendHeartbeat(2);
+        assertLateCount(1);
         advanceClock(200);
-        send(2);
-        send(1);
-        assertLate(2);
+        sendHeartbeat(2);
+        sendHeartbeat(1);
+        assertLateCount(2);
     }
 
     @Test
     void leaderChangeResetsSendTimes() throws IOException {
-        send(1);
+        sendHeartbeat(1);
         advanceClock(10_000);
         detector.reset();
-        send(1);
-        assertLate(0);
+        sendHeartbeat(1);
+        assertLateCount(0);
     }
 
     private void advanceClock(long deltaMillis) {
-        millis += deltaMillis;
+        nowMillis += deltaMillis;
     }
 
-    private void send(long to) {
-        detector.onHeartbeatSent(to, Duration.ofMillis(millis).toNanos());
+    private void sendHeartbeat(long to) {
+        detector.onHeartbeatSent(to, Duration.ofMillis(nowMillis).toNanos());
     }
 
-    private void assertLate(int count) throws IOException {
+    private void assertLateCount(int count) throws IOException {
         StringBuilder text = new StringBuilder();
         metrics.writeText(text);
         assertEquals(

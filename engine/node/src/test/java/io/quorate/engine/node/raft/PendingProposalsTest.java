@@ -21,7 +21,7 @@ class PendingProposalsTest {
 
     @Test
     void proposalFailsAtDeadline() {
-        PendingProposal proposal = compaction(1, 100);
+        PendingProposal proposal = compactionProposal(1, 100);
         proposals.add(proposal);
         proposals.expire(99, deadline -> EtcdError.TIMEOUT);
         assertFalse(proposal.future().isDone());
@@ -32,7 +32,7 @@ class PendingProposalsTest {
     @Test
     @Tag("KV-41")
     void detachedProposalDoesNotTimeOut() {
-        PendingProposal proposal = compaction(1, 100);
+        PendingProposal proposal = compactionProposal(1, 100);
         proposals.add(proposal);
         assertTrue(proposals.detach(proposal));
         proposals.expire(1000, deadline -> EtcdError.TIMEOUT);
@@ -45,8 +45,8 @@ class PendingProposalsTest {
 
     @Test
     void termBoundProposalFailsOnceALaterTermIsApplied() {
-        var pending = new PendingProposals(new NodeMetrics(new MetricRegistry()));
-        var revoke =
+        var pendingProposals = new PendingProposals(new NodeMetrics(new MetricRegistry()));
+        var revokeProposal =
                 new PendingProposal(
                         1,
                         new Command.LeaseRevoke(9),
@@ -56,17 +56,17 @@ class PendingProposalsTest {
                         4,
                         false,
                         new CompletableFuture<>());
-        PendingProposal unbound = compaction(2, Long.MAX_VALUE);
-        pending.add(revoke);
-        pending.add(unbound);
-        pending.expireTermsBefore(4);
-        assertEquals(2, pending.count());
-        pending.expireTermsBefore(5);
-        assertTrue(revoke.future().isCompletedExceptionally());
-        assertTrue(pending.isPending(unbound));
+        PendingProposal proposalWithoutTerm = compactionProposal(2, Long.MAX_VALUE);
+        pendingProposals.add(revokeProposal);
+        pendingProposals.add(proposalWithoutTerm);
+        pendingProposals.expireTermsBefore(4);
+        assertEquals(2, pendingProposals.count());
+        pendingProposals.expireTermsBefore(5);
+        assertTrue(revokeProposal.future().isCompletedExceptionally());
+        assertTrue(pendingProposals.isPending(proposalWithoutTerm));
     }
 
-    private static PendingProposal compaction(long id, long deadline) {
+    private static PendingProposal compactionProposal(long id, long deadline) {
         return new PendingProposal(
                 id,
                 new Command.Compact(5, true),

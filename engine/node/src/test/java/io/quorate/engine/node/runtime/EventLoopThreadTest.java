@@ -64,13 +64,13 @@ class EventLoopThreadTest {
     @ValueSource(booleans = {true, false})
     void iterationsNeverOverlapAndNoTaskIsLost(boolean inline) throws InterruptedException {
         start(inline);
-        int writers = 4;
+        int writerCount = 4;
         int tasksPerWriter = 30_000;
         AtomicInteger activeTasks = new AtomicInteger();
         int[] completedTasks = new int[1]; // accessed only by the loop
-        CountDownLatch allCompleted = new CountDownLatch(writers * tasksPerWriter);
+        CountDownLatch allCompleted = new CountDownLatch(writerCount * tasksPerWriter);
         List<Thread> threads = new ArrayList<>();
-        for (int writer = 0; writer < writers; writer++) {
+        for (int writer = 0; writer < writerCount; writer++) {
             threads.add(
                     Thread.ofVirtual()
                             .start(() -> {
@@ -85,7 +85,7 @@ class EventLoopThreadTest {
                             }));
         }
         allCompleted.await();
-        assertEquals(writers * tasksPerWriter, completedTasks[0]);
+        assertEquals(writerCount * tasksPerWriter, completedTasks[0]);
         assertTrue(loop.failures.isEmpty(), loop.failures.toString());
         for (Thread thread : threads) {
             thread.join();
@@ -96,12 +96,12 @@ class EventLoopThreadTest {
     @ValueSource(booleans = {true, false})
     void joinFromInsideIterationReturnsImmediately(boolean inline) throws InterruptedException {
         start(inline);
-        CountDownLatch returned = new CountDownLatch(1);
+        CountDownLatch joinReturned = new CountDownLatch(1);
         loop.mailbox.post(() -> {
             worker.join();
-            returned.countDown();
+            joinReturned.countDown();
         });
-        returned.await();
+        joinReturned.await();
     }
 
     @Test
@@ -162,8 +162,8 @@ class EventLoopThreadTest {
         }
 
         @Override
-        public void setWakeup(Runnable waker) {
-            mailbox.setWakeup(waker);
+        public void setWakeup(Runnable wakeup) {
+            mailbox.setWakeup(wakeup);
         }
 
         private void awaitFirstIteration(EventLoopThread worker) {

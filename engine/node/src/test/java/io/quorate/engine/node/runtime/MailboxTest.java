@@ -13,51 +13,56 @@ import java.util.concurrent.Semaphore;
 
 class MailboxTest {
     private final Mailbox<Integer> mailbox = new Mailbox<>();
-    private final Deque<Integer> drained = new ArrayDeque<>();
+    private final Deque<Integer> drainedMessages = new ArrayDeque<>();
     private final Semaphore wakeups = new Semaphore(0);
 
     @BeforeEach
-    void listen() {
+    void registerWakeup() {
         mailbox.setWakeup(wakeups::release);
     }
 
     @Test
     void drainReturnsAllMessagesInOrder() throws InterruptedException {
-        assertFalse(mailbox.drainTo(drained));
+        assertFalse(mailbox.drainTo(drainedMessages));
         mailbox.post(1);
         mailbox.post(2);
         mailbox.post(3);
         awaitAndDrain();
-        assertEquals(List.of(1, 2, 3), List.copyOf(drained));
-        assertFalse(mailbox.drainTo(drained));
+        assertEquals(List.of(1, 2, 3), List.copyOf(drainedMessages));
+        assertFalse(mailbox.drainTo(drainedMessages));
     }
 
     @Test
     void concurrentProducersLoseNoMessages() throws InterruptedException {
-        int writers = 4;
-        int perWriter = 50_000;
-        for (int writer = 0; writer < writers; writer++) {
-            int first = writer * perWriter;
+        int writerCount = 4;
+        int messagesPerWriter = 50_000;
+        for (int writer = 0; writer < writerCount; writer++) {
+            int firstValue = writer * messagesPerWriter;
             Thread.ofPlatform()
                     .start(() -> {
-                        for (int i = 0; i < perWriter; i++) {
-                            mailbox.post(first + i);
+                        for (int i = 0; i < messagesPerWriter; i++) {
+                            mailbox.post(firstValue + i);
                         }
                     });
         }
-        int[] next = new int[writers];
-        for (int count = 0; count < writers * perWriter; ) {
+        int[] nextSequenceByWriter = new int[writerCount];
+        for (int count = 0; count < writerCount * messagesPerWriter; ) {
             awaitAndDrain();
-            for (Integer value = drained.poll(); value != null; value = drained.poll()) {
-                assertEquals(next[value / perWriter]++, value % perWriter, "out of order");
+            for (Integer value = drainedMessages.poll();
+                    value != null;
+                    value = drainedMessages.poll()) {
+                assertEquals(
+                        nextSequenceByWriter[value / messagesPerWriter]++,
+                        value % messagesPerWriter,
+                        "out of order");
                 count++;
             }
         }
-        assertFalse(mailbox.drainTo(drained));
+        assertFalse(mailbox.drainTo(drainedMessages));
     }
 
     private void awaitAndDrain() throws InterruptedException {
         wakeups.acquire();
-        mailbox.drainTo(drained);
+        mailbox.drainTo(drainedMessages);
     }
 }

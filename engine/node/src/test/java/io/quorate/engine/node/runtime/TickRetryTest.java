@@ -25,9 +25,9 @@ final class TickRetryTest {
         retry.schedule();
         assertEquals(0, attempts, "the attempt must wait for the tick");
         retry.tick();
-        assertEquals(1, attempts, "two requests cause one attempt");
+        assertEquals(1, attempts, "two schedule() calls cause only one attempt");
         retry.tick();
-        assertEquals(2, attempts, "a failed attempt schedules the next");
+        assertEquals(2, attempts, "a failed attempt schedules another attempt");
         shouldFail = false;
         retry.tick();
         retry.tick();

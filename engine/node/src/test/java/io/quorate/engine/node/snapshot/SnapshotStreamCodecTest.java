@@ -43,7 +43,7 @@ final class SnapshotStreamCodecTest {
                     assertArrayEquals(new byte[0], view.get(keyspace, key(2)));
                 }
             }
-            assertArrayEquals(stream, write(target));
+            assertArrayEquals(stream, encodeSnapshot(target));
         }
     }
 
@@ -64,14 +64,15 @@ final class SnapshotStreamCodecTest {
     @Test
     void rejectsMissingRecord() throws IOException {
         byte[] stream = sampleStream();
-        int recordLength = 1 + Integer.BYTES + key(1).length + Integer.BYTES + valueLength(stream);
-        IOException rejection =
+        int recordLength =
+                1 + Integer.BYTES + key(1).length + Integer.BYTES + firstValueLength(stream);
+        IOException exception =
                 assertRejected(Arrays.copyOfRange(stream, recordLength, stream.length));
         assertTrue(
-                rejection.getMessage().contains("record count mismatch"), rejection.getMessage());
+                exception.getMessage().contains("record count mismatch"), exception.getMessage());
     }
 
-    private static int valueLength(byte[] stream) {
+    private static int firstValueLength(byte[] stream) {
         return ByteBuffer.wrap(stream).getInt(1 + Integer.BYTES + key(1).length);
     }
 
@@ -84,21 +85,21 @@ final class SnapshotStreamCodecTest {
             records.putInt(key(number).length).put(key(number)).putInt(0);
         }
         records.put((byte) 0).putLong(2);
-        IOException rejection = assertRejected(Arrays.copyOf(records.array(), records.position()));
-        assertTrue(rejection.getMessage().contains("out of order"), rejection.getMessage());
+        IOException exception = assertRejected(Arrays.copyOf(records.array(), records.position()));
+        assertTrue(exception.getMessage().contains("out of order"), exception.getMessage());
     }
 
     @Test
     void rejectsUnknownKeyspaceWithUpgradeHint() {
-        IOException rejection = assertRejected(new byte[] {127, 0});
-        assertTrue(rejection.getMessage().contains("upgrade this member"), rejection.getMessage());
+        IOException exception = assertRejected(new byte[] {127, 0});
+        assertTrue(exception.getMessage().contains("upgrade this member"), exception.getMessage());
     }
 
     @Test
     void rejectsInvalidLengthBeforeAllocating() {
-        byte first = (byte) Keyspaces.ALL.getFirst().id();
-        assertRejected(new byte[] {first, -1, -1, -1, -1});
-        assertRejected(new byte[] {first, 0x7f, -1, -1, -1});
+        byte keyspaceId = (byte) Keyspaces.ALL.getFirst().id();
+        assertRejected(new byte[] {keyspaceId, -1, -1, -1, -1});
+        assertRejected(new byte[] {keyspaceId, 0x7f, -1, -1, -1});
     }
 
     private static IOException assertRejected(byte[] stream) {
@@ -119,11 +120,11 @@ final class SnapshotStreamCodecTest {
                 batch.put(keyspace, key(2), new byte[0]);
             }
             store.commit(batch, POSITION, Durability.SYNC).join();
-            return write(store);
+            return encodeSnapshot(store);
         }
     }
 
-    private static byte[] write(StateStore store) throws IOException {
+    private static byte[] encodeSnapshot(StateStore store) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try (ReadView view = store.view()) {
             SnapshotStreamCodec.write(view, out);

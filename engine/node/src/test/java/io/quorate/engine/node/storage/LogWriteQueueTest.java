@@ -25,7 +25,7 @@ import java.util.stream.LongStream;
 @Tag("T22")
 class LogWriteQueueTest {
     private final SimulatedLog log = new SimulatedLog();
-    private final LogWriteQueue writes =
+    private final LogWriteQueue writeQueue =
             new LogWriteQueue(
                     new RaftLogStorage(
                             log,
@@ -36,56 +36,56 @@ class LogWriteQueueTest {
                     new DiskSpaceMonitor(1, List::of, alarm -> new CompletableFuture<>(), () -> {}),
                     () -> {});
 
-    private void add(long first, long last, long term) {
+    private void enqueueEntries(long first, long last, long term) {
         List<Entry> entries =
                 LongStream.rangeClosed(first, last)
                         .mapToObj(i -> new Entry(term, i, EntryType.NORMAL, new byte[] {1}))
                         .toList();
-        writes.add(entries, new HardState(term, 0, 0), List.of());
+        writeQueue.add(entries, new HardState(term, 0, 0), List.of());
     }
 
     private void awaitWrites(int count) {
         for (int i = 0; i < count; i++) {
-            until(() -> writes.pollCompleted() != null);
+            until(() -> writeQueue.pollCompleted() != null);
         }
     }
 
     private void tickUntilRetry() {
         for (int i = 0; i < DiskSpaceMonitor.RETRY_TICKS; i++) {
-            writes.tick();
+            writeQueue.tick();
         }
     }
 
     @Test
     void retriedWritePrecedesLaterTruncation() {
-        add(1, 9, 5);
+        enqueueEntries(1, 9, 5);
         until(() -> log.durableIndex() == 9);
-        log.fill();
-        add(10, 20, 5);
+        log.fillDisk();
+        enqueueEntries(10, 20, 5);
         until(() -> log.lastIndex() == 9);
         log.freeSpace();
         // Space is available again, but the queue has not seen the failure yet.
-        add(8, 9, 6);
+        enqueueEntries(8, 9, 6);
         awaitWrites(1);
-        until(() -> writes.pollCompleted() == null && writes.isDiskFull());
+        until(() -> writeQueue.pollCompleted() == null && writeQueue.isDiskFull());
         assertEquals(5, log.term(9), "the truncation must wait for the failed write");
 
         tickUntilRetry();
         awaitWrites(2);
-        assertFalse(writes.isDiskFull());
-        assertTrue(writes.isEmpty());
+        assertFalse(writeQueue.isDiskFull());
+        assertTrue(writeQueue.isEmpty());
         assertEquals(9, log.lastIndex());
         assertEquals(6, log.term(8));
         assertEquals(List.of(9, 11, 2), log.batchSizes());
     }
 
     @Test
-    void truncatingWriteIsInFlightAlone() {
-        add(1, 12, 5);
+    void truncatingWriteDoesNotOverlapOtherWrites() {
+        enqueueEntries(1, 12, 5);
         awaitWrites(1);
         log.stall();
-        add(9, 9, 6);
-        add(10, 11, 6);
+        enqueueEntries(9, 9, 6);
+        enqueueEntries(10, 11, 6);
         assertEquals(
                 9,
                 log.lastIndex(),
@@ -94,8 +94,8 @@ class LogWriteQueueTest {
         awaitWrites(1);
         assertEquals(11, log.lastIndex());
         log.stall();
-        add(12, 13, 6);
-        add(13, 13, 7);
+        enqueueEntries(12, 13, 6);
+        enqueueEntries(13, 13, 7);
         assertEquals(6, log.term(13));
         log.release();
         awaitWrites(3);
@@ -104,9 +104,9 @@ class LogWriteQueueTest {
 
     @Test
     void snapshotCommitIndexIsNotWrittenToOldLog() {
-        add(1, 9, 5);
+        enqueueEntries(1, 9, 5);
         awaitWrites(1);
-        writes.addBeforeSnapshot(new HardState(6, 7, 100));
+        writeQueue.addBeforeSnapshot(new HardState(6, 7, 100));
         awaitWrites(1);
         assertEquals(new io.quorate.spi.storage.HardState(6, 7, 0), log.hardState());
     }

@@ -82,8 +82,9 @@ class RaftLogStorageTest {
     @Test
     void appliedIndexRaisesStoredCommitIndex() {
         append(entries(1, 9, 1), new HardState(1, 7, 2));
-        var restarted = new RaftLogStorage(log, bytes -> {}, 5, ConfState.EMPTY, NO_SNAPSHOTS);
-        assertEquals(new HardState(1, 7, 5), restarted.initialState().hardState());
+        var restartedStorage =
+                new RaftLogStorage(log, bytes -> {}, 5, ConfState.EMPTY, NO_SNAPSHOTS);
+        assertEquals(new HardState(1, 7, 5), restartedStorage.initialState().hardState());
     }
 
     @Test
@@ -93,20 +94,23 @@ class RaftLogStorageTest {
             entries.set(index - 1, new Entry(1, index, EntryType.CONF_CHANGE, new byte[0]));
         }
         append(entries, new HardState(1, 7, 2));
-        var restarted = new RaftLogStorage(log, bytes -> {}, 0, ConfState.EMPTY, NO_SNAPSHOTS);
-        assertEquals(new HardState(1, 7, 5), restarted.initialState().hardState());
+        var restartedStorage =
+                new RaftLogStorage(log, bytes -> {}, 0, ConfState.EMPTY, NO_SNAPSHOTS);
+        assertEquals(new HardState(1, 7, 5), restartedStorage.initialState().hardState());
     }
 
     @Test
     void recentEntriesAreServedFromCache() throws Exception {
-        List<Entry> appended = entries(1, 3000, 1);
-        storage.append(appended, storage.commit());
-        List<Entry> read = storage.entries(1000, 2501, Long.MAX_VALUE);
-        assertEquals(1501, read.size());
-        assertSame(appended.get(999), read.getFirst());
+        List<Entry> appendedEntries = entries(1, 3000, 1);
+        storage.append(appendedEntries, storage.commit());
+        List<Entry> readEntries = storage.entries(1000, 2501, Long.MAX_VALUE);
+        assertEquals(1501, readEntries.size());
+        assertSame(appendedEntries.get(999), readEntries.getFirst());
         storage.applied(2000);
-        assertEquals(appended.get(999).index(), storage.entries(1000, 1001, 1).getFirst().index());
-        assertSame(appended.get(2000), storage.entries(2001, 2002, 1).getFirst());
+        assertEquals(
+                appendedEntries.get(999).index(),
+                storage.entries(1000, 1001, 1).getFirst().index());
+        assertSame(appendedEntries.get(2000), storage.entries(2001, 2002, 1).getFirst());
     }
 
     @Test

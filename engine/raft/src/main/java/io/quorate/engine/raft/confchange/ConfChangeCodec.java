@@ -70,7 +70,7 @@ public final class ConfChangeCodec {
      */
     public static ConfChange decode(EntryType type, byte[] data) {
         return switch (type) {
-            case CONF_CHANGE -> decodeSingle(new Reader(data));
+            case CONF_CHANGE -> decodeV1(new Reader(data));
             case CONF_CHANGE_V2 -> decodeV2(new Reader(data));
             case NORMAL ->
                     throw new IllegalArgumentException(
@@ -78,7 +78,7 @@ public final class ConfChangeCodec {
         };
     }
 
-    private static ConfChange decodeSingle(Reader in) {
+    private static ConfChange decodeV1(Reader in) {
         long id = 0;
         long kind = 0;
         long member = 0;

@@ -59,12 +59,12 @@ public final class ConfChanger {
     ConfChanger(ProgressTracker tracker, long lastIndex) {
         this.tracker = tracker;
         this.lastIndex = lastIndex;
-        var current = tracker.membership();
-        incoming = current.voters().incoming().ids();
-        outgoing = current.voters().outgoing().ids();
-        learners = current.learners();
-        learnersNext = current.learnersNext();
-        autoLeave = current.autoLeave();
+        var currentConfig = tracker.membership();
+        incoming = currentConfig.voters().incoming().ids();
+        outgoing = currentConfig.voters().outgoing().ids();
+        learners = currentConfig.learners();
+        learnersNext = currentConfig.learnersNext();
+        autoLeave = currentConfig.autoLeave();
         for (var member : tracker.members()) members.put(member.id, new Progress(member));
     }
 
@@ -121,7 +121,7 @@ public final class ConfChanger {
             throw new InvalidChangeException(
                     "more than one voter changed without entering joint config");
         }
-        return result();
+        return buildUpdate();
     }
 
     /**
@@ -137,7 +137,7 @@ public final class ConfChanger {
         outgoing = incoming;
         applySteps(steps);
         autoLeave = leaveAutomatically;
-        return result();
+        return buildUpdate();
     }
 
     /**
@@ -154,7 +154,7 @@ public final class ConfChanger {
         members.keySet().removeIf(id -> !incoming.contains(id) && !learners.contains(id));
         outgoing = IdSet.EMPTY;
         autoLeave = false;
-        return result();
+        return buildUpdate();
     }
 
     private boolean isJoint() {
@@ -222,7 +222,7 @@ public final class ConfChanger {
         return member;
     }
 
-    private ConfigUpdate result() {
+    private ConfigUpdate buildUpdate() {
         var voters = new JointConfig(new MajorityConfig(incoming), new MajorityConfig(outgoing));
         var membership = new ActiveConfig(voters, learners, learnersNext, autoLeave);
         assert isConsistent(membership) : membership + " " + members;
@@ -237,8 +237,8 @@ public final class ConfChanger {
                 return false;
             }
         }
-        int tracked = membership.voters().ids().size() + learners.size();
-        if (tracked != members.size()) return false;
+        int expectedMemberCount = membership.voters().ids().size() + learners.size();
+        if (expectedMemberCount != members.size()) return false;
         for (int i = 0; i < learnersNext.size(); i++) {
             if (!outgoing.contains(learnersNext.get(i))) return false;
         }

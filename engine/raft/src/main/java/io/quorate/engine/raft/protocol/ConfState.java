@@ -22,10 +22,10 @@ public record ConfState(
             new ConfState(List.of(), List.of(), List.of(), List.of(), false);
 
     public ConfState {
-        voters = ascending(voters);
-        learners = ascending(learners);
-        votersOutgoing = ascending(votersOutgoing);
-        learnersNext = ascending(learnersNext);
+        voters = sortUnsigned(voters);
+        learners = sortUnsigned(learners);
+        votersOutgoing = sortUnsigned(votersOutgoing);
+        learnersNext = sortUnsigned(learnersNext);
     }
 
     public static ConfState ofVoters(List<Long> voters) {
@@ -37,7 +37,7 @@ public record ConfState(
         return voters.contains(id) || learners.contains(id) || votersOutgoing.contains(id);
     }
 
-    private static List<Long> ascending(List<Long> ids) {
+    private static List<Long> sortUnsigned(List<Long> ids) {
         return ids.stream().sorted(Long::compareUnsigned).toList();
     }
 }

@@ -65,7 +65,7 @@ public record Message(
                 && Arrays.equals(context, MessageFactory.COMMIT_NOTICE_CONTEXT);
     }
 
-    /** Returns this message with other responses. */
+    /** Returns a copy of this message with the given responses. */
     public Message withResponses(List<Message> newResponses) {
         return new Message(
                 type,
@@ -84,7 +84,7 @@ public record Message(
                 newResponses);
     }
 
-    /** Returns this message with other entries. */
+    /** Returns a copy of this message with the given entries. */
     public Message withEntries(List<Entry> newEntries) {
         return new Message(
                 type,

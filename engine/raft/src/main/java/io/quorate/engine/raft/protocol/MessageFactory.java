@@ -12,7 +12,7 @@ public final class MessageFactory {
     private MessageFactory() {}
 
     /** Returns a message without a payload. */
-    public static Message plain(MessageType type, long to, long from, long term) {
+    public static Message withoutPayload(MessageType type, long to, long from, long term) {
         return create(type, to, from, term, 0, 0, List.of(), 0, null, false, 0, NO_CONTEXT);
     }
 

@@ -53,19 +53,19 @@ public final class IdSet {
         if (contains(id)) return this;
         int position = 0;
         while (position < ids.length && Long.compareUnsigned(ids[position], id) < 0) position++;
-        var grown = new long[ids.length + 1];
-        System.arraycopy(ids, 0, grown, 0, position);
-        grown[position] = id;
-        System.arraycopy(ids, position, grown, position + 1, ids.length - position);
-        return new IdSet(grown);
+        var newIds = new long[ids.length + 1];
+        System.arraycopy(ids, 0, newIds, 0, position);
+        newIds[position] = id;
+        System.arraycopy(ids, position, newIds, position + 1, ids.length - position);
+        return new IdSet(newIds);
     }
 
     public IdSet without(long id) {
         if (!contains(id)) return this;
-        var shrunk = new long[ids.length - 1];
+        var newIds = new long[ids.length - 1];
         int n = 0;
-        for (long element : ids) if (element != id) shrunk[n++] = element;
-        return new IdSet(shrunk);
+        for (long element : ids) if (element != id) newIds[n++] = element;
+        return new IdSet(newIds);
     }
 
     public IdSet union(IdSet other) {

@@ -32,10 +32,12 @@ public record JointConfig(MajorityConfig incoming, MajorityConfig outgoing) {
     }
 
     public VoteResult voteResult(Map<Long, Boolean> votes) {
-        var in = incoming.voteResult(votes);
-        var out = outgoing.voteResult(votes);
-        if (in == out) return in;
-        if (in == VoteResult.LOST || out == VoteResult.LOST) return VoteResult.LOST;
+        var incomingResult = incoming.voteResult(votes);
+        var outgoingResult = outgoing.voteResult(votes);
+        if (incomingResult == outgoingResult) return incomingResult;
+        if (incomingResult == VoteResult.LOST || outgoingResult == VoteResult.LOST) {
+            return VoteResult.LOST;
+        }
         return VoteResult.PENDING;
     }
 

@@ -26,7 +26,7 @@ public record MajorityConfig(IdSet ids) {
         var indexes = new long[n];
         for (int i = 0; i < n; i++) indexes[i] = acked.index(ids.get(i));
         Arrays.sort(indexes);
-        // The indexes from this position onward form a majority.
+        // A majority of the voters has acknowledged at least the index at this position.
         return indexes[n - (n / 2 + 1)];
     }
 

@@ -9,11 +9,11 @@ import java.util.Arrays;
 public final class Inflights {
     private final int maxMessages;
     private final long maxBytes;
-    private long[] indexes = new long[4];
-    private long[] sizes = new long[4];
+    private long[] lastIndexes = new long[4];
+    private long[] messageSizes = new long[4];
     private int start;
     private int count;
-    private long bytes;
+    private long totalBytes;
 
     /**
      * Creates an empty window.
@@ -27,7 +27,7 @@ public final class Inflights {
     }
 
     public boolean isFull() {
-        return count == maxMessages || (maxBytes != 0 && bytes >= maxBytes);
+        return count == maxMessages || (maxBytes != 0 && totalBytes >= maxBytes);
     }
 
     public int count() {
@@ -37,19 +37,19 @@ public final class Inflights {
     /** Adds a message whose last entry is {@code lastIndex}. Indexes must be increasing. */
     void add(long lastIndex, long messageBytes) {
         if (isFull()) throw new IllegalStateException("cannot add into a full window");
-        if (count == indexes.length) grow();
-        int slot = (start + count) % indexes.length;
-        indexes[slot] = lastIndex;
-        sizes[slot] = messageBytes;
+        if (count == lastIndexes.length) grow();
+        int slot = (start + count) % lastIndexes.length;
+        lastIndexes[slot] = lastIndex;
+        messageSizes[slot] = messageBytes;
         count++;
-        bytes += messageBytes;
+        totalBytes += messageBytes;
     }
 
     /** Removes the acknowledged messages, which end at or before {@code index}. */
     public void freeUpTo(long index) {
-        while (count > 0 && indexes[start] <= index) {
-            bytes -= sizes[start];
-            start = (start + 1) % indexes.length;
+        while (count > 0 && lastIndexes[start] <= index) {
+            totalBytes -= messageSizes[start];
+            start = (start + 1) % lastIndexes.length;
             count--;
         }
     }
@@ -57,12 +57,12 @@ public final class Inflights {
     void clear() {
         start = 0;
         count = 0;
-        bytes = 0;
+        totalBytes = 0;
     }
 
     private void grow() {
-        indexes = growRing(indexes);
-        sizes = growRing(sizes);
+        lastIndexes = growRing(lastIndexes);
+        messageSizes = growRing(messageSizes);
         start = 0;
     }
 

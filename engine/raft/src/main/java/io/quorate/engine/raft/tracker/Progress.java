@@ -56,7 +56,10 @@ public final class Progress {
         this.learner = learner;
     }
 
-    /** Copies a progress for use in a new configuration. The in-flight window is shared. */
+    /**
+     * Creates a copy for use in a new configuration. The in-flight window is shared with the
+     * original.
+     */
     public Progress(Progress other) {
         this(other.id, other.next, other.inflights, other.learner);
         state = other.state;
@@ -107,7 +110,9 @@ public final class Progress {
         recentlyActive = active;
     }
 
-    /** Allows one more append, so that a lost one cannot stall replication permanently. */
+    /**
+     * Allows another append to be sent, so that a lost append cannot stall replication permanently.
+     */
     public void resumeAppends() {
         appendsPaused = false;
     }
@@ -118,19 +123,19 @@ public final class Progress {
 
     public void becomeProbe() {
         // After a snapshot, continue with the entry that follows it.
-        long afterSnapshot = state == State.SNAPSHOT ? pendingSnapshot + 1 : 0;
-        enter(State.PROBE);
-        next = Math.max(match + 1, afterSnapshot);
+        long indexAfterSnapshot = state == State.SNAPSHOT ? pendingSnapshot + 1 : 0;
+        resetState(State.PROBE);
+        next = Math.max(match + 1, indexAfterSnapshot);
         sentCommit = Math.min(sentCommit, next - 1);
     }
 
     public void becomeReplicate() {
-        enter(State.REPLICATE);
+        resetState(State.REPLICATE);
         next = match + 1;
     }
 
     public void becomeSnapshot(long index) {
-        enter(State.SNAPSHOT);
+        resetState(State.SNAPSHOT);
         pendingSnapshot = index;
         next = index + 1;
         sentCommit = index;
@@ -142,7 +147,7 @@ public final class Progress {
         becomeProbe();
     }
 
-    private void enter(State newState) {
+    private void resetState(State newState) {
         appendsPaused = false;
         pendingSnapshot = 0;
         state = newState;
@@ -152,11 +157,11 @@ public final class Progress {
     /**
      * Records that an append with the given number of entries was sent, starting at {@code next}.
      */
-    public void sentEntries(int entries, long bytes) {
+    public void sentEntries(int entryCount, long bytes) {
         switch (state) {
             case REPLICATE -> {
-                if (entries > 0) {
-                    next += entries;
+                if (entryCount > 0) {
+                    next += entryCount;
                     inflights.add(next - 1, bytes);
                 }
                 // An append sent with a full window is a probe; the next one waits for a heartbeat
@@ -164,7 +169,7 @@ public final class Progress {
                 appendsPaused = inflights.isFull();
             }
             case PROBE -> {
-                if (entries > 0) appendsPaused = true;
+                if (entryCount > 0) appendsPaused = true;
             }
             case SNAPSHOT ->
                     throw new IllegalStateException("append sent to a member awaiting a snapshot");
@@ -181,30 +186,30 @@ public final class Progress {
     }
 
     /** Handles an acknowledgement. Returns false if it is stale. */
-    public boolean maybeUpdate(long acknowledged) {
-        if (acknowledged <= match) return false;
-        match = acknowledged;
-        next = Math.max(next, acknowledged + 1);
+    public boolean maybeUpdate(long acknowledgedIndex) {
+        if (acknowledgedIndex <= match) return false;
+        match = acknowledgedIndex;
+        next = Math.max(next, acknowledgedIndex + 1);
         appendsPaused = false;
         return true;
     }
 
     /**
-     * Handles the rejection of an append whose preceding index was {@code rejected}. Returns false
-     * if the rejection is stale.
+     * Handles the rejection of an append whose preceding index was {@code rejectedIndex}. Returns
+     * false if the rejection is stale.
      *
      * @param matchHint the highest index at which the logs may match
      */
-    public boolean maybeDecrementTo(long rejected, long matchHint) {
+    public boolean maybeDecrementTo(long rejectedIndex, long matchHint) {
         if (state == State.REPLICATE) {
-            if (rejected <= match) return false;
+            if (rejectedIndex <= match) return false;
             next = match + 1;
             sentCommit = Math.min(sentCommit, next - 1);
             return true;
         }
         // Only one probe is in flight, so a rejection of any other index is stale.
-        if (next - 1 != rejected) return false;
-        next = Math.max(Math.min(rejected, matchHint + 1), match + 1);
+        if (next - 1 != rejectedIndex) return false;
+        next = Math.max(Math.min(rejectedIndex, matchHint + 1), match + 1);
         sentCommit = Math.min(sentCommit, next - 1);
         appendsPaused = false;
         return true;
@@ -219,7 +224,7 @@ public final class Progress {
 
     /** Resets the progress after a change of term or role. */
     public void reset(long newNext, long newMatch) {
-        enter(State.PROBE);
+        resetState(State.PROBE);
         next = newNext;
         match = newMatch;
         sentCommit = 0;

@@ -72,11 +72,11 @@ public final class ProgressTracker {
 
     /** Returns whether a quorum has been active in the current check-quorum period. */
     public boolean isQuorumActive() {
-        var active = new HashMap<Long, Boolean>();
+        var activeByVoter = new HashMap<Long, Boolean>();
         for (var member : members) {
-            if (!member.isLearner()) active.put(member.id, member.isRecentlyActive());
+            if (!member.isLearner()) activeByVoter.put(member.id, member.isRecentlyActive());
         }
-        return membership.voters().voteResult(active) == VoteResult.WON;
+        return membership.voters().voteResult(activeByVoter) == VoteResult.WON;
     }
 
     public void resetVotes() {

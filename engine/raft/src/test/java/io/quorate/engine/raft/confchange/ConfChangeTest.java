@@ -70,7 +70,7 @@ public class ConfChangeTest {
             return text.toString();
         }
 
-        String simple(String steps) throws ConfChanger.InvalidChangeException {
+        String applySimpleChange(String steps) throws ConfChanger.InvalidChangeException {
             switchTo(changer().simple(parseSteps(steps)));
             return membership().toString();
         }
@@ -97,29 +97,34 @@ public class ConfChangeTest {
 
     @Test
     void simpleChangeAffectsAtMostOneVoter() throws Exception {
-        assertEquals("voters=(1)", fixture.simple("v1"));
-        assertEquals("voters=(1 2)", fixture.simple("v2"));
-        assertEquals("voters=(1 2) learners=(3)", fixture.simple("l3"));
-        assertEquals("voters=(1 2 3)", fixture.simple("v3"));
-        assertEquals("voters=(1 2) learners=(3)", fixture.simple("l3"));
-        assertEquals("voters=(1 2)", fixture.simple("r3"));
-        assertThrows(ConfChanger.InvalidChangeException.class, () -> fixture.simple("v4 v5"));
-        assertThrows(ConfChanger.InvalidChangeException.class, () -> fixture.simple("v4 r1"));
+        assertEquals("voters=(1)", fixture.applySimpleChange("v1"));
+        assertEquals("voters=(1 2)", fixture.applySimpleChange("v2"));
+        assertEquals("voters=(1 2) learners=(3)", fixture.applySimpleChange("l3"));
+        assertEquals("voters=(1 2 3)", fixture.applySimpleChange("v3"));
+        assertEquals("voters=(1 2) learners=(3)", fixture.applySimpleChange("l3"));
+        assertEquals("voters=(1 2)", fixture.applySimpleChange("r3"));
+        assertThrows(
+                ConfChanger.InvalidChangeException.class, () -> fixture.applySimpleChange("v4 v5"));
+        assertThrows(
+                ConfChanger.InvalidChangeException.class, () -> fixture.applySimpleChange("v4 r1"));
         assertEquals("voters=(1 2)", fixture.membership().toString());
     }
 
     @Test
     void cannotRemoveOrDemoteLastVoter() throws Exception {
-        fixture.simple("v1");
-        assertThrows(ConfChanger.InvalidChangeException.class, () -> fixture.simple("r1"));
-        assertThrows(ConfChanger.InvalidChangeException.class, () -> fixture.simple("l1"));
+        fixture.applySimpleChange("v1");
+        assertThrows(
+                ConfChanger.InvalidChangeException.class, () -> fixture.applySimpleChange("r1"));
+        assertThrows(
+                ConfChanger.InvalidChangeException.class, () -> fixture.applySimpleChange("l1"));
     }
 
     @Test
     void jointChangeMayAffectSeveralVoters() throws Exception {
-        fixture.simple("v1");
+        fixture.applySimpleChange("v1");
         assertEquals("voters=(2 3)&&(1) autoleave", fixture.enterJoint("r1 v2 v3"));
-        assertThrows(ConfChanger.InvalidChangeException.class, () -> fixture.simple("v4"));
+        assertThrows(
+                ConfChanger.InvalidChangeException.class, () -> fixture.applySimpleChange("v4"));
         assertThrows(ConfChanger.InvalidChangeException.class, () -> fixture.enterJoint("v4"));
         assertEquals("voters=(2 3)", fixture.leaveJoint());
         assertThrows(ConfChanger.InvalidChangeException.class, fixture::leaveJoint);
@@ -127,15 +132,15 @@ public class ConfChangeTest {
 
     @Test
     void demotedVoterVotesUntilJointConfigIsLeft() throws Exception {
-        fixture.simple("v1");
-        fixture.simple("v2");
+        fixture.applySimpleChange("v1");
+        fixture.applySimpleChange("v2");
         assertEquals("voters=(1)&&(1 2) learners_next=(2) autoleave", fixture.enterJoint("l2"));
         assertEquals("voters=(1) learners=(2)", fixture.leaveJoint());
     }
 
     @Test
-    void noOpChangeHasNoEffect() throws Exception {
-        fixture.simple("v1");
+    void noOpChangeLeavesVotersUnchanged() throws Exception {
+        fixture.applySimpleChange("v1");
         var change = ConfChange.single(5, ConfChange.Kind.REMOVE_NODE, 1, new byte[0]).asNoOp();
         fixture.switchTo(ConfChanger.apply(trackerOf(fixture), 1, change));
         assertEquals("voters=(1)", fixture.membership().toString());
@@ -150,17 +155,17 @@ public class ConfChangeTest {
         var random = new Random(3);
         for (int run = 0; run < 500; run++) {
             var target = new Fixture();
-            target.simple("v1");
-            for (int i = 0; i < 12; i++) changeAtRandom(target, random);
+            target.applySimpleChange("v1");
+            for (int i = 0; i < 12; i++) applyRandomChange(target, random);
             var conf = target.membership().toConfState();
-            var restored = new ProgressTracker(10, 0);
-            ConfChanger.restore(restored, 5, conf);
-            assertEquals(conf, restored.membership().toConfState());
-            assertEquals(target.membership(), restored.membership());
+            var restoredTracker = new ProgressTracker(10, 0);
+            ConfChanger.restore(restoredTracker, 5, conf);
+            assertEquals(conf, restoredTracker.membership().toConfState());
+            assertEquals(target.membership(), restoredTracker.membership());
         }
     }
 
-    private static void changeAtRandom(Fixture target, Random random) {
+    private static void applyRandomChange(Fixture target, Random random) {
         var steps = new ArrayList<ConfChange.Step>();
         var kinds = ConfChange.Kind.values();
         for (int n = 1 + random.nextInt(3); n > 0; n--) {
@@ -187,9 +192,9 @@ public class ConfChangeTest {
         assertFalse(singleStep.entersJoint() || singleStep.leavesJoint());
         var twoSteps = new ConfChange(auto, parseSteps("v1 v2"), new byte[0]);
         assertTrue(twoSteps.entersJoint() && twoSteps.autoLeave());
-        var explicit =
+        var explicitChange =
                 new ConfChange(ConfChange.Transition.JOINT_EXPLICIT, parseSteps("v1"), new byte[0]);
-        assertTrue(explicit.entersJoint() && !explicit.autoLeave());
+        assertTrue(explicitChange.entersJoint() && !explicitChange.autoLeave());
         assertTrue(new ConfChange(auto, List.of(), new byte[0]).leavesJoint());
     }
 
@@ -246,15 +251,15 @@ public class ConfChangeTest {
 
     @Test
     void rejectsMalformedData() {
-        var valid =
+        var validEncoding =
                 ConfChangeCodec.encode(
                         ConfChange.single(1, ConfChange.Kind.ADD_NODE, 2, new byte[] {1, 2, 3}));
-        for (int length : List.of(1, 3, 5, valid.length - 1)) {
+        for (int length : List.of(1, 3, 5, validEncoding.length - 1)) {
             assertThrows(
                     IllegalArgumentException.class,
                     () ->
                             ConfChangeCodec.decode(
-                                    EntryType.CONF_CHANGE, Arrays.copyOf(valid, length)));
+                                    EntryType.CONF_CHANGE, Arrays.copyOf(validEncoding, length)));
         }
         assertThrows(
                 IllegalArgumentException.class,

@@ -18,8 +18,8 @@ public class QuorumTest {
         return new MajorityConfig(IdSet.of(ids));
     }
 
-    private static long committedIndex(JointConfig config, Map<Long, Long> acknowledged) {
-        return config.committedIndex(voter -> acknowledged.getOrDefault(voter, 0L));
+    private static long committedIndex(JointConfig config, Map<Long, Long> ackedIndexes) {
+        return config.committedIndex(voter -> ackedIndexes.getOrDefault(voter, 0L));
     }
 
     private static JointConfig simpleConfig(long... ids) {
@@ -70,22 +70,22 @@ public class QuorumTest {
         for (int run = 0; run < 10_000; run++) {
             int n = 1 + random.nextInt(9);
             var set = IdSet.EMPTY;
-            Map<Long, Long> acknowledged = new HashMap<>();
+            Map<Long, Long> ackedIndexes = new HashMap<>();
             for (long id = 1; id <= n; id++) {
                 set = set.with(id);
-                if (random.nextInt(4) != 0) acknowledged.put(id, random.nextLong(6));
+                if (random.nextInt(4) != 0) ackedIndexes.put(id, random.nextLong(6));
             }
-            long best = 0;
+            long expectedIndex = 0;
             for (long index = 1; index < 6; index++) {
                 long candidate = index;
-                var reached = acknowledged.values().stream().filter(a -> a >= candidate).count();
-                if (reached > n / 2) best = index;
+                var ackCount = ackedIndexes.values().stream().filter(a -> a >= candidate).count();
+                if (ackCount > n / 2) expectedIndex = index;
             }
             assertEquals(
-                    best,
+                    expectedIndex,
                     committedIndex(
                             new JointConfig(new MajorityConfig(set), MajorityConfig.EMPTY),
-                            acknowledged));
+                            ackedIndexes));
         }
     }
 
@@ -96,12 +96,12 @@ public class QuorumTest {
      * cfg=(..) cfgj=(..) votes=(y n _)}. An underscore denotes a voter that has not responded.
      * Values are assigned to the voters in order of first appearance.
      */
-    public static String run(Transcript.Command command) {
-        var incoming = ids(command.values("cfg"));
+    public static String runCommand(Transcript.Command command) {
+        var incoming = parseIds(command.values("cfg"));
         var outgoing =
                 command.values("cfgj").equals(List.of("zero"))
                         ? List.<Long>of()
-                        : ids(command.values("cfgj"));
+                        : parseIds(command.values("cfgj"));
         var voterOrder = new ArrayList<Long>(incoming);
         outgoing.stream().filter(id -> !voterOrder.contains(id)).forEach(voterOrder::add);
         var values = command.values(command.name().equals("vote") ? "votes" : "idx");
@@ -120,42 +120,42 @@ public class QuorumTest {
                     votes.put(voterOrder.get(i), values.get(i).equals("y"));
                 }
             }
-            var swapped = new JointConfig(config.outgoing(), config.incoming());
-            assertEquals(config.voteResult(votes), swapped.voteResult(votes));
-            return "Vote" + capitalised(config.voteResult(votes)) + "\n";
+            var swappedConfig = new JointConfig(config.outgoing(), config.incoming());
+            assertEquals(config.voteResult(votes), swappedConfig.voteResult(votes));
+            return "Vote" + capitalize(config.voteResult(votes)) + "\n";
         }
-        Map<Long, Long> acknowledged = new HashMap<>();
+        Map<Long, Long> ackedIndexes = new HashMap<>();
         for (int i = 0; i < values.size(); i++) {
             if (!values.get(i).equals("_")) {
-                acknowledged.put(voterOrder.get(i), Long.parseLong(values.get(i)));
+                ackedIndexes.put(voterOrder.get(i), Long.parseLong(values.get(i)));
             }
         }
-        long index = committedIndex(config, acknowledged);
+        long index = committedIndex(config, ackedIndexes);
         var text = index == MajorityConfig.INFINITE ? "∞" : Long.toString(index);
-        return chart(config.ids(), acknowledged) + text + "\n";
+        return formatChart(config.ids(), ackedIndexes) + text + "\n";
     }
 
-    private static List<Long> ids(List<String> texts) {
+    private static List<Long> parseIds(List<String> texts) {
         return texts.stream().map(Long::parseLong).toList();
     }
 
-    private static String capitalised(VoteResult result) {
+    private static String capitalize(VoteResult result) {
         return result.name().charAt(0) + result.name().substring(1).toLowerCase();
     }
 
     /** Draws one bar per voter, whose length is the number of voters with a lower index. */
-    private static String chart(IdSet voters, Map<Long, Long> acknowledged) {
+    private static String formatChart(IdSet voters, Map<Long, Long> ackedIndexes) {
         int n = voters.size();
         if (n == 0) return "<empty majority quorum>";
         var chart = new StringBuilder(" ".repeat(n)).append("    idx\n");
         for (long id : voters.toList()) {
-            Long index = acknowledged.get(id);
+            Long index = ackedIndexes.get(id);
             long ackedIndex = index == null ? 0 : index;
             int votersBehind =
                     (int)
                             voters.toList().stream()
                                     .filter(other ->
-                                            acknowledged.getOrDefault(other, 0L) < ackedIndex)
+                                            ackedIndexes.getOrDefault(other, 0L) < ackedIndex)
                                     .count();
             chart.append(
                     index == null

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class InflightsTest {
     @Test
-    void inflightWindowWrapsAround() {
+    void windowWrapsAroundAndEnforcesCountAndByteLimits() {
         var window = new Inflights(10, 0);
         for (long index = 1; index <= 10; index++) window.add(index, 5);
         assertTrue(window.isFull());
@@ -25,12 +25,12 @@ class InflightsTest {
         window.freeUpTo(20);
         assertEquals(0, window.count());
 
-        var bytes = new Inflights(10, 12);
-        bytes.add(1, 6);
-        assertFalse(bytes.isFull());
-        bytes.add(2, 60);
-        assertTrue(bytes.isFull());
-        bytes.freeUpTo(2);
-        assertFalse(bytes.isFull());
+        var byteLimitedWindow = new Inflights(10, 12);
+        byteLimitedWindow.add(1, 6);
+        assertFalse(byteLimitedWindow.isFull());
+        byteLimitedWindow.add(2, 60);
+        assertTrue(byteLimitedWindow.isFull());
+        byteLimitedWindow.freeUpTo(2);
+        assertFalse(byteLimitedWindow.isFull());
     }
 }

@@ -24,30 +24,31 @@ public final class ClusterJoiner {
     /**
      * Returns the running cluster to join, or empty if the member bootstraps a new one.
      *
-     * @param cluster the configured initial membership
+     * @param membership the configured initial membership
      * @param storedIdentity the identity that an interrupted first start left in the log, if any
      * @throws ConfigException if the running cluster does not match the configuration
      */
     public static Optional<ExistingCluster> findRunningCluster(
             ServerConfig config,
-            InitialMembership cluster,
+            InitialMembership membership,
             ServerTls tls,
             Optional<LogIdentity> storedIdentity) {
         boolean joinExisting = config.bootstrap().existing();
         var probe = new ClusterProbe(joinExisting ? JOIN_TIMEOUT : BOOTSTRAP_TIMEOUT, tls.peer());
         var validator =
                 new FirstStartValidator(
-                        storedIdentity, () -> probe.fetch(cluster.remotePeerUrls(), joinExisting));
+                        storedIdentity,
+                        () -> probe.fetchCluster(membership.remotePeerUrls(), joinExisting));
         try {
             if (!joinExisting) {
                 validator.requireNotBootstrapped(
-                        MemberIds.memberId(cluster.localPeerUrls(), cluster.token()));
+                        MemberIds.memberId(membership.localPeerUrls(), membership.token()));
                 return Optional.empty();
             }
             return Optional.of(
                     validator.clusterToJoin(
                             MemberUrl.toStrings(config.addresses().advertisePeer()),
-                            cluster.urls().values(),
+                            membership.peerUrlsByName().values(),
                             InitialMembership::isSameUrlSet));
         } catch (IllegalArgumentException e) {
             throw new ConfigException(e.getMessage(), e);

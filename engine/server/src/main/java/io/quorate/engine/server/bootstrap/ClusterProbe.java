@@ -26,7 +26,10 @@ import java.util.Optional;
 final class ClusterProbe {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    /** Includes local processing time, which is long while the JVM is starting. */
+    /**
+     * The timeout for a whole request. It is generous because it includes local processing, which
+     * is slow while the JVM is starting.
+     */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     private final Duration timeout;
@@ -46,9 +49,10 @@ final class ClusterProbe {
     /**
      * Returns the cluster as reported by the first peer that responds, or empty if none does.
      *
-     * @param warn whether to log an unreachable peer as a warning rather than at debug level
+     * @param warnOnFailure whether to log an unreachable peer as a warning rather than at debug
+     *     level
      */
-    Optional<ExistingCluster> fetch(List<MemberUrl> peers, boolean warn) {
+    Optional<ExistingCluster> fetchCluster(List<MemberUrl> peers, boolean warnOnFailure) {
         for (MemberUrl peer : peers) {
             String address = peer.text() + "/members";
             try {
@@ -58,7 +62,7 @@ final class ClusterProbe {
                     | StorageException.CorruptionException
                     | IllegalArgumentException e) {
                 LOG.log(
-                        warn ? WARNING : DEBUG,
+                        warnOnFailure ? WARNING : DEBUG,
                         "failed to get cluster response",
                         LogFields.of("address", address, "error", e));
             }
@@ -67,11 +71,11 @@ final class ClusterProbe {
     }
 
     private ExistingCluster fetchFrom(MemberUrl peer) throws IOException {
-        TlsLayer layer =
+        TlsLayer tlsLayer =
                 tls.map(TlsContexts::clientSocketFactory)
                         .map(TlsLayer::of)
                         .orElse(TlsLayer.DEFAULT);
-        try (var client = new HttpClient(layer, timeout, 1)) {
+        try (var client = new HttpClient(tlsLayer, timeout, 1)) {
             Response response =
                     client.send(
                             peer,

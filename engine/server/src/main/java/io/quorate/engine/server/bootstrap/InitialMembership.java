@@ -50,7 +50,10 @@ public final class InitialMembership {
      */
     public static InitialMembership of(InitialCluster discovered, String name) {
         TreeMap<String, List<MemberUrl>> members = new TreeMap<>();
-        discovered.peerUrls().forEach((member, texts) -> members.put(member, parse(member, texts)));
+        discovered
+                .peerUrls()
+                .forEach(
+                        (member, urlStrings) -> members.put(member, parseUrls(member, urlStrings)));
         boolean localNameIsConfigured = discovered.localName().isEmpty();
         String localName = localNameIsConfigured ? name : discovered.localName();
         return new InitialMembership(members, discovered.token(), localName, localNameIsConfigured);
@@ -68,9 +71,9 @@ public final class InitialMembership {
         return token;
     }
 
-    private static List<MemberUrl> parse(String name, List<String> texts) {
+    private static List<MemberUrl> parseUrls(String name, List<String> urlStrings) {
         List<MemberUrl> urls = new ArrayList<>();
-        for (String text : texts) {
+        for (String text : urlStrings) {
             try {
                 urls.add(MemberUrl.parse(text));
             } catch (InvalidValueException e) {
@@ -91,7 +94,7 @@ public final class InitialMembership {
     }
 
     /** Returns the peer URLs by member name. */
-    public Map<String, List<String>> urls() {
+    public Map<String, List<String>> peerUrlsByName() {
         TreeMap<String, List<String>> urls = new TreeMap<>();
         members.forEach((name, list) -> urls.put(name, MemberUrl.toStrings(list)));
         return urls;
@@ -104,12 +107,12 @@ public final class InitialMembership {
 
     /** Returns the peer URLs of all other members, sorted. */
     List<MemberUrl> remotePeerUrls() {
-        List<MemberUrl> others = new ArrayList<>();
+        List<MemberUrl> remoteUrls = new ArrayList<>();
         members.forEach((member, list) -> {
-            if (!member.equals(localName)) others.addAll(list);
+            if (!member.equals(localName)) remoteUrls.addAll(list);
         });
-        others.sort(Comparator.comparing(MemberUrl::text));
-        return others;
+        remoteUrls.sort(Comparator.comparing(MemberUrl::text));
+        return remoteUrls;
     }
 
     /**
@@ -137,13 +140,13 @@ public final class InitialMembership {
                             + "\" in the initial cluster configuration");
         }
         if (localNameIsConfigured) {
-            checkAdvertised(
+            checkAdvertisedUrls(
                     localName, MemberUrl.toStrings(listed), MemberUrl.toStrings(advertised));
         }
-        Set<String> seen = new HashSet<>();
+        Set<String> seenUrls = new HashSet<>();
         for (List<MemberUrl> urls : members.values()) {
             for (MemberUrl url : urls) {
-                if (!seen.add(url.text())) {
+                if (!seenUrls.add(url.text())) {
                     throw new ConfigException("initial cluster " + this + " has duplicate url");
                 }
             }
@@ -154,19 +157,20 @@ public final class InitialMembership {
      * Requires the listed and advertised URLs to be equal, either literally or after resolving host
      * names.
      */
-    private static void checkAdvertised(String name, List<String> listed, List<String> advertised) {
+    private static void checkAdvertisedUrls(
+            String name, List<String> listed, List<String> advertised) {
         TreeSet<String> listedUrls = new TreeSet<>(listed);
         TreeSet<String> advertisedUrls = new TreeSet<>(advertised);
         if (listedUrls.equals(advertisedUrls)) return;
         TreeSet<String> resolvedListed = resolve(listedUrls);
         TreeSet<String> resolvedAdvertised = resolve(advertisedUrls);
         if (resolvedListed.equals(resolvedAdvertised)) return;
-        List<String> missing = new ArrayList<>(listedUrls);
-        missing.removeAll(advertisedUrls);
-        if (!missing.isEmpty()) {
+        List<String> missingUrls = new ArrayList<>(listedUrls);
+        missingUrls.removeAll(advertisedUrls);
+        if (!missingUrls.isEmpty()) {
             throw new ConfigException(
                     "--initial-cluster has "
-                            + formatPairs(name, missing)
+                            + formatPairs(name, missingUrls)
                             + " but missing from --initial-advertise-peer-urls="
                             + String.join(",", advertisedUrls)
                             + describeDifference(
@@ -175,11 +179,11 @@ public final class InitialMembership {
                                     listedUrls,
                                     resolvedListed));
         }
-        List<String> extra = new ArrayList<>(advertisedUrls);
-        extra.removeAll(listedUrls);
+        List<String> extraUrls = new ArrayList<>(advertisedUrls);
+        extraUrls.removeAll(listedUrls);
         throw new ConfigException(
                 "--initial-advertise-peer-urls has "
-                        + String.join(",", extra)
+                        + String.join(",", extraUrls)
                         + " but missing from --initial-cluster="
                         + formatPairs(name, listedUrls));
     }
@@ -191,7 +195,11 @@ public final class InitialMembership {
             Set<String> listed,
             TreeSet<String> resolvedListed) {
         if (advertised.size() != listed.size()) {
-            return " (len(" + quoted(advertised) + ") != len(" + quoted(listed) + "))";
+            return " (len("
+                    + formatQuotedList(advertised)
+                    + ") != len("
+                    + formatQuotedList(listed)
+                    + "))";
         }
         Iterator<String> right = resolvedListed.iterator();
         for (String left : resolvedAdvertised) {
@@ -203,14 +211,14 @@ public final class InitialMembership {
         return "";
     }
 
-    private static String quoted(Set<String> texts) {
-        return "[\"" + String.join("\" \"", texts) + "\"]";
+    private static String formatQuotedList(Set<String> urlStrings) {
+        return "[\"" + String.join("\" \"", urlStrings) + "\"]";
     }
 
     /** Replaces host names with addresses, except for {@code localhost}. */
-    private static TreeSet<String> resolve(Set<String> texts) {
+    private static TreeSet<String> resolve(Set<String> urlStrings) {
         TreeSet<String> resolved = new TreeSet<>();
-        for (String text : texts) {
+        for (String text : urlStrings) {
             // The member list of an existing cluster may contain invalid URLs.
             resolved.add(
                     MemberUrl.tryParse(text)
@@ -222,7 +230,7 @@ public final class InitialMembership {
 
     private static String resolve(MemberUrl url) {
         String host = url.asciiHost();
-        String address = host.equals("localhost") ? host : RetryingResolver.SYSTEM.address(host);
+        String address = host.equals("localhost") ? host : RetryingResolver.SYSTEM.resolve(host);
         return url.scheme() + "://" + MemberUrl.hostPort(address, url.port());
     }
 

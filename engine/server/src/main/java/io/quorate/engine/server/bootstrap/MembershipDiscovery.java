@@ -28,14 +28,14 @@ public final class MembershipDiscovery {
      * Returns the initial membership. Discovery is skipped for an initialized data directory, which
      * already contains the membership.
      *
-     * @param isNew whether the data directory is new
+     * @param isNewDataDir whether the data directory is new
      * @throws ConfigException if discovery fails or its result does not match this member
      */
-    public static InitialMembership find(
-            ServerConfig config, PluginRegistry plugins, boolean isNew) {
+    public static InitialMembership discover(
+            ServerConfig config, PluginRegistry plugins, boolean isNewDataDir) {
         List<MemberUrl> peerUrls = config.addresses().advertisePeer();
         Bootstrap bootstrap = config.bootstrap();
-        if (!isNew) {
+        if (!isNewDataDir) {
             if (!bootstrap.discovery().equals(Bootstrap.STATIC)) {
                 LOG.log(
                         INFO,
@@ -53,15 +53,15 @@ public final class MembershipDiscovery {
                             MemberUrl.toStrings(peerUrls),
                             bootstrap.token(),
                             new Settings("discovery " + discovery.name(), bootstrap.settings()));
-            InitialCluster discovered =
+            InitialCluster discoveredCluster =
                     PluginCalls.run(
                             "discovery",
                             discovery,
                             "resolve the initial cluster",
                             () -> discovery.discover(env));
-            InitialMembership cluster = InitialMembership.of(discovered, config.name());
-            cluster.validate(peerUrls);
-            return cluster;
+            InitialMembership membership = InitialMembership.of(discoveredCluster, config.name());
+            membership.validate(peerUrls);
+            return membership;
         } catch (DiscoveryException | IllegalArgumentException e) {
             throw new ConfigException(e.getMessage(), e);
         }

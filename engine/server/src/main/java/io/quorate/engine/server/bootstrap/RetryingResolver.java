@@ -50,7 +50,7 @@ final class RetryingResolver {
      * Returns an address of the host, or the name itself if it cannot be resolved before the
      * timeout.
      */
-    String address(String name) {
+    String resolve(String name) {
         long deadline = nanoTime.getAsLong() + TIMEOUT_NANOS;
         while (true) {
             try {

@@ -44,10 +44,10 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
         }
         List<String> removed = new ArrayList<>();
         try (Cursor cursor = view.cursor(Keyspaces.MEMBERS_REMOVED, null, null, false)) {
-            while (cursor.next()) removed.add(text(cursor.key()));
+            while (cursor.next()) removed.add(decodeUtf8(cursor.key()));
         }
         byte[] version = view.get(Keyspaces.CLUSTER, VERSION_KEY);
-        return new EtcdMembership(members, removed, version == null ? "" : text(version));
+        return new EtcdMembership(members, removed, version == null ? "" : decodeUtf8(version));
     }
 
     static EtcdMembership fromV2Keys(Map<String, String> v2Keys) {
@@ -69,19 +69,19 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
     }
 
     private static Member readMember(String id, Map<String, String> v2Keys) {
-        // The caller derived the ID from this path, so it exists.
+        // The caller derived the ID from this key, so the key exists.
         String raftAttributes =
                 Objects.requireNonNull(v2Keys.get(MEMBERS_PREFIX + id + RAFT_ATTRIBUTES_SUFFIX));
-        Member raft = MemberJson.read(utf8(raftAttributes));
+        Member raftFields = MemberJson.read(utf8(raftAttributes));
         Member attributes =
                 MemberJson.read(
                         utf8(v2Keys.getOrDefault(MEMBERS_PREFIX + id + ATTRIBUTES_SUFFIX, "{}")));
         return new Member(
                 Long.parseUnsignedLong(id, 16),
                 attributes.name(),
-                raft.peerUrls(),
+                raftFields.peerUrls(),
                 attributes.clientUrls(),
-                raft.learner());
+                raftFields.learner());
     }
 
     EtcdReleaseLine releaseLine() {
@@ -90,11 +90,11 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
 
     /** Returns whether a Raft configuration has exactly the same voters and learners. */
     boolean matches(ConfState conf) {
-        return ids(false).equals(Set.copyOf(conf.voters()))
-                && ids(true).equals(Set.copyOf(conf.learners()));
+        return memberIds(false).equals(Set.copyOf(conf.voters()))
+                && memberIds(true).equals(Set.copyOf(conf.learners()));
     }
 
-    private Set<Long> ids(boolean learners) {
+    private Set<Long> memberIds(boolean learners) {
         return members.stream()
                 .filter(member -> member.learner() == learners)
                 .map(Member::id)
@@ -138,23 +138,23 @@ record EtcdMembership(List<Member> members, List<String> removed, String version
         }
         Map<byte[], byte[]> removedMembers = new TreeMap<>(Arrays::compareUnsigned);
         for (String id : removed) removedMembers.put(utf8(id), utf8("removed"));
-        Map<byte[], byte[]> cluster = new TreeMap<>(Arrays::compareUnsigned);
-        if (!version.isEmpty()) cluster.put(VERSION_KEY, utf8(version));
-        cluster.computeIfAbsent(DOWNGRADE_KEY, key -> buckets.get(Keyspaces.CLUSTER, key));
+        Map<byte[], byte[]> clusterBucket = new TreeMap<>(Arrays::compareUnsigned);
+        if (!version.isEmpty()) clusterBucket.put(VERSION_KEY, utf8(version));
+        clusterBucket.computeIfAbsent(DOWNGRADE_KEY, key -> buckets.get(Keyspaces.CLUSTER, key));
         return Map.of(
                 Keyspaces.MEMBERS,
                 currentMembers,
                 Keyspaces.MEMBERS_REMOVED,
                 removedMembers,
                 Keyspaces.CLUSTER,
-                cluster);
+                clusterBucket);
     }
 
     private static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static String text(byte[] bytes) {
+    private static String decodeUtf8(byte[] bytes) {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 }

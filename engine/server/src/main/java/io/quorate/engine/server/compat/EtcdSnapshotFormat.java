@@ -31,9 +31,9 @@ import java.util.Map;
  * The snapshot format that etcd members exchange: the v2 store as JSON in the Raft message,
  * followed by a bbolt file.
  *
- * <p>Up to etcd 3.5, the JSON includes the v2 keys. Later releases reject v2 keys there, so those
- * of a former Quorate cluster travel in two additional buckets, which etcd stores and forwards
- * unchanged.
+ * <p>Up to etcd 3.5, the JSON includes the v2 keys. Later releases reject v2 keys there, so the v2
+ * keys of a former Quorate cluster are sent in two additional buckets, which etcd stores and
+ * forwards unchanged.
  */
 public final class EtcdSnapshotFormat implements SnapshotFormat {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -106,28 +106,29 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
                         V2StoreSnapshot.parse(new String(snapshot.data(), StandardCharsets.UTF_8));
                 membership = EtcdMembership.fromV2Keys(store.clusterNodes());
                 overrides.putAll(membership.toBuckets(buckets));
-                overrides.putAll(SnapshotImporter.v2Records(store.store()::export));
+                overrides.putAll(SnapshotImporter.collectV2Records(store.store()::export));
             }
-            check(snapshot, buckets.applied().index(), membership);
+            validateSnapshot(snapshot, buckets.applied().index(), membership);
             SnapshotImporter.importForSameCluster(file, overrides, installer);
         }
     }
 
-    private static void check(Snapshot snapshot, long fileIndex, EtcdMembership membership)
-            throws IOException {
+    private static void validateSnapshot(
+            Snapshot snapshot, long databaseIndex, EtcdMembership membership) throws IOException {
         if (membership.releaseLine() == EtcdReleaseLine.LATER) {
             throw new IOException(
                     "snapshot has cluster version %s, which release %s does not support; upgrade this member first"
                             .formatted(membership.version(), ServerVersion.ETCD));
         }
-        // If the file were ahead, the entries in between would be applied twice. It may lag by
-        // entries that wrote nothing.
-        if (fileIndex > snapshot.index()) {
+        // If the database file were ahead of the snapshot index, the entries in between would be
+        // applied twice. The file may lag behind by entries that wrote nothing.
+        if (databaseIndex > snapshot.index()) {
             throw new IOException(
                     "snapshot at index %d has a database file at the later index %d; the leader will send a new snapshot"
-                            .formatted(snapshot.index(), fileIndex));
+                            .formatted(snapshot.index(), databaseIndex));
         }
-        // After a restart, this member would compute its quorum from the stored membership.
+        // The two must match, because after a restart this member computes its quorum from the
+        // stored membership.
         if (!membership.matches(snapshot.conf())) {
             throw new IOException(
                     "snapshot lists the members %s, but the sender's Raft configuration is %s; transfer leadership to another member"

@@ -390,7 +390,9 @@ public record ServerConfig(
         /** Rejects host names, because the address that they resolve to may change. */
         private static void requireBindable(List<MemberUrl> urls) {
             for (MemberUrl url : urls) {
-                if (url.isUnixSocket() || url.host().equals("localhost") || isAddress(url.host())) {
+                if (url.isUnixSocket()
+                        || url.host().equals("localhost")
+                        || isIpLiteral(url.host())) {
                     continue;
                 }
                 throw new ConfigException("expected IP in URL for binding (" + url.text() + ")");
@@ -404,7 +406,7 @@ public record ServerConfig(
                     && first.hostPort().equals(second.hostPort());
         }
 
-        private static boolean isAddress(String host) {
+        private static boolean isIpLiteral(String host) {
             return IpLiteral.parse(IpLiteral.withoutZone(host)).isPresent();
         }
 

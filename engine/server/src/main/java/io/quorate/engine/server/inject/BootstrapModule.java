@@ -43,7 +43,7 @@ final class BootstrapModule {
     @Singleton
     static PluginRegistry plugins(ServerConfig config) {
         PluginRegistry plugins = PluginRegistry.load(config.storage().plugins());
-        plugins.require(config.storage().required());
+        plugins.requireInstalled(config.storage().required());
         for (StoragePlugin plugin : plugins.storagePlugins()) {
             LOG.log(
                     INFO,
@@ -65,7 +65,7 @@ final class BootstrapModule {
     @Singleton
     static InitialMembership initialMembership(
             ServerConfig config, PluginRegistry plugins, DataDirectory directory) {
-        return MembershipDiscovery.find(config, plugins, directory.isNew());
+        return MembershipDiscovery.discover(config, plugins, directory.isNew());
     }
 
     @Provides

@@ -67,25 +67,28 @@ final class NodeModule {
         if (directory.isNew() || !stores.isUninitialized()) {
             return new Bootstrap(membership, clusterToJoin);
         }
-        InitialMembership discovered = MembershipDiscovery.find(config, plugins, true);
-        var stored = Optional.ofNullable(stores.log().identity());
+        InitialMembership discoveredMembership =
+                MembershipDiscovery.discover(config, plugins, true);
+        var storedIdentity = Optional.ofNullable(stores.log().identity());
         return new Bootstrap(
-                discovered, ClusterJoiner.findRunningCluster(config, discovered, tls, stored));
+                discoveredMembership,
+                ClusterJoiner.findRunningCluster(
+                        config, discoveredMembership, tls, storedIdentity));
     }
 
     @Provides
     static NodeConfig nodeConfig(ServerConfig config, Bootstrap bootstrap) {
-        InitialMembership cluster = bootstrap.membership();
+        InitialMembership membership = bootstrap.membership();
         ServerConfig.Raft raft = config.raft();
-        List<String> advertised = MemberUrl.toStrings(config.addresses().advertisePeer());
+        List<String> advertisedPeerUrls = MemberUrl.toStrings(config.addresses().advertisePeer());
         return new NodeConfig(
                 config.name(),
                 MemberUrl.toStrings(config.addresses().advertiseClient()),
                 // Peers know an initial member by its discovered URLs, which may be spelled
                 // differently.
-                config.bootstrap().existing() ? advertised : cluster.localPeerUrls(),
-                cluster.urls(),
-                cluster.token(),
+                config.bootstrap().existing() ? advertisedPeerUrls : membership.localPeerUrls(),
+                membership.peerUrlsByName(),
+                membership.token(),
                 raft.snapshotCount(),
                 NodeConfig.DEFAULT_CHECKPOINT_BYTES,
                 raft.catchUpEntries(),

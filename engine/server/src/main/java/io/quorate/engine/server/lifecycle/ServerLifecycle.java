@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 @Singleton
 public final class ServerLifecycle implements NodeListener {
-    private final CompletableFuture<Node> started = new CompletableFuture<>();
+    private final CompletableFuture<Node> startedNode = new CompletableFuture<>();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
@@ -27,12 +27,15 @@ public final class ServerLifecycle implements NodeListener {
 
     /** Records that the node is running. */
     public void nodeStarted(Node node) {
-        started.complete(node);
+        startedNode.complete(node);
     }
 
-    /** Fails the node. Storage opens first, so an early failure is deferred until the node runs. */
+    /**
+     * Reports a storage failure to the node. Storage opens before the node starts, so an earlier
+     * failure is deferred until then.
+     */
     public void storageFailed(StorageException failure) {
-        started.thenAccept(node -> node.fail(failure));
+        startedNode.thenAccept(node -> node.fail(failure));
     }
 
     /**
@@ -63,7 +66,7 @@ public final class ServerLifecycle implements NodeListener {
     }
 
     /** Marks the end of shutdown. */
-    public void closed() {
+    public void markClosed() {
         ready.cancel(false);
         terminated.complete(null);
     }

@@ -92,14 +92,14 @@ public final class ClientListeners implements AutoCloseable {
     }
 
     /**
-     * Logs that client requests are being served. External tools wait for the first line and then
-     * connect immediately.
+     * Logs that client requests are being served. External tools connect as soon as they see the
+     * first of these log lines.
      */
     public synchronized void logReady() {
         LOG.log(INFO, "ready to serve client requests");
         String protocols = httpOnlyListeners.isEmpty() ? "grpc+http" : "grpc";
-        for (HttpListener listener : clientListeners) logTraffic(listener, protocols);
-        for (HttpListener listener : httpOnlyListeners) logTraffic(listener, "http");
+        for (HttpListener listener : clientListeners) logServingTraffic(listener, protocols);
+        for (HttpListener listener : httpOnlyListeners) logServingTraffic(listener, "http");
     }
 
     /** Returns the gRPC URLs, with ephemeral ports resolved. Empty before {@link #bind}. */
@@ -118,7 +118,7 @@ public final class ClientListeners implements AutoCloseable {
                 url,
                 routing,
                 serveHttp ? Optional.of(services.httpHandler()) : Optional.empty(),
-                services.grpc(),
+                services.grpcServices(),
                 lifecycle.ready());
     }
 
@@ -172,7 +172,7 @@ public final class ClientListeners implements AutoCloseable {
                         + addresses.listenMetrics().size());
     }
 
-    private static void logTraffic(HttpListener listener, String traffic) {
+    private static void logServingTraffic(HttpListener listener, String traffic) {
         boolean secure = listener.boundUrl().isSecure();
         LOG.log(
                 secure ? INFO : WARNING,
@@ -184,11 +184,11 @@ public final class ClientListeners implements AutoCloseable {
 
     private GrpcServerSettings connectionSettings() {
         ServerConfig.Limits limits = config.limits();
-        long streams = limits.maxConcurrentStreams();
+        long maxStreams = limits.maxConcurrentStreams();
         return GrpcServerSettings.DEFAULTS
                 .withMaxMessageBytes(ClientServices.maxMessageBytes(limits))
                 .withMaxConcurrentStreams(
-                        streams == 0 ? GrpcServerSettings.UNLIMITED_STREAMS : streams)
+                        maxStreams == 0 ? GrpcServerSettings.UNLIMITED_STREAMS : maxStreams)
                 .withKeepAlive(
                         limits.keepaliveMinTime(),
                         limits.keepaliveInterval(),
@@ -218,10 +218,10 @@ public final class ClientListeners implements AutoCloseable {
         // Watches never end by themselves, so close them first and keep the grace period for other
         // requests.
         services.closeWatches();
-        List<CompletableFuture<Void>> stops = new ArrayList<>();
-        for (GrpcEndpoint endpoint : endpoints) stops.add(endpoint.stop(GRACE_PERIOD));
+        List<CompletableFuture<Void>> stopFutures = new ArrayList<>();
+        for (GrpcEndpoint endpoint : endpoints) stopFutures.add(endpoint.stop(GRACE_PERIOD));
         try {
-            CompletableFuture.allOf(stops.toArray(CompletableFuture[]::new))
+            CompletableFuture.allOf(stopFutures.toArray(CompletableFuture[]::new))
                     .get(GRACE_PERIOD.toMillis() + 500, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             LOG.log(

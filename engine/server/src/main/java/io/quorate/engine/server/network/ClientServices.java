@@ -47,7 +47,7 @@ final class ClientServices {
     private final MetricRegistry metrics;
     private final RequestPolicies policies;
     private final List<ServerServiceDefinition> services;
-    private final OriginPolicy origins;
+    private final OriginPolicy originPolicy;
     private final HttpHandler httpHandler;
     private final Optional<DiscoveryHttpService> registry;
 
@@ -65,21 +65,21 @@ final class ClientServices {
         this.metrics = metrics;
         this.policies = policies;
         this.services = V3Services.create(node, serviceSettings(), policies, metrics);
-        this.origins = new OriginPolicy(config.http().corsOrigins(), extensions.hostNames());
-        HttpHandler json = config.http().gateway() ? gateway() : HttpHandler.NONE;
-        HttpHandler guarded =
+        this.originPolicy = new OriginPolicy(config.http().corsOrigins(), extensions.hostNames());
+        HttpHandler gatewayHandler = config.http().gateway() ? createGateway() : HttpHandler.NONE;
+        HttpHandler filteredGateway =
                 new FilteredHttpHandler(
-                        json,
+                        gatewayHandler,
                         new HostAllowlistFilter(config.http().hostWhitelist()),
                         new CorsFilter(config.http().corsOrigins(), extensions.hostNames()));
-        this.httpHandler = guarded.orElse(extensions.open(host(extensions)));
-        this.registry = config.http().registry().map(this::registry);
+        this.httpHandler = filteredGateway.orElse(extensions.open(createExtensionHost(extensions)));
+        this.registry = config.http().registry().map(this::createDiscoveryService);
     }
 
     /** Returns the gRPC services, behind the origin check. */
-    List<ServerServiceDefinition> grpc() {
+    List<ServerServiceDefinition> grpcServices() {
         return services.stream()
-                .map(service -> ServerInterceptors.intercept(service, origins))
+                .map(service -> ServerInterceptors.intercept(service, originPolicy))
                 .toList();
     }
 
@@ -126,37 +126,37 @@ final class ClientServices {
                 limits.watchProgressInterval(),
                 limits.extensiveMetrics(),
                 config.auth().bcryptCost(),
-                certificateUser());
+                certificateUserMapper());
     }
 
     /**
      * Returns the mapping from client certificates to users, which is empty without {@code
      * --client-cert-auth}.
      */
-    private Function<X509Certificate, Optional<String>> certificateUser() {
+    private Function<X509Certificate, Optional<String>> certificateUserMapper() {
         return config.security().client().clientCertAuth()
                 ? CommonName::of
                 : certificate -> Optional.empty();
     }
 
-    private DiscoveryHttpService registry(ServerConfig.DiscoveryRegistry registry) {
+    private DiscoveryHttpService createDiscoveryService(ServerConfig.DiscoveryRegistry registry) {
         return new DiscoveryHttpService(
                 new KvTokenStore(node), registry.limits(), registry.path(), registry.url());
     }
 
-    private HttpHandler gateway() {
+    private HttpHandler createGateway() {
         return new GrpcGateway(
                 services, maxMessageBytes(config.limits()), this::hasUnusedCertificateUser);
     }
 
-    private ExtensionHost host(HttpExtensions extensions) {
+    private ExtensionHost createExtensionHost(HttpExtensions extensions) {
         return new ExtensionHost(
                 node,
                 metrics,
                 policies,
                 () -> new GrpcGateway(services, maxMessageBytes(config.limits()), request -> false),
                 config.auth().bcryptCost(),
-                certificateUser(),
+                certificateUserMapper(),
                 extensions::serverInfo);
     }
 

@@ -6,27 +6,27 @@ import io.quorate.api.metrics.MetricRegistry;
 
 /** Counts the gRPC bytes received from and sent to clients. Thread-safe. */
 final class ClientTrafficMetrics implements TrafficListener {
-    private final Counter received;
-    private final Counter sent;
+    private final Counter receivedBytes;
+    private final Counter sentBytes;
 
     ClientTrafficMetrics(MetricRegistry metrics) {
-        received =
+        receivedBytes =
                 metrics.counter(
                         "etcd_network_client_grpc_received_bytes_total",
                         "The total number of bytes received from grpc clients.");
-        sent =
+        sentBytes =
                 metrics.counter(
                         "etcd_network_client_grpc_sent_bytes_total",
                         "The total number of bytes sent to grpc clients.");
     }
 
     @Override
-    public void received(int bytes) {
-        received.add(bytes);
+    public void recordBytesReceived(int bytes) {
+        receivedBytes.add(bytes);
     }
 
     @Override
-    public void sent(int bytes) {
-        sent.add(bytes);
+    public void recordBytesSent(int bytes) {
+        sentBytes.add(bytes);
     }
 }

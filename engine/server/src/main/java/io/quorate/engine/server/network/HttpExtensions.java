@@ -28,7 +28,7 @@ import java.util.TreeMap;
 public final class HttpExtensions {
     private final ServerConfig config;
     private final PluginRegistry plugins;
-    private final Collection<HttpExtension> enabled;
+    private final Collection<HttpExtension> enabledExtensions;
 
     /**
      * Discovers the extensions without opening them.
@@ -40,22 +40,22 @@ public final class HttpExtensions {
     HttpExtensions(ServerConfig config, PluginRegistry plugins) {
         this.config = config;
         this.plugins = plugins;
-        this.enabled =
-                select(
+        this.enabledExtensions =
+                selectEnabled(
                         ServiceLoader.load(
                                 HttpExtension.class, HttpExtensions.class.getClassLoader()),
                         config.http().extensions().enabled());
     }
 
-    static Collection<HttpExtension> select(
+    static Collection<HttpExtension> selectEnabled(
             Iterable<HttpExtension> installed, Map<String, Boolean> enabledByName) {
         Map<String, HttpExtension> byName = new TreeMap<>();
         for (HttpExtension extension : installed) {
-            HttpExtension other = byName.put(extension.name(), extension);
-            if (other == null) continue;
+            HttpExtension duplicate = byName.put(extension.name(), extension);
+            if (duplicate == null) continue;
             throw new ConfigException(
                     "HTTP extension \"%s\" is installed twice, in %s and in %s; remove one of them"
-                            .formatted(extension.name(), location(other), location(extension)));
+                            .formatted(extension.name(), location(duplicate), location(extension)));
         }
         enabledByName.forEach((name, isEnabled) -> {
             if (!isEnabled) {
@@ -77,17 +77,17 @@ public final class HttpExtensions {
     /** Opens the extensions, each behind the host allowlist and the CORS policy. */
     HttpHandler open(ExtensionHost host) {
         HostAllowlistFilter hostFilter = new HostAllowlistFilter(config.http().hostWhitelist());
-        HttpHandler combined = HttpHandler.NONE;
-        for (HttpExtension extension : enabled) {
+        HttpHandler combinedHandler = HttpHandler.NONE;
+        for (HttpExtension extension : enabledExtensions) {
             CorsFilter cors =
                     extension.allowsCors()
                             ? new CorsFilter(config.http().corsOrigins(), hostNames())
                             : CorsFilter.sameOriginOnly(hostNames());
-            combined =
+            combinedHandler =
                     new FilteredHttpHandler(extension.open(host), hostFilter, cors)
-                            .orElse(combined);
+                            .orElse(combinedHandler);
         }
-        return combined;
+        return combinedHandler;
     }
 
     /** Returns the configured names by which clients reach the member, without ports. */
@@ -104,11 +104,11 @@ public final class HttpExtensions {
                 config.dataDir(),
                 config.maintenance().effectiveQuotaBytes(),
                 hostNames(),
-                plugins.list().stream().map(HttpExtensions::describe).toList(),
+                plugins.list().stream().map(HttpExtensions::toPluginInfo).toList(),
                 config.http().extensions().changedFlags());
     }
 
-    private static ServerInfo.Plugin describe(PluginRegistry.PluginInfo plugin) {
+    private static ServerInfo.Plugin toPluginInfo(PluginRegistry.PluginInfo plugin) {
         return new ServerInfo.Plugin(
                 plugin.name(), plugin.kind(), plugin.version(), plugin.description());
     }

@@ -53,8 +53,12 @@ final class KvTokenStore implements TokenStore {
 
     @Override
     public void create(String token, int size, Duration ttl) {
-        Result lease = await(node.grantLease(0, ttl.toSeconds(), caller()));
-        put(key(token, SIZE_KEY), String.valueOf(size), ((Result.LeaseGrant) lease).id(), true);
+        Result leaseGrant = await(node.grantLease(0, ttl.toSeconds(), serverCaller()));
+        put(
+                key(token, SIZE_KEY),
+                String.valueOf(size),
+                ((Result.LeaseGrant) leaseGrant).id(),
+                true);
     }
 
     @Override
@@ -62,14 +66,14 @@ final class KvTokenStore implements TokenStore {
         await(node.readBarrier());
         byte[] prefix = key(token, "");
         var result = node.state().range(RangeQuery.range(prefix, prefixEnd(prefix)));
-        Optional<Entry> size =
+        Optional<Entry> sizeEntry =
                 result.kvs().stream()
-                        .map(kv -> entry(kv, prefix.length))
+                        .map(kv -> toEntry(kv, prefix.length))
                         .filter(entry -> entry.id().equals(SIZE_KEY))
                         .findFirst();
         List<Entry> members =
                 result.kvs().stream()
-                        .map(kv -> entry(kv, prefix.length))
+                        .map(kv -> toEntry(kv, prefix.length))
                         .filter(entry -> entry.id().startsWith(MEMBERS_PREFIX))
                         .map(entry ->
                                 new Entry(
@@ -79,10 +83,10 @@ final class KvTokenStore implements TokenStore {
                                         entry.modRevision()))
                         .sorted(Comparator.comparingLong(Entry::createRevision))
                         .toList();
-        return new TokenState(size, members, result.revision());
+        return new TokenState(sizeEntry, members, result.revision());
     }
 
-    private static Entry entry(KeyValue kv, int prefixLength) {
+    private static Entry toEntry(KeyValue kv, int prefixLength) {
         String name = new String(kv.key(), StandardCharsets.UTF_8).substring(prefixLength);
         String value = new String(kv.value(), StandardCharsets.UTF_8);
         return new Entry(name, value, kv.createRevision(), kv.modRevision());
@@ -99,7 +103,8 @@ final class KvTokenStore implements TokenStore {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         Command.Put put = new Command.Put(key, bytes, lease, false, false, false);
         Compare keyIsAbsent =
-                new Compare(key, EMPTY, Command.Target.CREATE, Command.Relation.EQUAL, 0, EMPTY);
+                new Compare(
+                        key, EMPTY, Command.Target.CREATE, Command.CompareResult.EQUAL, 0, EMPTY);
         Result result =
                 propose(
                         new Command.Txn(
@@ -134,14 +139,14 @@ final class KvTokenStore implements TokenStore {
     }
 
     private Result propose(Command command) {
-        return await(node.propose(command, caller()));
+        return await(node.propose(command, serverCaller()));
     }
 
     /**
      * Returns the root user while auth is enabled, because the registry's keys belong to the
      * server.
      */
-    private Caller caller() {
+    private Caller serverCaller() {
         AuthState auth = node.state().auth();
         return auth.enabled() ? new Caller("root", auth.revision()) : Caller.ANONYMOUS;
     }
@@ -150,8 +155,8 @@ final class KvTokenStore implements TokenStore {
         try {
             return future.join();
         } catch (CompletionException e) {
-            if (e.getCause() instanceof EtcdException rejection) {
-                throw new UnavailableException(rejection.getMessage(), rejection);
+            if (e.getCause() instanceof EtcdException cause) {
+                throw new UnavailableException(cause.getMessage(), cause);
             }
             throw e;
         }

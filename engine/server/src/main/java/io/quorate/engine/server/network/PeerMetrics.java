@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Exports the transport's counters under etcd's metric names. */
 final class PeerMetrics implements TransportMetrics {
-    private static final double[] ROUND_TRIP_BUCKETS = Histogram.exponential(0.0001, 2, 16);
+    private static final double[] ROUND_TRIP_BUCKETS = Histogram.exponentialBuckets(0.0001, 2, 16);
     private static final double NANOS_PER_SECOND = 1e9;
 
     private final MetricRegistry metrics;
@@ -18,8 +18,8 @@ final class PeerMetrics implements TransportMetrics {
 
     // Cached by peer: every message is counted, and a registry lookup costs more than Raft's
     // processing of the message.
-    private final Map<Long, Counter> sent = new ConcurrentHashMap<>();
-    private final Map<Long, Counter> received = new ConcurrentHashMap<>();
+    private final Map<Long, Counter> sentBytesByPeer = new ConcurrentHashMap<>();
+    private final Map<Long, Counter> receivedBytesByPeer = new ConcurrentHashMap<>();
 
     PeerMetrics(MetricRegistry metrics, long memberId) {
         this.metrics = metrics;
@@ -28,7 +28,7 @@ final class PeerMetrics implements TransportMetrics {
 
     @Override
     public void sent(long to, long bytes) {
-        sent.computeIfAbsent(to, this::sentBytesCounter).add(bytes);
+        sentBytesByPeer.computeIfAbsent(to, this::sentBytesCounter).add(bytes);
     }
 
     private Counter sentBytesCounter(long to) {
@@ -41,7 +41,7 @@ final class PeerMetrics implements TransportMetrics {
 
     @Override
     public void received(long from, long bytes) {
-        received.computeIfAbsent(from, this::receivedBytesCounter).add(bytes);
+        receivedBytesByPeer.computeIfAbsent(from, this::receivedBytesCounter).add(bytes);
     }
 
     private Counter receivedBytesCounter(long from) {

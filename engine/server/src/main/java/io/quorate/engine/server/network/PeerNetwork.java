@@ -46,7 +46,7 @@ public final class PeerNetwork implements TransportFactory {
     private final ServerTls serverTls;
     private final MetricRegistry metrics;
     private final HttpFallback httpFallback;
-    private final Path incomingSnapshot;
+    private final Path incomingSnapshotFile;
     // Set once, by the thread that starts the node.
     private List<InetSocketAddress> boundAddresses = List.of();
 
@@ -77,7 +77,7 @@ public final class PeerNetwork implements TransportFactory {
         this.serverTls = serverTls;
         this.metrics = metrics;
         this.httpFallback = httpFallback;
-        this.incomingSnapshot = directory.incomingSnapshot();
+        this.incomingSnapshotFile = directory.incomingSnapshotFile();
     }
 
     @Override
@@ -100,7 +100,7 @@ public final class PeerNetwork implements TransportFactory {
     @Override
     public SnapshotFormat snapshotFormat() {
         return supportsEtcdPeers()
-                ? new EtcdSnapshotFormat(incomingSnapshot)
+                ? new EtcdSnapshotFormat(incomingSnapshotFile)
                 : SnapshotFormat.NATIVE;
     }
 
@@ -114,12 +114,12 @@ public final class PeerNetwork implements TransportFactory {
      * the Unix domain socket paths.
      */
     public List<String> addresses() {
-        Stream<String> sockets =
+        Stream<String> tcpAddresses =
                 boundAddresses.stream()
                         .map(address ->
                                 MemberUrl.hostPort(
                                         address.getAddress().getHostAddress(), address.getPort()));
-        return Stream.concat(sockets, unixUrls.stream().map(MemberUrl::hostPort)).toList();
+        return Stream.concat(tcpAddresses, unixUrls.stream().map(MemberUrl::hostPort)).toList();
     }
 
     private final class Env implements TransportEnv {

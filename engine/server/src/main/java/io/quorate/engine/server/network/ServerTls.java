@@ -53,7 +53,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
     public static ServerTls of(ServerConfig config) {
         Security security = config.security();
         ServerConfig.Addresses addresses = config.addresses();
-        ListenerGroup peers =
+        ListenerGroup peerListeners =
                 new ListenerGroup(
                         "peer",
                         security.peer(),
@@ -61,7 +61,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                         addresses.listenPeer(),
                         "HTTP",
                         "--peer-client-cert-auth");
-        ListenerGroup clients =
+        ListenerGroup clientListeners =
                 new ListenerGroup(
                         "client",
                         security.client(),
@@ -69,8 +69,8 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                         addresses.allClientListenUrls(),
                         "http or unix",
                         "--client-cert-auth");
-        Optional<TlsContexts> peer = loadContexts(peers, config);
-        for (MemberUrl url : peers.listenUrls) {
+        Optional<TlsContexts> peer = loadContexts(peerListeners, config);
+        for (MemberUrl url : peerListeners.listenUrls) {
             if (url.isSecure() && peer.isEmpty()) {
                 throw new ConfigException(
                         "cannot listen on TLS for "
@@ -79,8 +79,8 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                                 + " --peer-key-file)");
             }
         }
-        Optional<TlsContexts> client = loadContexts(clients, config);
-        for (MemberUrl url : clients.listenUrls) {
+        Optional<TlsContexts> client = loadContexts(clientListeners, config);
+        for (MemberUrl url : clientListeners.listenUrls) {
             if (url.isSecure() && client.isEmpty()) {
                 throw new ConfigException(
                         "TLS key/cert (--cert-file, --key-file) must be provided for client url "
@@ -130,7 +130,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                         .filter(url -> !url.isUnixSocket())
                         .map(MemberUrl::host)
                         .toList();
-        return TlsConfig.of(
+        return TlsConfig.forSelfSigned(
                 SelfSignedCertificates.loadOrGenerate(
                         directory, hosts, config.security().selfSignedYears()));
     }
@@ -167,25 +167,25 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
         return peer.map(TransportAdapter::new);
     }
 
-    private record TransportAdapter(TlsContexts loadContexts) implements TransportTls {
+    private record TransportAdapter(TlsContexts contexts) implements TransportTls {
         @Override
         public SSLContext server() throws IOException {
-            return loadContexts.newServerContext();
+            return contexts.newServerContext();
         }
 
         @Override
         public SSLContext client() throws IOException {
-            return loadContexts.newClientContext();
+            return contexts.newClientContext();
         }
 
         @Override
         public SSLParameters serverParameters() {
-            return loadContexts.serverParameters();
+            return contexts.serverParameters();
         }
 
         @Override
         public SSLParameters clientParameters() {
-            return loadContexts.clientParameters();
+            return contexts.clientParameters();
         }
     }
 }

@@ -92,11 +92,11 @@ public final class KeyMigration {
         List<KeyValue> puts;
         try (StateMachine state = StateMachine.open(member.state())) {
             replayLog(member, state);
-            collect(state.v2Store());
+            collectKeys(state.v2Store());
             convertedKeys.sort(Comparator.comparingLong(KeyValue::modRevision));
             puts = computePuts(state);
         }
-        if (!puts.isEmpty()) write(member.state(), puts);
+        if (!puts.isEmpty()) rewriteState(member.state(), puts);
         return puts.size();
     }
 
@@ -105,24 +105,24 @@ public final class KeyMigration {
      * cluster, where they may be uncommitted.
      */
     private void replayLog(StoppedMember member, StateMachine state) {
-        long unapplied = member.log().lastIndex() - state.applied().index();
-        if (unapplied <= 0) return;
-        if (LogReplayer.finalMembers(member.log(), state).size() > 1) {
+        long unappliedCount = member.log().lastIndex() - state.applied().index();
+        if (unappliedCount <= 0) return;
+        if (LogReplayer.membersAfterReplay(member.log(), state).size() > 1) {
             throw new ConfigException(
                     ("the log of %s has %d unapplied entries, and only the other members know"
                                     + " whether they are committed; start all members, stop them gracefully,"
                                     + " and then migrate")
-                            .formatted(request.dataDir, unapplied));
+                            .formatted(request.dataDir, unappliedCount));
         }
         LogReplayer.replay(member.log(), state, command -> true);
     }
 
     // ---- reading
 
-    private void collect(V2Store v2Store) throws IOException {
+    private void collectKeys(V2Store v2Store) throws IOException {
         List<PathNode> nodes = nodesToMigrate(v2Store);
         if (request.transformer.isEmpty()) {
-            nodes.forEach(this::convert);
+            nodes.forEach(this::convertNode);
             return;
         }
         try (var transformer = new KeyTransformer(request.transformer.get(), convertedKeys::add)) {
@@ -161,7 +161,7 @@ public final class KeyMigration {
         return nodes;
     }
 
-    private void convert(PathNode node) {
+    private void convertNode(PathNode node) {
         if (!(node.node instanceof V2Node.File file)) return;
         byte[] key =
                 node.path.substring(V2Store.KEYS_ROOT.length()).getBytes(StandardCharsets.UTF_8);
@@ -172,10 +172,13 @@ public final class KeyMigration {
 
     // ---- writing
 
-    /** Returns the puts that change existing data, with their revisions and versions. */
+    /**
+     * Returns the puts for the keys that are new or have a different value, with their revisions
+     * and versions.
+     */
     private List<KeyValue> computePuts(StateMachine state) {
         long baseRevision = state.revision() == 1 ? 0 : state.revision();
-        Map<ByteBuffer, KeyValue> latest = new HashMap<>();
+        Map<ByteBuffer, KeyValue> latestByKey = new HashMap<>();
         List<KeyValue> puts = new ArrayList<>();
         for (KeyValue keyValue : convertedKeys) {
             if (keyValue.key().length == 0
@@ -188,7 +191,8 @@ public final class KeyMigration {
                                         keyValue.modRevision()));
             }
             ByteBuffer key = ByteBuffer.wrap(keyValue.key());
-            KeyValue previous = latest.getOrDefault(key, currentKeyValue(state, keyValue.key()));
+            KeyValue previous =
+                    latestByKey.getOrDefault(key, currentKeyValue(state, keyValue.key()));
             if (previous != null && Arrays.equals(previous.value(), keyValue.value())) continue;
             long revision = baseRevision + keyValue.modRevision();
             KeyValue put =
@@ -201,7 +205,7 @@ public final class KeyMigration {
                             previous == null ? 1 : previous.version() + 1,
                             keyValue.value(),
                             0);
-            latest.put(key, put);
+            latestByKey.put(key, put);
             puts.add(put);
         }
         return puts;
@@ -216,7 +220,7 @@ public final class KeyMigration {
      * Rewrites the state, appending the new records after the existing ones in the key bucket,
      * which is ordered by revision.
      */
-    private static void write(StateStore state, List<KeyValue> puts) {
+    private static void rewriteState(StateStore state, List<KeyValue> puts) {
         try (ReadView view = state.view();
                 SnapshotInstaller installer = state.beginInstall(view.applied())) {
             for (Keyspace keyspace : Keyspaces.ALL) {
@@ -231,13 +235,13 @@ public final class KeyMigration {
 
     private static void installKeys(List<KeyValue> puts, SnapshotInstaller installer) {
         long revision = 0;
-        long sub = 0;
+        long subRevision = 0;
         for (KeyValue keyValue : puts) {
-            sub = keyValue.modRevision() == revision ? sub + 1 : 0;
+            subRevision = keyValue.modRevision() == revision ? subRevision + 1 : 0;
             revision = keyValue.modRevision();
             installer.put(
                     Keyspaces.KEY,
-                    KeyRecords.revisionKey(revision, sub),
+                    KeyRecords.revisionKey(revision, subRevision),
                     KeyRecords.encode(keyValue));
         }
     }

@@ -38,7 +38,7 @@ public final class KeyTransformer implements AutoCloseable {
 
     private final Process process;
     private final OutputStream programInput;
-    private final CompletableFuture<Void> reader;
+    private final CompletableFuture<Void> outputReader;
 
     /** Whether the program exited before reading all its input. */
     private boolean exitedEarly;
@@ -58,7 +58,7 @@ public final class KeyTransformer implements AutoCloseable {
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
         this.programInput = new BufferedOutputStream(process.getOutputStream(), 1 << 16);
-        this.reader =
+        this.outputReader =
                 CompletableFuture.runAsync(
                         () -> readOutput(keyConsumer), Thread.ofVirtual()::start);
     }
@@ -144,7 +144,7 @@ public final class KeyTransformer implements AutoCloseable {
             process.destroy();
         }
         try {
-            reader.join();
+            outputReader.join();
         } catch (CompletionException e) {
             throw new IOException(
                     program
@@ -152,8 +152,8 @@ public final class KeyTransformer implements AutoCloseable {
                             + " by an 8-byte little-endian length",
                     e);
         }
-        int code = process.onExit().join().exitValue();
-        if (code != 0) throw new IOException(program + " exited with status " + code);
+        int exitStatus = process.onExit().join().exitValue();
+        if (exitStatus != 0) throw new IOException(program + " exited with status " + exitStatus);
         if (exitedEarly) throw new IOException(program + " exited before reading all nodes");
     }
 

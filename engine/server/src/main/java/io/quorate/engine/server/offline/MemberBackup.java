@@ -104,13 +104,13 @@ public final class MemberBackup {
     }
 
     private Result run() throws IOException {
-        try (var target = StagedDataDirectory.claim(request.backupDir, request.backupWalDir);
-                var from = StoppedMember.open(stores, request.dataDir, request.walDir)) {
+        try (var target = StagedDataDirectory.acquire(request.backupDir, request.backupWalDir);
+                var source = StoppedMember.open(stores, request.dataDir, request.walDir)) {
             DataDirectory staged = target.begin();
             Result result;
-            try (RaftLog log = stores.openLog(from.logPlugin(), staged.log());
-                    StateStore state = stores.openState(from.statePlugin(), staged.state())) {
-                result = copy(from, state, log);
+            try (RaftLog log = stores.openLog(source.logPlugin(), staged.logDir());
+                    StateStore state = stores.openState(source.statePlugin(), staged.stateDir())) {
+                result = copy(source, state, log);
             }
             target.commit();
             return result;

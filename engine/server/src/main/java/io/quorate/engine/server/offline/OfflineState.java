@@ -26,11 +26,11 @@ public final class OfflineState implements AutoCloseable {
     private static final long LOCK_RETRY_MILLIS = 50;
 
     private final StateStore store;
-    private final ExecutorService background;
+    private final ExecutorService backgroundExecutor;
 
-    private OfflineState(StateStore store, ExecutorService background) {
+    private OfflineState(StateStore store, ExecutorService backgroundExecutor) {
         this.store = store;
-        this.background = background;
+        this.backgroundExecutor = backgroundExecutor;
     }
 
     /** Returns the state directory within a data directory. */
@@ -69,26 +69,28 @@ public final class OfflineState implements AutoCloseable {
                                                 + " has no STAMP file to identify its storage"
                                                 + " plugin; start the member once, or restore it"
                                                 + " from a snapshot"));
-        StoragePlugin plugin = PluginRegistry.load(plugins).find(marker.plugin(), Part.STATE);
+        StoragePlugin plugin =
+                PluginRegistry.load(plugins).findStoragePlugin(marker.plugin(), Part.STATE);
         ServerConfig.Storage storage =
                 new ServerConfig.Storage(marker.plugin(), marker.plugin(), settings, plugins);
-        ExecutorService background =
+        ExecutorService backgroundExecutor =
                 Executors.newCachedThreadPool(
                         Thread.ofPlatform().daemon().name("storage-background-", 0).factory());
         Stores.Env env =
                 new Stores.Env(
                         directory,
                         Stores.settings(storage, plugin, Part.STATE),
-                        background,
+                        backgroundExecutor,
                         (timing, nanos) -> {},
                         failure -> {});
         boolean opened = false;
         try {
-            OfflineState state = new OfflineState(open(plugin, env, lockTimeout), background);
+            OfflineState state =
+                    new OfflineState(open(plugin, env, lockTimeout), backgroundExecutor);
             opened = true;
             return state;
         } finally {
-            if (!opened) background.shutdown();
+            if (!opened) backgroundExecutor.shutdown();
         }
     }
 
@@ -98,8 +100,8 @@ public final class OfflineState implements AutoCloseable {
             try {
                 return plugin.openState(env);
             } catch (StorageException.LockedException e) {
-                boolean forever = timeout.isZero();
-                if (!forever && System.nanoTime() - start > timeout.toNanos()) throw e;
+                boolean waitIndefinitely = timeout.isZero();
+                if (!waitIndefinitely && System.nanoTime() - start > timeout.toNanos()) throw e;
                 sleepBeforeRetry(e);
             }
         }
@@ -121,7 +123,7 @@ public final class OfflineState implements AutoCloseable {
 
     @Override
     public void close() {
-        try (background) {
+        try (backgroundExecutor) {
             store.close();
         }
     }

@@ -23,7 +23,7 @@ import java.util.concurrent.Executors;
 final class OfflineStores implements AutoCloseable {
     private final ServerConfig.Storage storage;
     private final PluginRegistry plugins;
-    private final ExecutorService background =
+    private final ExecutorService backgroundExecutor =
             Executors.newCachedThreadPool(
                     Thread.ofPlatform().daemon().name("storage-background-", 0).factory());
 
@@ -42,7 +42,7 @@ final class OfflineStores implements AutoCloseable {
      *
      * @throws ConfigException if the directory has no format marker or the plugin is not installed
      */
-    StoragePlugin pluginOf(Path directory, Part part) throws IOException {
+    StoragePlugin detectPlugin(Path directory, Part part) throws IOException {
         FormatMarker marker =
                 FormatMarker.find(new NioFileIo(), directory)
                         .orElseThrow(() ->
@@ -51,7 +51,7 @@ final class OfflineStores implements AutoCloseable {
                                                 + " has no STAMP file to identify its storage"
                                                 + " plugin; check --data-dir, and --wal-dir if the"
                                                 + " log is stored separately"));
-        return plugins.find(marker.plugin(), part);
+        return plugins.findStoragePlugin(marker.plugin(), part);
     }
 
     /**
@@ -59,32 +59,32 @@ final class OfflineStores implements AutoCloseable {
      *
      * @throws ConfigException if it is not installed or not durable
      */
-    StoragePlugin durablePlugin(String name, Part part) {
-        StoragePlugin plugin = plugins.find(name, part);
+    StoragePlugin requireDurablePlugin(String name, Part part) {
+        StoragePlugin plugin = plugins.findStoragePlugin(name, part);
         if (plugin.provider().capabilities().durable()) return plugin;
         throw new ConfigException(
                 "storage plugin \"" + name + "\" does not persist data; choose a durable plugin");
     }
 
     RaftLog openLog(StoragePlugin plugin, Path directory) {
-        return plugin.openLog(env(plugin, directory, Part.LOG));
+        return plugin.openLog(createEnv(plugin, directory, Part.LOG));
     }
 
     StateStore openState(StoragePlugin plugin, Path directory) {
-        return plugin.openState(env(plugin, directory, Part.STATE));
+        return plugin.openState(createEnv(plugin, directory, Part.STATE));
     }
 
-    private Stores.Env env(StoragePlugin plugin, Path directory, Part part) {
+    private Stores.Env createEnv(StoragePlugin plugin, Path directory, Part part) {
         return new Stores.Env(
                 directory,
                 Stores.settings(storage, plugin, part),
-                background,
+                backgroundExecutor,
                 (timing, nanos) -> {},
                 failure -> {});
     }
 
     @Override
     public void close() {
-        background.shutdown();
+        backgroundExecutor.shutdown();
     }
 }

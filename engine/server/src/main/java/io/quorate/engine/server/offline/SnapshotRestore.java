@@ -121,20 +121,20 @@ public final class SnapshotRestore {
     }
 
     private void run() throws IOException {
-        InitialMembership cluster =
+        InitialMembership membership =
                 InitialMembership.of(
                         InitialCluster.parse(request.initialCluster, request.token), request.name);
         try {
-            cluster.validate(MemberUrl.parseList(request.peerUrls));
+            membership.validate(MemberUrl.parseList(request.peerUrls));
         } catch (InvalidValueException e) {
             throw new ConfigException(e.getMessage(), e);
         }
-        List<Member> members = initialMembers(cluster);
+        List<Member> members = initialMembers(membership);
         checkDirectories();
         PluginRegistry plugins = loadPlugins();
-        try (var target = StagedDataDirectory.claim(request.dataDir, request.walDir)) {
+        try (var target = StagedDataDirectory.acquire(request.dataDir, request.walDir)) {
             if (EtcdDataDirectory.isEtcdDirectory(request.snapshot)) {
-                restoreDirectory(plugins, target, members);
+                restoreFromEtcdDirectory(plugins, target, members);
                 return;
             }
             try (BoltFile file = BoltFile.open(request.snapshot)) {
@@ -148,12 +148,12 @@ public final class SnapshotRestore {
      * Restores from a stopped etcd's data directory: the v2 and v3 keys, plus the unapplied entries
      * of its WAL.
      */
-    private void restoreDirectory(
+    private void restoreFromEtcdDirectory(
             PluginRegistry plugins, StagedDataDirectory target, List<Member> members)
             throws IOException {
         Path database = request.snapshot.resolve("member").resolve("snap").resolve("db");
         boolean hasDatabase = Files.exists(database);
-        Path databasePath = hasDatabase ? database : emptyDatabase();
+        Path databasePath = hasDatabase ? database : createEmptyDatabase();
         try (BoltFile file = BoltFile.open(databasePath)) {
             EtcdDataDirectory directory =
                     EtcdDataDirectory.read(
@@ -175,7 +175,7 @@ public final class SnapshotRestore {
     }
 
     /** Creates an empty v3 database for etcd 2, which has none. */
-    private static Path emptyDatabase() throws IOException {
+    private static Path createEmptyDatabase() throws IOException {
         Path file = Files.createTempFile("etcd-2-", ".db");
         try (OutputStream out = Files.newOutputStream(file)) {
             BoltWriter.plan(sink -> sink.beginBucket(utf8(Keyspaces.META.name()))).writeTo(out);
@@ -202,19 +202,19 @@ public final class SnapshotRestore {
             BoltFile file,
             List<Member> members,
             Optional<V2Store> v2Store,
-            List<byte[]> requests)
+            List<byte[]> unappliedRequests)
             throws IOException {
         SnapshotStatus status = SnapshotStatus.of(file);
         logStep("restoring snapshot");
         SnapshotImporter importer =
                 new SnapshotImporter(file, members, bumpedRevision(status), v2Store);
-        write(plugins, target.begin(), importer, members, requests);
+        writeStores(plugins, target.begin(), importer, members, unappliedRequests);
         target.commit();
         logStep("restored snapshot");
     }
 
-    private List<Member> initialMembers(InitialMembership cluster) {
-        List<Member> members = MemberIds.initialMembers(cluster.urls(), request.token);
+    private List<Member> initialMembers(InitialMembership membership) {
+        List<Member> members = MemberIds.initialMembers(membership.peerUrlsByName(), request.token);
         for (int i = 1; i < members.size(); i++) {
             long id = members.get(i).id();
             if (id == members.get(i - 1).id()) {
@@ -259,7 +259,7 @@ public final class SnapshotRestore {
     }
 
     private boolean isDataDirAvailable() {
-        // Other problems with a retried restore are reported when the target is claimed.
+        // Other problems with a retried restore are reported when the target directory is locked.
         if (StagedDataDirectory.isIncomplete(request.dataDir)) return true;
         try {
             return StagedDataDirectory.findNonEmptyTarget(request.dataDir, Optional.empty())
@@ -271,8 +271,8 @@ public final class SnapshotRestore {
 
     private PluginRegistry loadPlugins() {
         PluginRegistry plugins = PluginRegistry.load(request.storage.plugins());
-        checkDurable(plugins.find(request.storage.log(), Part.LOG));
-        checkDurable(plugins.find(request.storage.state(), Part.STATE));
+        checkDurable(plugins.findStoragePlugin(request.storage.log(), Part.LOG));
+        checkDurable(plugins.findStoragePlugin(request.storage.state(), Part.STATE));
         return plugins;
     }
 
@@ -287,7 +287,7 @@ public final class SnapshotRestore {
 
     private void checkDigest(BoltFile file) {
         if (request.skipHashCheck) return;
-        Optional<byte[]> expected = file.digest();
+        Optional<byte[]> expected = file.storedDigest();
         if (expected.isEmpty()) {
             throw new ConfigException("snapshot missing hash but --skip-hash-check=false");
         }
@@ -318,14 +318,14 @@ public final class SnapshotRestore {
     /**
      * Writes the log and the state.
      *
-     * @param requests the payloads of log entries that the members have yet to apply
+     * @param unappliedRequests the payloads of log entries that the members have yet to apply
      */
-    private void write(
+    private void writeStores(
             PluginRegistry plugins,
             DataDirectory directory,
             SnapshotImporter importer,
             List<Member> members,
-            List<byte[]> requests) {
+            List<byte[]> unappliedRequests) {
         try (Stores stores =
                         Stores.open(
                                 request.storage,
@@ -336,12 +336,15 @@ public final class SnapshotRestore {
                 StateStore state = stores.state();
                 RaftLog log = stores.log()) {
             long index = members.size();
-            long last = index + requests.size();
-            log.initialize(identity(members));
+            long lastIndex = index + unappliedRequests.size();
+            log.initialize(logIdentity(members));
             log.append(List.of(), new HardState(FIRST_TERM, 0, 0)).join();
             log.reset(index, FIRST_TERM);
-            if (!requests.isEmpty()) {
-                log.append(entries(index, requests), new HardState(FIRST_TERM, 0, last)).join();
+            if (!unappliedRequests.isEmpty()) {
+                log.append(
+                                toLogEntries(index, unappliedRequests),
+                                new HardState(FIRST_TERM, 0, lastIndex))
+                        .join();
             }
             try (SnapshotInstaller installer =
                     state.beginInstall(new LogPosition(index, FIRST_TERM))) {
@@ -351,16 +354,16 @@ public final class SnapshotRestore {
         }
     }
 
-    private static List<LogEntry> entries(long after, List<byte[]> requests) {
+    private static List<LogEntry> toLogEntries(long baseIndex, List<byte[]> unappliedRequests) {
         List<LogEntry> entries = new ArrayList<>();
-        for (byte[] request : requests) {
-            long index = after + 1 + entries.size();
+        for (byte[] request : unappliedRequests) {
+            long index = baseIndex + 1 + entries.size();
             entries.add(new LogEntry(index, FIRST_TERM, EntryType.NORMAL.ordinal(), request));
         }
         return entries;
     }
 
-    private LogIdentity identity(List<Member> members) {
+    private LogIdentity logIdentity(List<Member> members) {
         Member self =
                 members.stream()
                         .filter(member -> member.name().equals(request.name))

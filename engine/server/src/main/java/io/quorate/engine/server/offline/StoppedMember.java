@@ -33,8 +33,8 @@ record StoppedMember(
         DataDirectory.requireQuorateFormat(dataDir);
         Path logDir = walDir.orElseGet(() -> ServerConfig.logDir(dataDir));
         Path stateDir = ServerConfig.stateDir(dataDir);
-        StoragePlugin logPlugin = stores.pluginOf(logDir, Part.LOG);
-        StoragePlugin statePlugin = stores.pluginOf(stateDir, Part.STATE);
+        StoragePlugin logPlugin = stores.detectPlugin(logDir, Part.LOG);
+        StoragePlugin statePlugin = stores.detectPlugin(stateDir, Part.STATE);
         try {
             RaftLog log = stores.openLog(logPlugin, logDir);
             try {

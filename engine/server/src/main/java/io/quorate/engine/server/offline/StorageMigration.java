@@ -32,8 +32,8 @@ import java.util.concurrent.CompletionException;
  * source is not modified.
  *
  * <p>Once the copy is durable, it is reopened and read back, and the digests of all records and log
- * entries must match. Only then does it appear, atomically; until then, no member can start on the
- * new directory.
+ * entries must match those of the source. Only then is the copy published, atomically; until then,
+ * no member can start on the new directory.
  */
 public final class StorageMigration {
     /** The maximum log payload held on the heap at a time. */
@@ -90,17 +90,18 @@ public final class StorageMigration {
         Path sourceLogDir = request.fromWalDir.orElseGet(() -> ServerConfig.logDir(request.from));
         Path sourceStateDir = ServerConfig.stateDir(request.from);
         DataDirectory.requireQuorateFormat(request.from);
-        StoragePlugin sourceLogPlugin = stores.pluginOf(sourceLogDir, Part.LOG);
-        StoragePlugin sourceStatePlugin = stores.pluginOf(sourceStateDir, Part.STATE);
-        StoragePlugin targetLogPlugin = stores.durablePlugin(request.to.log(), Part.LOG);
-        StoragePlugin targetStatePlugin = stores.durablePlugin(request.to.state(), Part.STATE);
+        StoragePlugin sourceLogPlugin = stores.detectPlugin(sourceLogDir, Part.LOG);
+        StoragePlugin sourceStatePlugin = stores.detectPlugin(sourceStateDir, Part.STATE);
+        StoragePlugin targetLogPlugin = stores.requireDurablePlugin(request.to.log(), Part.LOG);
+        StoragePlugin targetStatePlugin =
+                stores.requireDurablePlugin(request.to.state(), Part.STATE);
         // The source log and state stay locked until the end, so that the old member cannot start.
-        try (var target = StagedDataDirectory.claim(request.into, Optional.empty());
+        try (var target = StagedDataDirectory.acquire(request.into, Optional.empty());
                 RaftLog log = stores.openLog(sourceLogPlugin, sourceLogDir);
                 StateStore state = stores.openState(sourceStatePlugin, sourceStateDir)) {
             DataDirectory staged = target.begin();
-            Path targetLogDir = staged.log();
-            Path targetStateDir = staged.state();
+            Path targetLogDir = staged.logDir();
+            Path targetStateDir = staged.stateDir();
             Digest logDigest;
             Digest stateDigest;
             try (RaftLog copy = stores.openLog(targetLogPlugin, targetLogDir)) {
@@ -110,22 +111,22 @@ public final class StorageMigration {
                 stateDigest = copyState(state, copy);
             }
             try (RaftLog copy = stores.openLog(targetLogPlugin, targetLogDir)) {
-                requireSame("log", logDigest, digest(copy));
+                requireSameDigest("log", logDigest, digest(copy));
             }
             try (StateStore copy = stores.openState(targetStatePlugin, targetStateDir)) {
                 copy.verify();
-                requireSame("state", stateDigest, digest(copy));
+                requireSameDigest("state", stateDigest, digest(copy));
             }
             target.commit();
             return new Result(stateDigest.count, logDigest.count, stateDigest.hex, logDigest.hex);
         }
     }
 
-    private static void requireSame(String part, Digest written, Digest actual) {
-        if (written.equals(actual)) return;
+    private static void requireSameDigest(String part, Digest expected, Digest actual) {
+        if (expected.equals(actual)) return;
         throw new StorageException.CorruptionException(
                 "the copy of the %s has %d items with digest %s, expected %d with digest %s; check the disk and run the migration again"
-                        .formatted(part, actual.count, actual.hex, written.count, written.hex),
+                        .formatted(part, actual.count, actual.hex, expected.count, expected.hex),
                 null);
     }
 
@@ -134,16 +135,16 @@ public final class StorageMigration {
     private static Digest copyLog(RaftLog from, RaftLog to) {
         if (from.identity() != null) to.initialize(from.identity());
         if (from.baseIndex() > 0) to.reset(from.baseIndex(), from.baseTerm());
-        Hasher digest = hashHeader(from);
-        long next = from.baseIndex() + 1;
-        while (next <= from.lastIndex()) {
-            List<LogEntry> chunk = from.read(next, from.lastIndex() + 1, CHUNK_BYTES);
-            for (LogEntry entry : chunk) add(digest, entry);
+        Hasher hasher = hashHeader(from);
+        long nextIndex = from.baseIndex() + 1;
+        while (nextIndex <= from.lastIndex()) {
+            List<LogEntry> chunk = from.read(nextIndex, from.lastIndex() + 1, CHUNK_BYTES);
+            for (LogEntry entry : chunk) hashEntry(hasher, entry);
             await(to.append(chunk, null));
-            next += chunk.size();
+            nextIndex += chunk.size();
         }
         await(to.append(List.of(), from.hardState()));
-        return new Digest(from.lastIndex() - from.baseIndex(), digest.hex());
+        return new Digest(from.lastIndex() - from.baseIndex(), hasher.hex());
     }
 
     private static void await(java.util.concurrent.CompletableFuture<Void> future) {
@@ -155,28 +156,28 @@ public final class StorageMigration {
     }
 
     private static Digest digest(RaftLog log) {
-        Hasher digest = hashHeader(log);
-        long next = log.baseIndex() + 1;
-        while (next <= log.lastIndex()) {
-            List<LogEntry> chunk = log.read(next, log.lastIndex() + 1, CHUNK_BYTES);
-            for (LogEntry entry : chunk) add(digest, entry);
-            next += chunk.size();
+        Hasher hasher = hashHeader(log);
+        long nextIndex = log.baseIndex() + 1;
+        while (nextIndex <= log.lastIndex()) {
+            List<LogEntry> chunk = log.read(nextIndex, log.lastIndex() + 1, CHUNK_BYTES);
+            for (LogEntry entry : chunk) hashEntry(hasher, entry);
+            nextIndex += chunk.size();
         }
-        return new Digest(log.lastIndex() - log.baseIndex(), digest.hex());
+        return new Digest(log.lastIndex() - log.baseIndex(), hasher.hex());
     }
 
     private static Hasher hashHeader(RaftLog log) {
-        Hasher digest = new Hasher();
+        Hasher hasher = new Hasher();
         if (log.identity() != null) {
-            digest.add(log.identity().clusterId(), log.identity().memberId());
+            hasher.add(log.identity().clusterId(), log.identity().memberId());
         }
         HardState state = log.hardState();
-        digest.add(state.term(), state.vote(), state.commit());
-        digest.add(log.baseIndex(), log.baseTerm());
-        return digest;
+        hasher.add(state.term(), state.vote(), state.commit());
+        hasher.add(log.baseIndex(), log.baseTerm());
+        return hasher;
     }
 
-    private static void add(Hasher digest, LogEntry entry) {
+    private static void hashEntry(Hasher digest, LogEntry entry) {
         digest.add(entry.index(), entry.term(), entry.type());
         digest.add(entry.data());
     }
@@ -203,23 +204,23 @@ public final class StorageMigration {
     }
 
     private static Digest scanRecords(ReadView view, RecordConsumer consumer) {
-        Hasher digest = new Hasher();
+        Hasher hasher = new Hasher();
         LogPosition applied = view.applied();
-        digest.add(applied.index(), applied.term());
+        hasher.add(applied.index(), applied.term());
         long count = 0;
         for (int id = 0; id < KEYSPACE_COUNT; id++) {
             Keyspace keyspace = new Keyspace(id, "keyspace " + id);
             try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
                 while (cursor.next()) {
-                    digest.add(id);
-                    digest.add(cursor.key());
-                    digest.add(cursor.value());
+                    hasher.add(id);
+                    hasher.add(cursor.key());
+                    hasher.add(cursor.value());
                     consumer.accept(keyspace, cursor.key(), cursor.value());
                     count++;
                 }
             }
         }
-        return new Digest(count, digest.hex());
+        return new Digest(count, hasher.hex());
     }
 
     /** Computes a SHA-256 digest over numbers and length-prefixed arrays. */

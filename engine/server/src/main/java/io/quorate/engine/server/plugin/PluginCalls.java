@@ -28,17 +28,17 @@ public final class PluginCalls {
      * Runs a plugin call.
      *
      * @param kind the plugin kind, for error messages
-     * @param task the operation, such as {@code open /data/member/state}
+     * @param operation the operation, such as {@code open /data/member/state}
      * @throws ConfigException if the plugin rejects a setting or fails unexpectedly
      */
-    public static <T> T run(String kind, Plugin plugin, String task, Supplier<T> call) {
+    public static <T> T run(String kind, Plugin plugin, String operation, Supplier<T> call) {
         try {
             return Objects.requireNonNull(call.get(), "it returned null");
         } catch (StorageException | TransportException | DiscoveryException e) {
             throw e;
         } catch (Throwable e) {
             if (isSettingsError(e, plugin)) throw new ConfigException(e.getMessage(), e);
-            throw pluginFailure(kind, plugin, task, e);
+            throw pluginFailure(kind, plugin, operation, e);
         }
     }
 
@@ -55,7 +55,7 @@ public final class PluginCalls {
     }
 
     private static ConfigException pluginFailure(
-            String kind, Plugin plugin, String task, Throwable thrown) {
+            String kind, Plugin plugin, String operation, Throwable thrown) {
         LOG.log(
                 System.Logger.Level.DEBUG,
                 "plugin failed",
@@ -68,7 +68,7 @@ public final class PluginCalls {
                                 plugin.name(),
                                 origin.version(),
                                 origin.location(),
-                                task,
+                                operation,
                                 describe(thrown),
                                 remediation(thrown)),
                 thrown);

@@ -17,7 +17,7 @@ final class PluginCatalog<P extends Plugin> {
     private final String kindName;
     private final Class<P> service;
     private final Function<P, SpiVersion> spiVersionOf;
-    private final SpiVersion version;
+    private final SpiVersion serverSpiVersion;
     private final Map<String, P> byName = new TreeMap<>();
 
     /**
@@ -25,17 +25,17 @@ final class PluginCatalog<P extends Plugin> {
      *
      * @param kindName the name of the kind, for messages
      * @param spiVersionOf returns the SPI version that a plugin was compiled against
-     * @param version the SPI version of this server
+     * @param serverSpiVersion the SPI version of this server
      */
     PluginCatalog(
             String kindName,
             Class<P> service,
             Function<P, SpiVersion> spiVersionOf,
-            SpiVersion version) {
+            SpiVersion serverSpiVersion) {
         this.kindName = kindName;
         this.service = service;
         this.spiVersionOf = spiVersionOf;
-        this.version = version;
+        this.serverSpiVersion = serverSpiVersion;
     }
 
     /**
@@ -58,36 +58,40 @@ final class PluginCatalog<P extends Plugin> {
             throw new ConfigException(
                     "a %s plugin in %s cannot be instantiated: %s; remove it, or install a version compatible with this server, whose %s SPI version is %s"
                             .formatted(
-                                    kindName, source, PluginCalls.describe(e), kindName, version),
+                                    kindName,
+                                    source,
+                                    PluginCalls.describe(e),
+                                    kindName,
+                                    serverSpiVersion),
                     e);
         }
         return byName.size() - sizeBefore;
     }
 
     private void add(P plugin) {
-        SpiVersion required = spiVersionOf.apply(plugin);
-        if (!version.supports(required)) {
+        SpiVersion requiredVersion = spiVersionOf.apply(plugin);
+        if (!serverSpiVersion.supports(requiredVersion)) {
             throw new ConfigException(
                     "%s plugin \"%s\" (%s) was built for version %s of the %s SPI; this server has version %s. Install %s"
                             .formatted(
                                     kindName,
                                     plugin.name(),
                                     PluginOrigin.of(plugin.getClass()).location(),
-                                    required,
+                                    requiredVersion,
                                     kindName,
-                                    version,
-                                    required.major() == version.major()
+                                    serverSpiVersion,
+                                    requiredVersion.major() == serverSpiVersion.major()
                                             ? "a newer server, or an older version of the plugin"
                                             : "a compatible version of the plugin"));
         }
-        P other = byName.putIfAbsent(plugin.name(), plugin);
-        if (other != null) {
+        P duplicate = byName.putIfAbsent(plugin.name(), plugin);
+        if (duplicate != null) {
             throw new ConfigException(
                     "two %s plugins are named \"%s\": %s and %s; remove one of them"
                             .formatted(
                                     kindName,
                                     plugin.name(),
-                                    PluginOrigin.of(other.getClass()).location(),
+                                    PluginOrigin.of(duplicate.getClass()).location(),
                                     PluginOrigin.of(plugin.getClass()).location()));
         }
     }
@@ -117,11 +121,11 @@ final class PluginCatalog<P extends Plugin> {
                 ClosestMatch.find(name, byName.keySet())
                         .map(n -> "; did you mean \"" + n + "\"?")
                         .orElse(".");
-        String installed =
+        String installedSummary =
                 byName.isEmpty()
                         ? " No such plugin is installed"
                         : " Found: " + String.join(", ", byName.keySet());
         throw new ConfigException(
-                "unknown " + kindName + " plugin \"" + name + "\"" + suggestion + installed);
+                "unknown " + kindName + " plugin \"" + name + "\"" + suggestion + installedSummary);
     }
 }

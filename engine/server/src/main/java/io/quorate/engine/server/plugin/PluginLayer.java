@@ -30,14 +30,16 @@ record PluginLayer(Path path, Set<String> modules, ModuleLayer layer) {
      * Returns the sorted subdirectories of a plugin directory, skipping hidden and empty ones.
      * Misplaced jars are rejected, because they would otherwise be silently ignored.
      *
-     * @param plugins the plugin directory, which need not exist
+     * @param pluginsDir the plugin directory, which need not exist
      */
-    static List<Path> listDirectories(Optional<Path> plugins) {
-        if (plugins.isEmpty() || !Files.isDirectory(plugins.get())) return List.of();
-        return entries(plugins.get()).stream().filter(PluginLayer::isPlugin).toList();
+    static List<Path> listDirectories(Optional<Path> pluginsDir) {
+        if (pluginsDir.isEmpty() || !Files.isDirectory(pluginsDir.get())) return List.of();
+        return listEntries(pluginsDir.get()).stream()
+                .filter(PluginLayer::isPluginDirectory)
+                .toList();
     }
 
-    private static boolean isPlugin(Path entry) {
+    private static boolean isPluginDirectory(Path entry) {
         if (entry.getFileName().toString().startsWith(".")) return false;
         if (isJar(entry)) {
             throw new ConfigException(
@@ -46,7 +48,7 @@ record PluginLayer(Path path, Set<String> modules, ModuleLayer layer) {
                             + " subdirectory of its own");
         }
         if (!Files.isDirectory(entry)) return false;
-        List<Path> content = entries(entry);
+        List<Path> content = listEntries(entry);
         if (content.isEmpty()) return false;
         if (content.stream().anyMatch(PluginLayer::isJar)) return true;
         throw new ConfigException(
@@ -59,7 +61,7 @@ record PluginLayer(Path path, Set<String> modules, ModuleLayer layer) {
         return path.toString().endsWith(".jar") && Files.isRegularFile(path);
     }
 
-    private static List<Path> entries(Path directory) {
+    private static List<Path> listEntries(Path directory) {
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.sorted().toList();
         } catch (IOException e) {

@@ -34,45 +34,45 @@ import java.util.stream.Stream;
  * subdirectory provides no plugin. The registry does not open any plugin.
  */
 public final class PluginRegistry {
-    private final PluginCatalog<StorageProvider> storages =
+    private final PluginCatalog<StorageProvider> storageCatalog =
             new PluginCatalog<>(
                     "storage",
                     StorageProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(StorageProvider.SPI_MAJOR, StorageProvider.SPI_MINOR));
-    private final PluginCatalog<TransportProvider> transports =
+    private final PluginCatalog<TransportProvider> transportCatalog =
             new PluginCatalog<>(
                     "transport",
                     TransportProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(TransportProvider.SPI_MAJOR, TransportProvider.SPI_MINOR));
-    private final PluginCatalog<DiscoveryProvider> discoveries =
+    private final PluginCatalog<DiscoveryProvider> discoveryCatalog =
             new PluginCatalog<>(
                     "discovery",
                     DiscoveryProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(DiscoveryProvider.SPI_MAJOR, DiscoveryProvider.SPI_MINOR));
-    private final PluginCatalog<AuditProvider> audits =
+    private final PluginCatalog<AuditProvider> auditCatalog =
             new PluginCatalog<>(
                     "audit",
                     AuditProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(AuditProvider.SPI_MAJOR, AuditProvider.SPI_MINOR));
     private final List<PluginCatalog<?>> catalogs =
-            List.of(storages, transports, discoveries, audits);
+            List.of(storageCatalog, transportCatalog, discoveryCatalog, auditCatalog);
 
     private PluginRegistry() {}
 
     /**
      * Loads all plugins.
      *
-     * @param plugins the directory with one subdirectory of jars per plugin; need not exist
+     * @param pluginsDir the directory with one subdirectory of jars per plugin; need not exist
      * @throws ConfigException if an installed plugin is invalid
      */
-    public static PluginRegistry load(Optional<Path> plugins) {
+    public static PluginRegistry load(Optional<Path> pluginsDir) {
         PluginRegistry registry = new PluginRegistry();
         for (PluginCatalog<?> catalog : registry.catalogs) addBuiltInPlugins(catalog);
-        for (Path directory : PluginLayer.listDirectories(plugins)) {
+        for (Path directory : PluginLayer.listDirectories(pluginsDir)) {
             registry.addPlugins(PluginLayer.load(directory));
         }
         return registry;
@@ -121,7 +121,7 @@ public final class PluginRegistry {
 
     /** Returns all storage plugins, sorted by name. */
     public List<StoragePlugin> storagePlugins() {
-        return storages.all().stream().map(StoragePlugin::of).toList();
+        return storageCatalog.all().stream().map(StoragePlugin::of).toList();
     }
 
     /** Describes all plugins for display, in the order storage, transport, discovery, audit. */
@@ -130,10 +130,10 @@ public final class PluginRegistry {
                 storagePlugins().stream()
                         .map(plugin ->
                                 PluginInfo.of(
-                                        storages.kindName() + " (" + plugin.partNames() + ")",
+                                        storageCatalog.kindName() + " (" + plugin.partNames() + ")",
                                         plugin.provider()));
         Stream<PluginInfo> others =
-                Stream.of(transports, discoveries, audits)
+                Stream.of(transportCatalog, discoveryCatalog, auditCatalog)
                         .flatMap(kind ->
                                 kind.all().stream()
                                         .map(plugin -> PluginInfo.of(kind.kindName(), plugin)));
@@ -143,11 +143,11 @@ public final class PluginRegistry {
     /**
      * Checks that plugins are installed.
      *
-     * @param plugins entries of the form {@code name} or {@code name:version}
+     * @param requirements entries of the form {@code name} or {@code name:version}
      * @throws ConfigException for the first one that is missing or has another version
      */
-    public void require(List<String> plugins) {
-        for (String requirement : plugins) {
+    public void requireInstalled(List<String> requirements) {
+        for (String requirement : requirements) {
             int colon = requirement.indexOf(':');
             String name = colon < 0 ? requirement : requirement.substring(0, colon);
             List<String> versions =
@@ -175,7 +175,7 @@ public final class PluginRegistry {
      * @param part the part that the plugin must implement
      * @throws ConfigException if there is no such plugin; the message lists the installed ones
      */
-    public StoragePlugin find(String name, Part part) {
+    public StoragePlugin findStoragePlugin(String name, Part part) {
         Map<String, StoragePlugin> candidates = new TreeMap<>();
         for (StoragePlugin plugin : storagePlugins()) {
             if (plugin.provider().parts().contains(part)) candidates.put(plugin.name(), plugin);
@@ -185,7 +185,7 @@ public final class PluginRegistry {
                 ClosestMatch.find(name, candidates.keySet())
                         .map(n -> "; did you mean \"" + n + "\"?")
                         .orElse(".");
-        String installed =
+        String installedSummary =
                 candidates.isEmpty()
                         ? " No such plugin is installed"
                         : " Found: " + describeByLocation(candidates.values());
@@ -196,7 +196,7 @@ public final class PluginRegistry {
                         + name
                         + "\""
                         + suggestion
-                        + installed);
+                        + installedSummary);
     }
 
     /**
@@ -205,7 +205,7 @@ public final class PluginRegistry {
      * @throws ConfigException if it is not installed; the message lists the installed ones
      */
     public TransportProvider transport(String name) {
-        return transports.find(name);
+        return transportCatalog.find(name);
     }
 
     /**
@@ -214,7 +214,7 @@ public final class PluginRegistry {
      * @throws ConfigException if it is not installed; the message lists the installed ones
      */
     public DiscoveryProvider discovery(String name) {
-        return discoveries.find(name);
+        return discoveryCatalog.find(name);
     }
 
     /**
@@ -223,7 +223,7 @@ public final class PluginRegistry {
      * @throws ConfigException if it is not installed; the message lists the installed ones
      */
     public AuditProvider audit(String name) {
-        return audits.find(name);
+        return auditCatalog.find(name);
     }
 
     /** Returns the name of a storage part for use in messages. */
@@ -292,14 +292,14 @@ public final class PluginRegistry {
          * @throws io.quorate.spi.storage.StorageException if the directory cannot be opened
          */
         public RaftLog openLog(StorageEnv env) {
-            String task = "open the raft log in " + env.directory();
-            return PluginCalls.run("storage", provider, task, () -> provider.openLog(env));
+            String operation = "open the raft log in " + env.directory();
+            return PluginCalls.run("storage", provider, operation, () -> provider.openLog(env));
         }
 
         /** Opens the state store. Throws the same exceptions as {@link #openLog}. */
         public StateStore openState(StorageEnv env) {
-            String task = "open the state store in " + env.directory();
-            return PluginCalls.run("storage", provider, task, () -> provider.openState(env));
+            String operation = "open the state store in " + env.directory();
+            return PluginCalls.run("storage", provider, operation, () -> provider.openState(env));
         }
     }
 }

@@ -82,18 +82,18 @@ public final class MemoryLock {
     @SuppressWarnings("restricted") // the launch scripts list this module in --enable-native-access
     private static int mlockall(int flags) {
         Linker linker = Linker.nativeLinker();
-        MemoryLayout state = Linker.Option.captureStateLayout();
+        MemoryLayout callStateLayout = Linker.Option.captureStateLayout();
         MethodHandle function =
                 linker.downcallHandle(
                         linker.defaultLookup().findOrThrow("mlockall"),
                         FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT),
                         Linker.Option.captureCallState("errno"));
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment errno = arena.allocate(state);
-            if ((int) function.invokeExact(errno, flags) == 0) return 0;
-            return errno.get(
+            MemorySegment callState = arena.allocate(callStateLayout);
+            if ((int) function.invokeExact(callState, flags) == 0) return 0;
+            return callState.get(
                     ValueLayout.JAVA_INT,
-                    state.byteOffset(MemoryLayout.PathElement.groupElement("errno")));
+                    callStateLayout.byteOffset(MemoryLayout.PathElement.groupElement("errno")));
         } catch (RuntimeException | Error e) {
             throw e;
         } catch (Throwable e) {

@@ -12,7 +12,7 @@ public final class ResourceLimits {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
     /** Larger limits are allowed, but cause a warning. */
-    private static final int RECOMMENDED_REQUEST_BYTES = 10 << 20;
+    private static final int RECOMMENDED_MAX_REQUEST_BYTES = 10 << 20;
 
     private ResourceLimits() {}
 
@@ -22,16 +22,16 @@ public final class ResourceLimits {
      * @throws ConfigException if the file descriptor limit is too low to run
      */
     public static void check(ServerConfig config) {
-        int requestBytes = config.limits().maxRequestBytes();
-        if (requestBytes > RECOMMENDED_REQUEST_BYTES) {
+        int maxRequestBytes = config.limits().maxRequestBytes();
+        if (maxRequestBytes > RECOMMENDED_MAX_REQUEST_BYTES) {
             LOG.log(
                     WARNING,
                     "exceeded recommended request limit",
                     LogFields.of(
                             "max-request-bytes",
-                            requestBytes,
+                            maxRequestBytes,
                             "recommended-request-bytes",
-                            RECOMMENDED_REQUEST_BYTES));
+                            RECOMMENDED_MAX_REQUEST_BYTES));
         }
         checkFileDescriptors(FileDescriptors.limit());
     }

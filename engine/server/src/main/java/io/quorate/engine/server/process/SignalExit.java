@@ -24,13 +24,13 @@ public final class SignalExit {
      * exit status then encodes the signal.
      */
     public static void reraise() {
-        Optional<Integer> received =
+        Optional<Integer> receivedSignal =
                 Thread.getAllStackTraces().keySet().stream()
                         .map(thread -> SIGNAL_BY_THREAD_NAME.get(thread.getName()))
                         .filter(signal -> signal != null)
                         .findFirst();
         try {
-            if (received.isPresent()) raise(received.get());
+            if (receivedSignal.isPresent()) raise(receivedSignal.get());
         } catch (Throwable e) {
             System.getLogger("io.quorate.engine.server")
                     .log(System.Logger.Level.DEBUG, "failed to re-raise the shutdown signal", e);

@@ -34,8 +34,8 @@ public final class DataDirectory {
     static final FileAttribute<?> OWNER_ONLY =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
-    private static final String MEMBER = "member";
-    private static final String PROXY = "proxy";
+    private static final String MEMBER_DIR_NAME = "member";
+    private static final String PROXY_DIR_NAME = "proxy";
 
     private final Path dataDir;
     private final Path log;
@@ -61,18 +61,18 @@ public final class DataDirectory {
      */
     public static DataDirectory inspect(ServerConfig config) {
         Path dataDir = config.dataDir();
-        requireSeparateLog(dataDir, config.logDir());
+        requireSeparateLogDir(dataDir, config.logDir());
         Set<String> names = listNames(dataDir);
         requireComplete(dataDir);
-        boolean hasMember = names.contains(MEMBER);
+        boolean hasMember = names.contains(MEMBER_DIR_NAME);
         for (String name : names) {
-            if (name.equals(MEMBER) || name.equals(PROXY)) continue;
+            if (name.equals(MEMBER_DIR_NAME) || name.equals(PROXY_DIR_NAME)) continue;
             LOG.log(
                     System.Logger.Level.WARNING,
                     "found invalid file under data directory",
                     LogFields.of("filename", name, "data-dir", dataDir));
         }
-        if (names.contains(PROXY)) {
+        if (names.contains(PROXY_DIR_NAME)) {
             throw new ConfigException(
                     hasMember
                             ? "invalid datadir; both member and proxy directories exist"
@@ -82,7 +82,8 @@ public final class DataDirectory {
         boolean isNew =
                 listNames(config.logDir()).isEmpty() && listNames(config.stateDir()).isEmpty();
         Map<String, Object> fields =
-                LogFields.of("data-dir", dataDir, "dir-type", hasMember ? MEMBER : "empty");
+                LogFields.of(
+                        "data-dir", dataDir, "dir-type", hasMember ? MEMBER_DIR_NAME : "empty");
         LOG.log(
                 System.Logger.Level.INFO,
                 hasMember
@@ -97,31 +98,32 @@ public final class DataDirectory {
         return isNew;
     }
 
-    public Path log() {
+    public Path logDir() {
         return log;
     }
 
-    public Path state() {
+    public Path stateDir() {
         return state;
     }
 
     /** Returns the path of the temporary file for a snapshot received from an etcd member. */
-    public Path incomingSnapshot() {
-        return dataDir.resolve(MEMBER).resolve("incoming.db");
+    public Path incomingSnapshotFile() {
+        return dataDir.resolve(MEMBER_DIR_NAME).resolve("incoming.db");
     }
 
     /** Creates missing directories, and warns about existing ones that other users can access. */
-    void create() {
+    void createDirectories() {
         for (Path path : List.of(dataDir, log, state)) {
             try {
                 if (Files.isDirectory(path)) {
-                    checkPermissions(path);
+                    warnIfNotOwnerOnly(path);
                 } else {
                     DurableFiles.createDirectories(path, OWNER_ONLY);
                 }
             } catch (IOException e) {
                 throw new ConfigException(
-                        "cannot access data directory: mkdir " + path + ": " + reason(e), e);
+                        "cannot access data directory: mkdir " + path + ": " + describeFailure(e),
+                        e);
             }
         }
         if (!Files.isWritable(dataDir)) {
@@ -132,7 +134,7 @@ public final class DataDirectory {
         }
     }
 
-    private static void checkPermissions(Path path) throws IOException {
+    private static void warnIfNotOwnerOnly(Path path) throws IOException {
         String permissions = PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
         if (permissions.endsWith("------")) return;
         LOG.log(
@@ -183,7 +185,7 @@ public final class DataDirectory {
      */
     public static void requireQuorateFormat(Path dataDir) {
         requireComplete(dataDir);
-        if (!isEtcdFormat(dataDir.resolve(MEMBER))) return;
+        if (!isEtcdFormat(dataDir.resolve(MEMBER_DIR_NAME))) return;
         throw new ConfigException(
                 dataDir
                         + " was written by etcd; use etcd's own tools, or convert it with"
@@ -197,10 +199,14 @@ public final class DataDirectory {
      *
      * @throws ConfigException if it lies under a reserved name in the data directory
      */
-    static void requireSeparateLog(Path dataDir, Path logDir) {
+    static void requireSeparateLogDir(Path dataDir, Path logDir) {
         Path data = dataDir.toAbsolutePath().normalize();
         Path log = logDir.toAbsolutePath().normalize();
-        if (Stream.of("member/state", "member/snap", PROXY, StagedDataDirectory.STAGING)
+        if (Stream.of(
+                        "member/state",
+                        "member/snap",
+                        PROXY_DIR_NAME,
+                        StagedDataDirectory.STAGING_DIR_NAME)
                 .anyMatch(reserved -> log.startsWith(data.resolve(reserved)))) {
             throw new ConfigException(
                     "the WAL directory %s overlaps the data in %s; use a separate directory"
@@ -215,7 +221,7 @@ public final class DataDirectory {
                         + " is incomplete: the \"snapshot restore\", \"migrate --into\" or"
                         + " \"backup\" that writes it has failed, was interrupted, or is still"
                         + " running; run that command again, or remove "
-                        + dataDir.resolve(StagedDataDirectory.STAGING)
+                        + dataDir.resolve(StagedDataDirectory.STAGING_DIR_NAME)
                         + " to start without its data");
     }
 
@@ -247,11 +253,11 @@ public final class DataDirectory {
             return Set.of();
         } catch (IOException e) {
             throw new ConfigException(
-                    "failed to list data directory " + path + ": " + reason(e), e);
+                    "failed to list data directory " + path + ": " + describeFailure(e), e);
         }
     }
 
-    private static String reason(IOException failure) {
+    private static String describeFailure(IOException failure) {
         return switch (failure) {
             case NoSuchFileException e -> "no such file or directory";
             case NotDirectoryException e -> "not a directory";

@@ -17,59 +17,60 @@ import java.util.UUID;
 /**
  * A data directory that an offline command creates atomically. Not thread-safe.
  *
- * <p>The command writes to {@code member.incomplete} inside the data directory, which may therefore
- * be a mount point, and {@link #commit} renames that to {@code memberDir}. A member does not start
- * while {@code member.incomplete} exists; it would otherwise start empty and with auth disabled.
- * The next command with the same target discards the content and starts over.
+ * <p>The command writes to {@code member.incomplete} inside the data directory, so the data
+ * directory may be a mount point. {@link #commit} renames it to {@code member}. A member does not
+ * start while {@code member.incomplete} exists; it would otherwise start empty and with auth
+ * disabled. The next command with the same target discards the content and starts over.
  *
  * <p>A separate WAL directory may be on another file system, so it is written in place before the
- * rename. An empty token file with the same random name in both directories proves that its content
- * belongs to the unfinished command. Without that proof, it is never deleted.
+ * rename. An empty token file with the same random name in both directories proves that the WAL
+ * directory's content belongs to the unfinished command. Without that proof, the content is never
+ * deleted.
  */
 public final class StagedDataDirectory implements AutoCloseable {
     /** Name of the staging directory in the data directory. */
-    static final String STAGING = "member.incomplete";
+    static final String STAGING_DIR_NAME = "member.incomplete";
 
-    private static final String LOCK = "LOCK";
-    private static final String TOKEN_PREFIX = "incomplete-";
+    private static final String LOCK_FILE_NAME = "LOCK";
+    private static final String TOKEN_FILE_PREFIX = "incomplete-";
 
     private final Path dataDir;
     private final Path memberDir;
     private final Path stagingDir;
     private final Path logDir;
-    private final boolean separateLog;
+    private final boolean hasSeparateLogDir;
     private final boolean dataDirExisted;
     private final String tokenFileName;
 
-    @SuppressWarnings("NullAway.Init") // set by claim() before the instance can be closed
+    @SuppressWarnings("NullAway.Init") // set by acquire() before the instance can be closed
     private AutoCloseable lock;
 
-    private boolean started; // this command or an earlier one has started writing
+    private boolean writingStarted; // this command or an earlier one has started writing
     private boolean committed;
 
     private StagedDataDirectory(Path dataDir, Optional<Path> walDir) {
         this.dataDir = dataDir.toAbsolutePath();
         this.memberDir = this.dataDir.resolve("member");
-        this.stagingDir = this.dataDir.resolve(STAGING);
+        this.stagingDir = this.dataDir.resolve(STAGING_DIR_NAME);
         Path log = walDir.orElseGet(() -> ServerConfig.logDir(dataDir)).toAbsolutePath();
-        this.separateLog = !log.normalize().startsWith(memberDir.normalize());
+        this.hasSeparateLogDir = !log.normalize().startsWith(memberDir.normalize());
         this.logDir =
-                separateLog
+                hasSeparateLogDir
                         ? log
                         : stagingDir.resolve(memberDir.normalize().relativize(log.normalize()));
         this.dataDirExisted = Files.exists(dataDir);
-        this.started = Files.exists(stagingDir);
+        this.writingStarted = Files.exists(stagingDir);
         this.tokenFileName =
-                (started ? DataDirectory.listNames(stagingDir) : Set.<String>of())
+                (writingStarted ? DataDirectory.listNames(stagingDir) : Set.<String>of())
                         .stream()
-                                .filter(name -> name.startsWith(TOKEN_PREFIX))
+                                .filter(name -> name.startsWith(TOKEN_FILE_PREFIX))
                                 .findFirst()
-                                .orElse(TOKEN_PREFIX + UUID.randomUUID());
+                                .orElse(TOKEN_FILE_PREFIX + UUID.randomUUID());
     }
 
     /** Returns whether a command began to create this data directory and has not finished. */
     public static boolean isIncomplete(Path dataDir) {
-        return Files.exists(dataDir.resolve(STAGING));
+        return Files.exists(dataDir.resolve(STAGING_DIR_NAME));
     }
 
     /**
@@ -86,10 +87,10 @@ public final class StagedDataDirectory implements AutoCloseable {
      * Locks the target, after which no member can start on it. Call this before any slow work.
      *
      * @param walDir a separate WAL directory, if any
-     * @throws ConfigException if a target is {@link #findNonEmptyTarget}, or another command is
-     *     writing to it
+     * @throws ConfigException if a target directory is not empty (see {@link #findNonEmptyTarget}),
+     *     or another command is writing to it
      */
-    public static StagedDataDirectory claim(Path dataDir, Optional<Path> walDir)
+    public static StagedDataDirectory acquire(Path dataDir, Optional<Path> walDir)
             throws IOException {
         StagedDataDirectory target = new StagedDataDirectory(dataDir, walDir);
         if (target.dataDir.normalize().startsWith(target.logDir.normalize())) {
@@ -97,11 +98,11 @@ public final class StagedDataDirectory implements AutoCloseable {
                     "the WAL directory %s is or contains the data directory; use a separate directory"
                             .formatted(target.logDir));
         }
-        walDir.ifPresent(log -> DataDirectory.requireSeparateLog(dataDir, log));
+        walDir.ifPresent(log -> DataDirectory.requireSeparateLogDir(dataDir, log));
         requireUnoccupied(dataDir, walDir);
         DurableFiles.createDirectories(target.stagingDir, DataDirectory.OWNER_ONLY);
         try {
-            target.lock = new NioFileIo().lock(target.stagingDir.resolve(LOCK));
+            target.lock = new NioFileIo().lock(target.stagingDir.resolve(LOCK_FILE_NAME));
         } catch (StorageException.LockedException e) {
             throw new ConfigException(
                     "another command is writing to "
@@ -130,20 +131,21 @@ public final class StagedDataDirectory implements AutoCloseable {
     private boolean isDataDirOccupied() {
         for (String name : DataDirectory.listNamesExceptLostAndFound(dataDir)) {
             // The WAL directory may lie inside the data directory; it is checked separately.
-            boolean leadsToLog = logDir.normalize().startsWith(dataDir.resolve(name).normalize());
-            if (!name.equals(STAGING) && !(started && leadsToLog)) return true;
+            boolean containsLogDir =
+                    logDir.normalize().startsWith(dataDir.resolve(name).normalize());
+            if (!name.equals(STAGING_DIR_NAME) && !(writingStarted && containsLogDir)) return true;
         }
         return false;
     }
 
     private boolean isLogDirOccupied() {
-        return separateLog
+        return hasSeparateLogDir
                 && !DataDirectory.listNamesExceptLostAndFound(logDir).isEmpty()
                 && !ownsLogDir();
     }
 
     private boolean ownsLogDir() {
-        return separateLog && Files.exists(logDir.resolve(tokenFileName));
+        return hasSeparateLogDir && Files.exists(logDir.resolve(tokenFileName));
     }
 
     /**
@@ -151,20 +153,20 @@ public final class StagedDataDirectory implements AutoCloseable {
      * After this call, a failure leaves the target in a state in which no member can start.
      */
     public DataDirectory begin() throws IOException {
-        started = true;
-        discard();
-        createToken(stagingDir);
-        if (separateLog) {
+        writingStarted = true;
+        discardIncompleteData();
+        createTokenFile(stagingDir);
+        if (hasSeparateLogDir) {
             DurableFiles.createDirectories(logDir, DataDirectory.OWNER_ONLY);
-            createToken(logDir);
+            createTokenFile(logDir);
         }
         DataDirectory directory =
                 DataDirectory.ofNewMember(dataDir, logDir, stagingDir.resolve("state"));
-        directory.create();
+        directory.createDirectories();
         return directory;
     }
 
-    private void createToken(Path directory) throws IOException {
+    private void createTokenFile(Path directory) throws IOException {
         if (!Files.exists(directory.resolve(tokenFileName))) {
             Files.createFile(directory.resolve(tokenFileName));
         }
@@ -177,14 +179,14 @@ public final class StagedDataDirectory implements AutoCloseable {
         committed = true;
         // A crash may leave these three empty files behind; nothing reads them after the rename.
         Files.deleteIfExists(memberDir.resolve(tokenFileName));
-        Files.deleteIfExists(memberDir.resolve(LOCK));
-        if (separateLog) Files.deleteIfExists(logDir.resolve(tokenFileName));
+        Files.deleteIfExists(memberDir.resolve(LOCK_FILE_NAME));
+        if (hasSeparateLogDir) Files.deleteIfExists(logDir.resolve(tokenFileName));
     }
 
     /** Deletes an unfinished copy, except for the staging directory and the token files. */
-    private void discard() throws IOException {
+    private void discardIncompleteData() throws IOException {
         for (String name : DataDirectory.listNamesExceptLostAndFound(stagingDir)) {
-            if (name.equals(LOCK) || name.equals(tokenFileName)) continue;
+            if (name.equals(LOCK_FILE_NAME) || name.equals(tokenFileName)) continue;
             DurableFiles.deleteTree(stagingDir.resolve(name));
         }
         if (!ownsLogDir()) return;
@@ -199,8 +201,8 @@ public final class StagedDataDirectory implements AutoCloseable {
         try {
             // The rename may have happened even if the commit failed afterwards.
             if (committed || !Files.exists(stagingDir)) return;
-            if (started) {
-                discard();
+            if (writingStarted) {
+                discardIncompleteData();
             } else {
                 DurableFiles.deleteTree(stagingDir);
                 if (!dataDirExisted

@@ -17,24 +17,25 @@ public final class StartupDefragmenter {
     /**
      * Defragments if the threshold is reached.
      *
-     * @param megabytes the minimum reclaimable space in MiB, at least 1
+     * @param thresholdMegabytes the minimum reclaimable space in MiB, at least 1
      * @throws io.quorate.spi.storage.StorageException if defragmentation fails
      */
-    public static void run(StateStore state, long megabytes) {
+    public static void run(StateStore state, long thresholdMegabytes) {
         // Clamp the threshold, so that a huge value cannot overflow.
-        long threshold = Math.min(megabytes, Long.MAX_VALUE >> MIB_SHIFT) << MIB_SHIFT;
-        if (state.sizeOnDisk() - state.sizeInUse() < threshold) {
-            Map<String, Object> fields = sizes(state);
-            fields.put("bootstrap-defrag-threshold-bytes", threshold);
+        long thresholdBytes =
+                Math.min(thresholdMegabytes, Long.MAX_VALUE >> MIB_SHIFT) << MIB_SHIFT;
+        if (state.sizeOnDisk() - state.sizeInUse() < thresholdBytes) {
+            Map<String, Object> fields = sizeFields(state);
+            fields.put("bootstrap-defrag-threshold-bytes", thresholdBytes);
             LOG.log(INFO, "Skipping defragmentation", fields);
             return;
         }
-        LOG.log(INFO, "defragmenting", sizes(state));
+        LOG.log(INFO, "defragmenting", sizeFields(state));
         state.defragment();
-        LOG.log(INFO, "finished defragmenting directory", sizes(state));
+        LOG.log(INFO, "finished defragmenting directory", sizeFields(state));
     }
 
-    private static Map<String, Object> sizes(StateStore state) {
+    private static Map<String, Object> sizeFields(StateStore state) {
         return LogFields.of(
                 "current-db-size-bytes",
                 state.sizeOnDisk(),

@@ -69,57 +69,59 @@ public final class Stores implements AutoCloseable {
             PluginRegistry plugins,
             ObjLongConsumer<StorageEnv.Timing> timingObserver,
             Consumer<StorageException> failureHandler) {
-        StoragePlugin logPlugin = plugins.find(config.log(), Part.LOG);
-        StoragePlugin statePlugin = plugins.find(config.state(), Part.STATE);
+        StoragePlugin logPlugin = plugins.findStoragePlugin(config.log(), Part.LOG);
+        StoragePlugin statePlugin = plugins.findStoragePlugin(config.state(), Part.STATE);
         rejectUnusedSettings(config, plugins);
-        checkNonDurablePlugin(logPlugin, Part.LOG, directory.log());
-        checkNonDurablePlugin(statePlugin, Part.STATE, directory.state());
-        boolean isNewState = isMissing(statePlugin, directory.state());
-        boolean hasState = !DataDirectory.listNamesExceptLostAndFound(directory.state()).isEmpty();
-        if (hasState && isMissing(logPlugin, directory.log())) {
-            throw missingPart(Part.LOG, directory.log(), directory.state());
+        checkNonDurablePlugin(logPlugin, Part.LOG, directory.logDir());
+        checkNonDurablePlugin(statePlugin, Part.STATE, directory.stateDir());
+        boolean isNewState = lacksFormatMarker(statePlugin, directory.stateDir());
+        boolean hasState =
+                !DataDirectory.listNamesExceptLostAndFound(directory.stateDir()).isEmpty();
+        if (hasState && lacksFormatMarker(logPlugin, directory.logDir())) {
+            throw missingPartException(Part.LOG, directory.logDir(), directory.stateDir());
         }
-        directory.create();
+        directory.createDirectories();
         ExecutorService background =
                 Executors.newCachedThreadPool(
                         Thread.ofPlatform().daemon().name("storage-background-", 0).factory());
         Env logEnv =
                 new Env(
-                        directory.log(),
+                        directory.logDir(),
                         settings(config, logPlugin, Part.LOG),
                         background,
                         timingObserver,
                         failureHandler);
         Env stateEnv =
                 new Env(
-                        directory.state(),
+                        directory.stateDir(),
                         settings(config, statePlugin, Part.STATE),
                         background,
                         timingObserver,
                         failureHandler);
         CompletableFuture<Void> mayOpenState = new CompletableFuture<>();
-        CompletableFuture<StateStore> state =
+        CompletableFuture<StateStore> stateFuture =
                 mayOpenState.thenApplyAsync(
                         _ ->
                                 openWhenUnlocked(
-                                        directory.state(), () -> statePlugin.openState(stateEnv)),
+                                        directory.stateDir(),
+                                        () -> statePlugin.openState(stateEnv)),
                         background);
         if (!isNewState) mayOpenState.complete(null);
         RaftLog log;
         try {
-            log = openWhenUnlocked(directory.log(), () -> logPlugin.openLog(logEnv));
+            log = openWhenUnlocked(directory.logDir(), () -> logPlugin.openLog(logEnv));
             if (isNewState) requireUnusedLog(log, statePlugin, directory);
             mayOpenState.complete(null);
         } catch (RuntimeException | Error e) {
             mayOpenState.completeExceptionally(e);
-            state.handle((store, failure) -> close(store)).join();
+            stateFuture.handle((store, failure) -> close(store)).join();
             background.shutdown();
             throw e;
         }
         try {
-            Stores stores = new Stores(log, state.join(), background);
-            logOpened(logPlugin, Part.LOG, directory.log());
-            logOpened(statePlugin, Part.STATE, directory.state());
+            Stores stores = new Stores(log, stateFuture.join(), background);
+            logOpened(logPlugin, Part.LOG, directory.logDir());
+            logOpened(statePlugin, Part.STATE, directory.stateDir());
             return stores;
         } catch (CompletionException e) {
             log.close();
@@ -129,7 +131,7 @@ public final class Stores implements AutoCloseable {
     }
 
     /** Returns whether a durable plugin has no format marker in its directory. */
-    private static boolean isMissing(StoragePlugin plugin, Path directory) {
+    private static boolean lacksFormatMarker(StoragePlugin plugin, Path directory) {
         try {
             return plugin.provider().capabilities().durable()
                     && FormatMarker.find(new NioFileIo(), directory).isEmpty();
@@ -143,17 +145,19 @@ public final class Stores implements AutoCloseable {
             RaftLog log, StoragePlugin statePlugin, DataDirectory directory) {
         if (log.lastIndex() == 0 && log.hardState().equals(HardState.EMPTY)) return;
         // Another process may have created the state while this one waited for the log's lock.
-        if (!isMissing(statePlugin, directory.state())) return;
+        if (!lacksFormatMarker(statePlugin, directory.stateDir())) return;
         log.close();
-        throw missingPart(Part.STATE, directory.state(), directory.log());
+        throw missingPartException(Part.STATE, directory.stateDir(), directory.logDir());
     }
 
-    private static StorageException missingPart(Part part, Path missing, Path other) {
+    private static StorageException missingPartException(
+            Part part, Path missingDir, Path existingDir) {
         return new StorageException.CorruptionException(
                 ("the %s of this member is missing: %s has no STAMP file, but %s has data; check"
                                 + " --data-dir and --wal-dir and that their volumes are mounted, or"
                                 + " restore this member from its peers or from a backup")
-                        .formatted(part == Part.LOG ? "Raft log" : "state", missing, other),
+                        .formatted(
+                                part == Part.LOG ? "Raft log" : "state", missingDir, existingDir),
                 null);
     }
 
@@ -170,7 +174,10 @@ public final class Stores implements AutoCloseable {
         return state;
     }
 
-    /** Also closes the log and the state, which may already be closed. */
+    /**
+     * Closes the log and the state, which may already be closed, and then stops the background
+     * executor.
+     */
     public void closeAll() {
         try (state) {
             log.close();
@@ -183,10 +190,10 @@ public final class Stores implements AutoCloseable {
     @Override
     public void close() {
         background.shutdown();
-        awaitBackground();
+        awaitBackgroundTasks();
     }
 
-    private void awaitBackground() {
+    private void awaitBackgroundTasks() {
         try {
             background.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
@@ -214,11 +221,14 @@ public final class Stores implements AutoCloseable {
     static Map<String, String> settingsForPart(Map<String, String> values, Part part) {
         Map<String, String> result = new TreeMap<>();
         values.forEach((key, value) -> {
-            boolean log = key.startsWith("log.");
-            boolean state = key.startsWith("state.");
-            boolean applies = log ? part == Part.LOG : !state || part == Part.STATE;
+            boolean isLogSetting = key.startsWith("log.");
+            boolean isStateSetting = key.startsWith("state.");
+            boolean applies =
+                    isLogSetting ? part == Part.LOG : !isStateSetting || part == Part.STATE;
             if (applies) {
-                result.put(log || state ? key.substring(key.indexOf('.') + 1) : key, value);
+                result.put(
+                        isLogSetting || isStateSetting ? key.substring(key.indexOf('.') + 1) : key,
+                        value);
             }
         });
         return result;
@@ -295,7 +305,7 @@ public final class Stores implements AutoCloseable {
     /**
      * Opens a store, retrying while another process locks its directory and logging a warning if
      * that takes long. A member's previous process is often still running when systemd or an
-     * operator starts the next.
+     * operator starts a new process.
      */
     private static <T> T openWhenUnlocked(Path directory, Supplier<T> opener) {
         long start = System.nanoTime();

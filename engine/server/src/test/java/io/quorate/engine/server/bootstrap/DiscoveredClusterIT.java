@@ -29,22 +29,26 @@ import java.util.concurrent.TimeUnit;
 
 /** Tests bootstrapping a cluster whose members do not know each other's addresses in advance. */
 final class DiscoveredClusterIT extends ClusterTestBase {
-    private static final Set<String> NAMES = new TreeSet<>(List.of("a", "b", "c"));
+    private static final Set<String> MEMBER_NAMES = new TreeSet<>(List.of("a", "b", "c"));
 
-    /** The DNS server rotates the records with each response, and they contain no member names. */
+    /**
+     * The DNS server rotates the SRV records with each response, and the records contain no member
+     * names.
+     */
     @Test
     @Tag("DN-04")
     @Tag("DN-08")
     void bootstrapsFromSrvRecords() throws Exception {
         List<Service> records = new ArrayList<>();
-        for (String name : NAMES) {
+        for (String name : MEMBER_NAMES) {
             records.add(new Service(0, 0, reservePeerUrl(name).port(), "localhost"));
         }
-        String service = "_etcd-server._tcp.example.com";
-        try (FakeNameServer names = new FakeNameServer(Map.of())) {
-            names.addHost("localhost", "127.0.0.1");
-            Map<String, String> settings = Map.of("srv", "example.com", "name-server", names.url());
-            names.serve(service, records.toArray(Service[]::new)).rotateRecords();
+        String srvName = "_etcd-server._tcp.example.com";
+        try (FakeNameServer nameServer = new FakeNameServer(Map.of())) {
+            nameServer.addHost("localhost", "127.0.0.1");
+            Map<String, String> settings =
+                    Map.of("srv", "example.com", "name-server", nameServer.url());
+            nameServer.serve(srvName, records.toArray(Service[]::new)).rotateRecords();
             assertOneCluster(startAll(new Bootstrap("dns", settings, false, "t")));
         }
     }
@@ -54,45 +58,46 @@ final class DiscoveredClusterIT extends ClusterTestBase {
     @Tag("FL-38")
     @Tag("D3-04")
     void bootstrapsFromDiscoveryToken() throws Exception {
-        EtcdServer service = bootstrap("service").getFirst();
-        String endpoint = service.clientUrls().getFirst().text();
-        try (Client keys = Client.connect(ClientConfig.of(endpoint))) {
-            keys.kv().put("/_etcd/registry/t/_config/size", "3");
+        EtcdServer discoveryService = bootstrap("service").getFirst();
+        String endpoint = discoveryService.clientUrls().getFirst().text();
+        try (Client client = Client.connect(ClientConfig.of(endpoint))) {
+            client.kv().put("/_etcd/registry/t/_config/size", "3");
         }
-        for (String name : NAMES) reservePeerUrl(name);
+        for (String name : MEMBER_NAMES) reservePeerUrl(name);
         Map<String, String> settings = Map.of("token", "t", "endpoints", endpoint);
         Bootstrap bootstrap = new Bootstrap("token", settings, false, "unused");
         List<EtcdServer> servers = startAll(bootstrap);
         assertOneCluster(servers);
 
         reservePeerUrl("d");
-        ServerConfig fourth = config("d", bootstrap);
+        ServerConfig extraMemberConfig = config("d", bootstrap);
         String message =
-                assertThrows(ConfigException.class, () -> EtcdServer.start(fourth)).getMessage();
+                assertThrows(ConfigException.class, () -> EtcdServer.start(extraMemberConfig))
+                        .getMessage();
         assertTrue(message.contains("(discovery: cluster is full)"), message);
 
         // A member with data restarts without the discovery service.
-        service.close();
+        discoveryService.close();
         servers.getFirst().close();
-        EtcdServer again = start(config("a", bootstrap));
-        again.ready().get(60, TimeUnit.SECONDS);
-        assertEquals("value", get(again, "key"));
+        EtcdServer restartedMember = start(config("a", bootstrap));
+        restartedMember.ready().get(60, TimeUnit.SECONDS);
+        assertEquals("value", get(restartedMember, "key"));
     }
 
     /**
      * Starts all members concurrently, because each start blocks until the others have registered.
      */
     private List<EtcdServer> startAll(Bootstrap bootstrap) throws Exception {
-        List<CompletableFuture<EtcdServer>> starting = new ArrayList<>();
-        for (String name : NAMES) {
+        List<CompletableFuture<EtcdServer>> startFutures = new ArrayList<>();
+        for (String name : MEMBER_NAMES) {
             ServerConfig config = config(name, bootstrap);
-            starting.add(
+            startFutures.add(
                     CompletableFuture.supplyAsync(
                             () -> EtcdServer.start(config),
                             task -> Thread.ofPlatform().name("start-" + name).start(task)));
         }
         List<EtcdServer> servers = new ArrayList<>();
-        for (var future : starting) servers.add(future.get(60, TimeUnit.SECONDS));
+        for (var future : startFutures) servers.add(future.get(60, TimeUnit.SECONDS));
         resources.addAll(servers);
         return servers;
     }
@@ -113,18 +118,18 @@ final class DiscoveredClusterIT extends ClusterTestBase {
     }
 
     private void assertOneCluster(List<EtcdServer> servers) throws Exception {
-        Set<Long> clusters = new HashSet<>();
+        Set<Long> clusterIds = new HashSet<>();
         for (EtcdServer server : servers) {
             server.ready().get(60, TimeUnit.SECONDS);
-            clusters.add(server.node().clusterId());
+            clusterIds.add(server.node().clusterId());
         }
-        assertEquals(1, clusters.size());
+        assertEquals(1, clusterIds.size());
         put(servers.getFirst(), "key", "value");
-        await(() -> names(servers.getLast()).equals(NAMES));
+        await(() -> memberNames(servers.getLast()).equals(MEMBER_NAMES));
         assertEquals("value", get(servers.getLast(), "key"));
     }
 
-    private static Set<String> names(EtcdServer server) {
+    private static Set<String> memberNames(EtcdServer server) {
         Set<String> names = new TreeSet<>();
         server.node().state().members().forEach(member -> names.add(member.name()));
         return names;

@@ -33,7 +33,8 @@ import java.util.concurrent.TimeUnit;
 /** Tests bootstrapping with a third-party discovery plugin. */
 @Timeout(120)
 class DiscoveryPluginTest {
-    private static final String FIND = "public InitialCluster discover(DiscoveryEnv env)";
+    private static final String DISCOVER_SIGNATURE =
+            "public InitialCluster discover(DiscoveryEnv env)";
     private static final String PEER_URL = "http://127.0.0.1:2380";
 
     @TempDir Path directory;
@@ -47,7 +48,7 @@ class DiscoveryPluginTest {
     void pluginIsUsedOnlyOnFirstStartAndMayAssignNames() throws Exception {
         TestPluginBuilder.discovery()
                 .withMethod(
-                        FIND,
+                        DISCOVER_SIGNATURE,
                         "return new InitialCluster(new java.util.TreeMap<>(java.util.Map.of(\"0\","
                                 + " env.peerUrls())), env.settings().getString(\"region\", \"\"),"
                                 + " \"0\");")
@@ -68,7 +69,7 @@ class DiscoveryPluginTest {
     void discoveryErrorFailsStartWithPluginMessage() throws IOException {
         TestPluginBuilder.discovery()
                 .withMethod(
-                        FIND,
+                        DISCOVER_SIGNATURE,
                         "throw new DiscoveryException(env.name() + \" \" + env.token() + \" \" +"
                                 + " Long.toHexString(env.memberId(\"t\")));")
                 .install(directory.resolve("plugins"), "acme");
@@ -85,19 +86,20 @@ class DiscoveryPluginTest {
                 .getMessage();
     }
 
-    private ServerConfig config(String plugins, Map<String, String> settings) {
+    private ServerConfig config(String pluginsDirName, Map<String, String> settings) {
         List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> advertised = MemberUrl.parseList(PEER_URL);
+        List<MemberUrl> advertisedUrls = MemberUrl.parseList(PEER_URL);
         return new ServerConfig(
                 "a",
                 directory.resolve("data"),
                 Optional.empty(),
-                new Addresses(anyPort, anyPort, List.of(), advertised, advertised),
+                new Addresses(anyPort, anyPort, List.of(), advertisedUrls, advertisedUrls),
                 new Bootstrap("acme", settings, false, "t"),
                 Raft.DEFAULT,
                 Limits.DEFAULT,
                 MaintenanceConfig.DEFAULT,
-                new Storage("file", "file", Map.of(), Optional.of(directory.resolve(plugins))),
+                new Storage(
+                        "file", "file", Map.of(), Optional.of(directory.resolve(pluginsDirName))),
                 Cluster.DEFAULT);
     }
 }

@@ -32,7 +32,7 @@ class InitialMembershipTest {
                 Map.of(
                         "a", List.of("http://10.0.0.1:1", "http://10.0.0.1:2"),
                         "b", List.of("http://10.0.0.2:1")),
-                cluster.urls());
+                cluster.peerUrlsByName());
         cluster.validate(MemberUrl.parseList("http://10.0.0.2:1"));
     }
 
@@ -57,31 +57,32 @@ class InitialMembershipTest {
             })
     @Tag("SD-06")
     void mismatchedClusterIsRejectedWithEtcdMessage(
-            String cluster, String name, String advertised, String message) {
-        InitialMembership parsed = parse(name, cluster);
-        List<MemberUrl> urls = MemberUrl.parseList(advertised);
+            String cluster, String name, String advertisedUrls, String errorMessage) {
+        InitialMembership membership = parse(name, cluster);
+        List<MemberUrl> urls = MemberUrl.parseList(advertisedUrls);
         assertEquals(
-                message,
-                assertThrows(ConfigException.class, () -> parsed.validate(urls)).getMessage());
+                errorMessage,
+                assertThrows(ConfigException.class, () -> membership.validate(urls)).getMessage());
     }
 
-    /** URLs with the name and with the address of the same host are equivalent. */
+    /** A URL with a host name is equivalent to a URL with that host's IP address. */
     @Test
     @Tag("CS-04")
     @Tag("SD-21")
     void hostNamesAreComparedByResolvedAddress() throws Exception {
-        InetAddress self = InetAddress.getLocalHost();
+        InetAddress localHost = InetAddress.getLocalHost();
         assumeFalse(
-                self.getHostName().equals("localhost"),
+                localHost.getHostName().equals("localhost"),
                 "this host has no name other than localhost");
-        String address = InetAddress.getByName(self.getHostName()).getHostAddress();
-        String byAddress = "http://" + MemberUrl.hostPort(address, 2380);
-        String byName = "http://" + self.getHostName() + ":2380";
-        parse("a", "a=" + byAddress).validate(MemberUrl.parseList(byName));
-        assertTrue(InitialMembership.isSameUrlSet(List.of(byName), List.of(byAddress)));
+        String address = InetAddress.getByName(localHost.getHostName()).getHostAddress();
+        String urlWithAddress = "http://" + MemberUrl.hostPort(address, 2380);
+        String urlWithHostName = "http://" + localHost.getHostName() + ":2380";
+        parse("a", "a=" + urlWithAddress).validate(MemberUrl.parseList(urlWithHostName));
+        assertTrue(
+                InitialMembership.isSameUrlSet(List.of(urlWithHostName), List.of(urlWithAddress)));
         assertFalse(
                 InitialMembership.isSameUrlSet(
-                        List.of(byName), List.of(byAddress.replace("2380", "2381"))));
+                        List.of(urlWithHostName), List.of(urlWithAddress.replace("2380", "2381"))));
     }
 
     @Test
@@ -98,26 +99,26 @@ class InitialMembershipTest {
                         },
                         now::get,
                         now::addAndGet);
-        assertEquals("10.0.0.1", resolver.address("late"));
+        assertEquals("10.0.0.1", resolver.resolve("late"));
         assertEquals(List.of(0L, 1L, 2L, 3L), lookupSeconds);
         lookupSeconds.clear();
-        assertEquals("never", resolver.address("never"));
+        assertEquals("never", resolver.resolve("never"));
         assertEquals(31, lookupSeconds.size());
     }
 
     @Test
     void invalidUrlErrorNamesTheMember() {
-        String message =
+        String errorMessage =
                 assertThrows(ConfigException.class, () -> parse("a", "a=zzz")).getMessage();
         assertTrue(
-                message.startsWith(
+                errorMessage.startsWith(
                         "error setting up initial cluster: URL scheme must be http, https, unix, or"
                                 + " unixs: zzz"),
-                message);
-        assertTrue(message.contains("member \"a\""), message);
+                errorMessage);
+        assertTrue(errorMessage.contains("member \"a\""), errorMessage);
     }
 
-    private static InitialMembership parse(String name, String text) {
-        return InitialMembership.of(InitialCluster.parse(text, "t"), name);
+    private static InitialMembership parse(String name, String initialCluster) {
+        return InitialMembership.of(InitialCluster.parse(initialCluster, "t"), name);
     }
 }

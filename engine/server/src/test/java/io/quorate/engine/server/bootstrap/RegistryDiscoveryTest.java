@@ -56,16 +56,16 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     private static EtcdServer service;
 
     @BeforeAll
-    static void serve() throws Exception {
+    static void startDiscoveryService() throws Exception {
         List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> peer = MemberUrl.parseList("http://127.0.0.1:2380");
+        List<MemberUrl> peerUrls = MemberUrl.parseList("http://127.0.0.1:2380");
         service =
                 EtcdServer.start(
                         new ServerConfig(
                                 "service",
                                 directory,
                                 Optional.empty(),
-                                new Addresses(anyPort, anyPort, List.of(), peer, peer),
+                                new Addresses(anyPort, anyPort, List.of(), peerUrls, peerUrls),
                                 new Bootstrap("service=http://127.0.0.1:2380", false, "t"),
                                 Raft.DEFAULT,
                                 Limits.DEFAULT,
@@ -89,7 +89,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     }
 
     @AfterAll
-    static void close() {
+    static void stopDiscoveryService() {
         service.close();
     }
 
@@ -100,7 +100,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
         }
     }
 
-    private static String token(int size) {
+    private static String createTokenUrl(int size) {
         try {
             return httpGet("/meet/new?size=" + size);
         } catch (IOException e) {
@@ -110,16 +110,16 @@ class RegistryDiscoveryTest extends DiscoveryContract {
 
     @Override
     protected DiscoveryProvider provider() {
-        return plugin("url");
+        return discoveryPlugin("url");
     }
 
-    private static DiscoveryProvider plugin(String name) {
+    private static DiscoveryProvider discoveryPlugin(String name) {
         return PluginRegistry.load(Optional.empty()).discovery(name);
     }
 
     @Override
     protected Map<String, String> prepareCluster(Map<String, List<String>> members) {
-        return Map.of("url", token(members.size()));
+        return Map.of("url", createTokenUrl(members.size()));
     }
 
     /** A token from the registry also works with v3 discovery, and expires after a week. */
@@ -127,16 +127,16 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     @Tag("DS-10")
     @Tag("D3-01")
     void registryTokenAlsoWorksWithV3Discovery() throws Exception {
-        String url = token(1);
+        String url = createTokenUrl(1);
         Map<String, String> settings =
                 Map.of(
                         "token",
                         url.substring(url.lastIndexOf('/') + 1),
                         "endpoints",
                         service.clientUrls().getFirst().text());
-        TestDiscoveryEnv member =
-                TestDiscoveryEnv.of("a", List.of("http://a:1"), plugin("token"), settings);
-        assertEquals("a=http://a:1", plugin("token").discover(member).toString());
+        TestDiscoveryEnv env =
+                TestDiscoveryEnv.of("a", List.of("http://a:1"), discoveryPlugin("token"), settings);
+        assertEquals("a=http://a:1", discoveryPlugin("token").discover(env).toString());
         assertTrue(
                 service.node().state().leases().stream()
                         .anyMatch(lease -> lease.ttl() == TokenLimits.DEFAULT.ttl().toSeconds()));
@@ -148,24 +148,24 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     @Tag("DS-09")
     void discoveryWorksWithPlainV2Directory() throws IOException {
         String url = service.clientUrls().getFirst().text() + "/v2/keys/discovery/meeting";
-        HttpURLConnection size =
+        HttpURLConnection putSizeConnection =
                 (HttpURLConnection) URI.create(url + "/_config/size").toURL().openConnection();
-        size.setRequestMethod("PUT");
-        size.setRequestProperty("Content-Type", "application/x-www-form-urlencoded");
-        size.setDoOutput(true);
-        size.getOutputStream().write("value=1".getBytes(StandardCharsets.US_ASCII));
-        assertEquals(201, size.getResponseCode());
-        TestDiscoveryEnv member =
+        putSizeConnection.setRequestMethod("PUT");
+        putSizeConnection.setRequestProperty("Content-Type", "application/x-www-form-urlencoded");
+        putSizeConnection.setDoOutput(true);
+        putSizeConnection.getOutputStream().write("value=1".getBytes(StandardCharsets.US_ASCII));
+        assertEquals(201, putSizeConnection.getResponseCode());
+        TestDiscoveryEnv env =
                 TestDiscoveryEnv.of("a", List.of("http://a:1"), provider(), Map.of("url", url));
-        assertEquals("a=http://a:1", provider().discover(member).toString());
+        assertEquals("a=http://a:1", provider().discover(env).toString());
     }
 
     /** The registry can write its own keys regardless of the cluster's permissions. */
     @Test
     void registryWorksWithAuthEnabled() {
-        ClientConfig anonymous = ClientConfig.of(service.clientUrls().getFirst().text());
-        try (Client client = Client.connect(anonymous);
-                Client root = Client.connect(anonymous.withCredentials("root", "pw"))) {
+        ClientConfig anonymousConfig = ClientConfig.of(service.clientUrls().getFirst().text());
+        try (Client client = Client.connect(anonymousConfig);
+                Client rootClient = Client.connect(anonymousConfig.withCredentials("root", "pw"))) {
             client.call(
                     AuthGrpc.getUserAddMethod(),
                     AuthUserAddRequest.newBuilder().setName("root").setPassword("pw").build(),
@@ -179,12 +179,12 @@ class RegistryDiscoveryTest extends DiscoveryContract {
                     AuthEnableRequest.getDefaultInstance(),
                     RetryPolicy.NON_IDEMPOTENT);
             try {
-                Map<String, String> settings = Map.of("url", token(1));
-                TestDiscoveryEnv member =
+                Map<String, String> settings = Map.of("url", createTokenUrl(1));
+                TestDiscoveryEnv env =
                         TestDiscoveryEnv.of("a", List.of("http://a:1"), provider(), settings);
-                assertEquals("a=http://a:1", provider().discover(member).toString());
+                assertEquals("a=http://a:1", provider().discover(env).toString());
             } finally {
-                root.call(
+                rootClient.call(
                         AuthGrpc.getAuthDisableMethod(),
                         AuthDisableRequest.getDefaultInstance(),
                         RetryPolicy.NON_IDEMPOTENT);

@@ -45,16 +45,16 @@ class TokenDiscoveryTest extends DiscoveryContract {
     private static Client client;
 
     @BeforeAll
-    static void serve() throws Exception {
+    static void startDiscoveryService() throws Exception {
         List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> peer = MemberUrl.parseList("http://127.0.0.1:2380");
+        List<MemberUrl> peerUrls = MemberUrl.parseList("http://127.0.0.1:2380");
         service =
                 EtcdServer.start(
                         new ServerConfig(
                                 "service",
                                 directory,
                                 Optional.empty(),
-                                new Addresses(anyPort, anyPort, List.of(), peer, peer),
+                                new Addresses(anyPort, anyPort, List.of(), peerUrls, peerUrls),
                                 new Bootstrap("service=http://127.0.0.1:2380", false, "t"),
                                 Raft.DEFAULT,
                                 Limits.DEFAULT,
@@ -64,7 +64,7 @@ class TokenDiscoveryTest extends DiscoveryContract {
     }
 
     @AfterAll
-    static void close() {
+    static void stopDiscoveryService() {
         client.close();
         service.close();
     }
@@ -76,10 +76,13 @@ class TokenDiscoveryTest extends DiscoveryContract {
 
     @Override
     protected Map<String, String> prepareCluster(Map<String, List<String>> members) {
-        return announce(String.valueOf(members.size()));
+        return createDiscoveryToken(String.valueOf(members.size()));
     }
 
-    private static Map<String, String> announce(String size) {
+    /**
+     * Creates a token for a cluster of the given size and returns the plugin settings that use it.
+     */
+    private static Map<String, String> createDiscoveryToken(String size) {
         String token = UUID.randomUUID().toString();
         client.kv().put("/_etcd/registry/" + token + "/_config/size", size);
         String endpoint = service.clientUrls().getFirst().text();
@@ -98,20 +101,20 @@ class TokenDiscoveryTest extends DiscoveryContract {
     @Test
     @Tag("D3-01")
     void membersAreRegisteredInEtcdKeyLayout() {
-        Map<String, String> settings = announce("1");
-        TestDiscoveryEnv member = env("a", "http://10.0.0.1:2380", settings);
+        Map<String, String> settings = createDiscoveryToken("1");
+        TestDiscoveryEnv memberEnv = env("a", "http://10.0.0.1:2380", settings);
         String token = settings.get("token");
-        assertEquals(token, provider().discover(member).token());
+        assertEquals(token, provider().discover(memberEnv).token());
         assertEquals(
                 "a=http://10.0.0.1:2380",
                 client.kv()
-                        .get(members(settings) + Long.toHexString(member.memberId(token)))
+                        .get(membersPrefix(settings) + Long.toHexString(memberEnv.memberId(token)))
                         .orElseThrow()
                         .getValue()
                         .toStringUtf8());
     }
 
-    private static String members(Map<String, String> settings) {
+    private static String membersPrefix(Map<String, String> settings) {
         return "/_etcd/registry/" + settings.get("token") + "/members/";
     }
 
@@ -119,20 +122,20 @@ class TokenDiscoveryTest extends DiscoveryContract {
     @Tag("D3-03")
     @Tag("D3-04")
     void extraMemberIsRejectedWithoutRegistering() {
-        Map<String, String> settings = announce("1");
+        Map<String, String> settings = createDiscoveryToken("1");
         provider().discover(env("a", "http://10.0.0.1:2380", settings));
         String message = discoveryError(env("b", "http://10.0.0.2:2380", settings));
         assertTrue(
                 message.startsWith(
                         "failed to join discovery cluster (discovery: cluster is full); create"),
                 message);
-        assertEquals(1, client.kv().prefix(members(settings)).size());
+        assertEquals(1, client.kv().prefix(membersPrefix(settings)).size());
     }
 
     @Test
     @Tag("D3-04")
     void missingSizeErrorIncludesRemediationCommand() {
-        Map<String, String> settings = new HashMap<>(announce("3"));
+        Map<String, String> settings = new HashMap<>(createDiscoveryToken("3"));
         settings.put("token", "nobody-knows");
         assertEquals(
                 "failed to join discovery cluster (discovery: size key not found); set the cluster"
@@ -144,8 +147,8 @@ class TokenDiscoveryTest extends DiscoveryContract {
         return TestDiscoveryEnv.of(name, List.of(url), provider(), settings);
     }
 
-    private String discoveryError(TestDiscoveryEnv member) {
-        return assertThrows(DiscoveryException.class, () -> provider().discover(member))
+    private String discoveryError(TestDiscoveryEnv memberEnv) {
+        return assertThrows(DiscoveryException.class, () -> provider().discover(memberEnv))
                 .getMessage();
     }
 }

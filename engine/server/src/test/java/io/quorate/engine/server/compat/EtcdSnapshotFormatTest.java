@@ -39,7 +39,7 @@ import java.util.Optional;
 import java.util.ServiceLoader;
 
 /**
- * Tests which data travels in the JSON part of a snapshot and which in the bbolt file. {@code
+ * Tests which data is stored in the JSON part of a snapshot and which in the bbolt file. {@code
  * MixedClusterSoakIT} exchanges snapshots with a real etcd.
  */
 final class EtcdSnapshotFormatTest {
@@ -53,10 +53,10 @@ final class EtcdSnapshotFormatTest {
     private EtcdSnapshotFormat format;
 
     @BeforeEach
-    void fillSender() {
+    void populateSenderState() {
         format = new EtcdSnapshotFormat(directory.resolve("incoming.db"));
-        sender = emptyState();
-        receiver = emptyState();
+        sender = newStateMachine();
+        receiver = newStateMachine();
         receiver.setCompatibilityMode(Optional.of(new EtcdApplySettings(2, 1)));
         for (long id : new long[] {1, LEARNER_ID, 3}) addMember(id);
         apply(new Command.MemberRemove(3));
@@ -79,7 +79,7 @@ final class EtcdSnapshotFormatTest {
     void v2KeysAreInJsonUpToEtcd35(String version, boolean inJson) throws IOException {
         apply(new Command.ClusterVersion(version));
 
-        send(sender.applied().index(), CONF_STATE, snapshotJson());
+        transferSnapshot(sender.applied().index(), CONF_STATE, snapshotJson());
 
         assertEquals(
                 inJson, new String(snapshotJson(), StandardCharsets.UTF_8).contains("old key"));
@@ -105,7 +105,7 @@ final class EtcdSnapshotFormatTest {
         byte[] json = snapshotJson();
         addMember(4);
 
-        send(sender.applied().index(), CONF_STATE, json);
+        transferSnapshot(sender.applied().index(), CONF_STATE, json);
 
         assertEquals(members, receiver.members());
     }
@@ -120,21 +120,23 @@ final class EtcdSnapshotFormatTest {
         assertRejected("upgrade this member", sender.applied().index());
     }
 
-    private void assertRejected(String reason, long index) {
-        IOException rejection =
-                assertThrows(IOException.class, () -> send(index, CONF_STATE, snapshotJson()));
-        assertTrue(rejection.getMessage().contains(reason), rejection.getMessage());
+    private void assertRejected(String expectedMessage, long index) {
+        IOException thrown =
+                assertThrows(
+                        IOException.class,
+                        () -> transferSnapshot(index, CONF_STATE, snapshotJson()));
+        assertTrue(thrown.getMessage().contains(expectedMessage), thrown.getMessage());
         assertEquals(0, receiver.applied().index());
     }
 
-    private StateMachine emptyState() {
-        StorageProvider memory =
+    private StateMachine newStateMachine() {
+        StorageProvider memoryProvider =
                 ServiceLoader.load(StorageProvider.class).stream()
                         .map(ServiceLoader.Provider::get)
                         .filter(plugin -> plugin.name().equals("memory"))
                         .findAny()
                         .orElseThrow();
-        return StateMachine.open(memory.openState(TestStorageEnv.forDirectory(directory)));
+        return StateMachine.open(memoryProvider.openState(TestStorageEnv.forDirectory(directory)));
     }
 
     private byte[] snapshotJson() {
@@ -143,13 +145,13 @@ final class EtcdSnapshotFormatTest {
         }
     }
 
-    private void send(long index, ConfState conf, byte[] json) throws IOException {
+    private void transferSnapshot(long index, ConfState confState, byte[] json) throws IOException {
         var body = new ByteArrayOutputStream();
         try (ReadView view = sender.view();
                 SnapshotInstaller installer = receiver.beginInstall(new LogPosition(index, 1))) {
             format.write(view, body);
             format.read(
-                    new Snapshot(index, 1, conf, json),
+                    new Snapshot(index, 1, confState, json),
                     new ByteArrayInputStream(body.toByteArray()),
                     installer);
             receiver.installSnapshot(installer);

@@ -35,12 +35,14 @@ class ServerFuzzTest {
     /**
      * Treats the input as the response to {@code GET /members}, which {@code ClusterProbe} reads.
      */
-    @FuzzTarget(rejects = StorageException.CorruptionException.class, saveGenerated = false)
+    @FuzzTarget(
+            allowedExceptions = StorageException.CorruptionException.class,
+            saveGeneratedInputs = false)
     void members(byte[] input) {
-        byte[] written = MemberJson.writeList(MemberJson.readList(input));
-        List<Member> decoded = assertDoesNotThrow(() -> MemberJson.readList(written));
+        byte[] json = MemberJson.writeList(MemberJson.readList(input));
+        List<Member> decoded = assertDoesNotThrow(() -> MemberJson.readList(json));
         assertEquals(MemberJson.readList(input).size(), decoded.size());
-        assertArrayEquals(written, MemberJson.writeList(decoded));
+        assertArrayEquals(json, MemberJson.writeList(decoded));
     }
 
     static List<byte[]> membersSeeds() {
@@ -49,8 +51,11 @@ class ServerFuzzTest {
 
     /** Treats each input line as a v2 store path, a space and a value. */
     @FuzzTarget(
-            rejects = {IllegalArgumentException.class, StorageException.CorruptionException.class},
-            saveGenerated = false)
+            allowedExceptions = {
+                IllegalArgumentException.class,
+                StorageException.CorruptionException.class
+            },
+            saveGeneratedInputs = false)
     void clusterFiles(byte[] input) {
         Map<String, String> v2Keys = new TreeMap<>();
         for (String line : new String(input, UTF_8).split("\n")) {
@@ -78,13 +83,13 @@ class ServerFuzzTest {
     }
 
     @FuzzTarget(
-            rejects = {
+            allowedExceptions = {
                 IOException.class,
                 ArithmeticException.class,
                 IllegalArgumentException.class,
                 StorageException.CorruptionException.class
             },
-            saveGenerated = false)
+            saveGeneratedInputs = false)
     void transformerOutput(byte[] input) throws IOException {
         KeyTransformer.readRecords(new ByteArrayInputStream(input), KeyRecords::encode);
     }

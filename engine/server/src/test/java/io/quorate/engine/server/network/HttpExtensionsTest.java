@@ -23,26 +23,32 @@ class HttpExtensionsTest {
         }
     }
 
-    private static List<String> selected(Map<String, Boolean> enabled, String... installed) {
-        List<HttpExtension> all =
-                Stream.of(installed).<HttpExtension>map(n -> new FakeExtension(n, true)).toList();
-        return HttpExtensions.select(all, enabled).stream().map(HttpExtension::name).toList();
+    private static List<String> selectedNames(
+            Map<String, Boolean> enabledByName, String... installedNames) {
+        List<HttpExtension> extensions =
+                Stream.of(installedNames)
+                        .<HttpExtension>map(n -> new FakeExtension(n, true))
+                        .toList();
+        return HttpExtensions.selectEnabled(extensions, enabledByName).stream()
+                .map(HttpExtension::name)
+                .toList();
     }
 
     @Test
     void installedExtensionIsServedUnlessDisabled() {
-        assertEquals(List.of("a", "c"), selected(Map.of("b", false, "c", true), "a", "b", "c"));
+        assertEquals(
+                List.of("a", "c"), selectedNames(Map.of("b", false, "c", true), "a", "b", "c"));
     }
 
     @Test
     void missingExtensionFailsOnlyIfExplicitlyEnabled() {
-        assertEquals(List.of(), selected(Map.of("v2", false)));
-        var rejected = assertThrows(ConfigException.class, () -> selected(Map.of("v2", true)));
-        assertTrue(rejected.getMessage().startsWith("--enable-v2 is set"), rejected::getMessage);
+        assertEquals(List.of(), selectedNames(Map.of("v2", false)));
+        var thrown = assertThrows(ConfigException.class, () -> selectedNames(Map.of("v2", true)));
+        assertTrue(thrown.getMessage().startsWith("--enable-v2 is set"), thrown::getMessage);
     }
 
     @Test
     void duplicateExtensionIsRejected() {
-        assertThrows(ConfigException.class, () -> selected(Map.of(), "v2", "v2"));
+        assertThrows(ConfigException.class, () -> selectedNames(Map.of(), "v2", "v2"));
     }
 }

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  * secure.
  */
 final class ListeningSocketsTest {
-    private static final String LISTENING = "0A";
+    private static final String TCP_LISTEN_STATE = "0A";
 
     @TempDir Path directory;
 
@@ -47,7 +47,7 @@ final class ListeningSocketsTest {
     @EnabledOnOs(OS.LINUX)
     void memberListensOnlyOnConfiguredPorts() throws Exception {
         List<MemberUrl> urls = Stream.generate(ListeningSocketsTest::freeUrl).limit(4).toList();
-        Set<Integer> before = listeningPorts();
+        Set<Integer> portsBeforeStart = listeningPorts();
         ServerConfig config =
                 new ServerConfig(
                         "a",
@@ -66,15 +66,15 @@ final class ListeningSocketsTest {
                         Storage.of("memory"));
         try (EtcdServer server = EtcdServer.start(config)) {
             server.ready().get(60, TimeUnit.SECONDS);
-            String members = httpGet(urls.get(0), "/members");
-            assertTrue(members.contains("\"name\":\"a\""), members);
-            Set<Integer> opened = listeningPorts();
-            opened.removeAll(before);
+            String membersJson = httpGet(urls.get(0), "/members");
+            assertTrue(membersJson.contains("\"name\":\"a\""), membersJson);
+            Set<Integer> openedPorts = listeningPorts();
+            openedPorts.removeAll(portsBeforeStart);
             assertEquals(
                     urls.stream()
                             .map(MemberUrl::port)
                             .collect(Collectors.toCollection(TreeSet::new)),
-                    opened);
+                    openedPorts);
         }
     }
 
@@ -101,7 +101,7 @@ final class ListeningSocketsTest {
         for (String table : List.of("tcp", "tcp6")) {
             for (String line : Files.readAllLines(Path.of("/proc/self/net", table))) {
                 String[] fields = line.strip().split("\\s+");
-                if (!fields[3].equals(LISTENING) || !ownInodes.contains(fields[9])) continue;
+                if (!fields[3].equals(TCP_LISTEN_STATE) || !ownInodes.contains(fields[9])) continue;
                 ports.add(Integer.parseInt(fields[1].substring(fields[1].indexOf(':') + 1), 16));
             }
         }

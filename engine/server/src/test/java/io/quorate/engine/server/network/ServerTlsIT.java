@@ -58,12 +58,12 @@ import javax.net.ssl.SSLSocket;
 /** Tests members with TLS on their client and peer listeners. */
 @Timeout(180)
 final class ServerTlsIT {
-    private static final Security AUTO =
+    private static final Security AUTO_TLS =
             new Security(TlsConfig.NONE, true, TlsConfig.NONE, true, 1, TlsPolicy.DEFAULT);
 
     @TempDir Path directory;
 
-    private final Map<String, MemberUrl> peers = new TreeMap<>();
+    private final Map<String, MemberUrl> peerUrlsByName = new TreeMap<>();
     private final List<EtcdServer> servers = new ArrayList<>();
 
     @AfterEach
@@ -82,22 +82,22 @@ final class ServerTlsIT {
     @Tag("FL-69")
     @Tag("SD-10")
     void autoTlsClusterBootstrapsAndAcceptsNewMember(String transport) throws Exception {
-        for (String name : List.of("a", "b", "c")) peers.put(name, reserve("https"));
-        for (String name : List.copyOf(peers.keySet())) start(name, false, transport);
+        for (String name : List.of("a", "b", "c")) peerUrlsByName.put(name, reserveUrl("https"));
+        for (String name : List.copyOf(peerUrlsByName.keySet())) start(name, false, transport);
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
-        try (Client client = client("a", servers.get(0))) {
+        try (Client client = connect("a", servers.get(0))) {
             client.kv().put("key", "value");
-            peers.put("d", reserve("https"));
-            client.cluster().add(List.of(peers.get("d").text()), true);
+            peerUrlsByName.put("d", reserveUrl("https"));
+            client.cluster().add(List.of(peerUrlsByName.get("d").text()), true);
         }
         // The joining member also fetches the member list over TLS.
-        EtcdServer joined = start("d", true, transport);
-        joined.ready().get(60, TimeUnit.SECONDS);
-        promote(joined.node().memberId());
-        try (Client client = client("d", joined)) {
+        EtcdServer joinedMember = start("d", true, transport);
+        joinedMember.ready().get(60, TimeUnit.SECONDS);
+        promoteViaFollower(joinedMember.node().memberId());
+        try (Client client = connect("d", joinedMember)) {
             // The linearizable read ensures that this member has applied its promotion.
             assertEquals("value", client.kv().get("key").get().getValue().toStringUtf8());
-            assertFalse(joined.node().status().learner());
+            assertFalse(joinedMember.node().status().learner());
         }
         String body = httpsGet("a", servers.get(0).clientUrls().getFirst(), "/version");
         assertTrue(body.startsWith("{\"etcdserver\":\""), body);
@@ -107,53 +107,58 @@ final class ServerTlsIT {
         }
     }
 
-    /** Takes ten seconds, the handshake timeout. */
+    /** This test takes ten seconds, because it waits for the handshake timeout. */
     @Test
     @Tag("TL-18")
-    void stalledHandshakeTimesOutButEstablishedConnectionStaysOpen(@TempDir Path sockets)
+    void stalledHandshakeTimesOutButEstablishedConnectionStaysOpen(@TempDir Path socketDir)
             throws Exception {
-        peers.put("a", reserve("https"));
-        Path file = sockets.resolve("a");
+        peerUrlsByName.put("a", reserveUrl("https"));
+        Path file = socketDir.resolve("a");
         String urls = "https://127.0.0.1:0,unixs://" + file;
-        EtcdServer server = EtcdServer.start(config("a", false, "tcp", urls, AUTO));
+        EtcdServer server = EtcdServer.start(config("a", false, "tcp", urls, AUTO_TLS));
         servers.add(server);
         server.ready().get(60, TimeUnit.SECONDS);
         MemberUrl url = server.clientUrls().getFirst();
-        Path trusted = directory.resolve("a/fixtures/client/cert.pem");
+        Path trustedCertFile = directory.resolve("a/fixtures/client/cert.pem");
         // The server starts the timeout when it accepts a connection.
         long start = System.nanoTime();
-        try (SSLSocket established =
+        try (SSLSocket establishedSocket =
                         (SSLSocket)
-                                ClientTlsConfig.trusting(trusted)
+                                ClientTlsConfig.trusting(trustedCertFile)
                                         .context()
                                         .getSocketFactory()
                                         .createSocket(url.host(), url.port());
                 Socket client = new Socket(url.host(), url.port());
-                Socket local =
+                Socket unixSocket =
                         new ChannelSocket(SocketChannel.open(UnixDomainSocketAddress.of(file)));
-                Socket peer = new Socket("127.0.0.1", peers.get("a").port())) {
-            established.startHandshake();
+                Socket peer = new Socket("127.0.0.1", peerUrlsByName.get("a").port())) {
+            establishedSocket.startHandshake();
             // The start of a TLS record whose remainder never arrives.
             client.getOutputStream().write(new byte[] {22, 3, 1, 2, 0, 1});
-            for (Socket stalled : List.of(client, local, peer)) {
-                stalled.setSoTimeout(60_000);
-                assertClosedByServer(stalled);
+            for (Socket stalledSocket : List.of(client, unixSocket, peer)) {
+                stalledSocket.setSoTimeout(60_000);
+                assertClosedByServer(stalledSocket);
             }
             // The established connection is older than the ones that timed out.
             assertTrue(System.nanoTime() - start > TimeUnit.SECONDS.toNanos(9));
-            established.setSoTimeout(60_000);
-            established
+            establishedSocket.setSoTimeout(60_000);
+            establishedSocket
                     .getOutputStream()
                     .write(
                             "GET /version HTTP/1.1\r\nHost: a\r\n\r\n"
                                     .getBytes(StandardCharsets.UTF_8));
             String response =
-                    new String(established.getInputStream().readNBytes(15), StandardCharsets.UTF_8);
+                    new String(
+                            establishedSocket.getInputStream().readNBytes(15),
+                            StandardCharsets.UTF_8);
             assertEquals("HTTP/1.1 200 OK", response);
         }
     }
 
-    /** Expects an end of stream or a reset, rather than our own read timeout. */
+    /**
+     * Asserts that a read ends with end of stream or a connection reset, rather than with a read
+     * timeout.
+     */
     private static void assertClosedByServer(Socket socket) throws IOException {
         try {
             socket.getInputStream().readAllBytes();
@@ -167,91 +172,101 @@ final class ServerTlsIT {
     @Test
     @Tag("TL-01")
     void tlsUrlWithoutCertificateFailsStart() throws Exception {
-        peers.put("a", reserve("https"));
-        ConfigException peer =
+        peerUrlsByName.put("a", reserveUrl("https"));
+        ConfigException peerError =
                 assertThrows(
                         ConfigException.class,
                         () -> EtcdServer.start(config("a", false, "tcp", "http", Security.NONE)));
         assertTrue(
-                peer.getMessage()
+                peerError
+                        .getMessage()
                         .startsWith(
                                 "cannot listen on TLS for "
-                                        + peers.get("a").hostPort()
+                                        + peerUrlsByName.get("a").hostPort()
                                         + ": KeyFile and CertFile are not presented"),
-                peer.getMessage());
-        peers.put("a", reserve("http"));
-        ConfigException client =
+                peerError.getMessage());
+        peerUrlsByName.put("a", reserveUrl("http"));
+        ConfigException clientError =
                 assertThrows(
                         ConfigException.class,
                         () -> EtcdServer.start(config("a", false, "tcp", "https", Security.NONE)));
         assertEquals(
                 "TLS key/cert (--cert-file, --key-file) must be provided for client url"
                         + " https://127.0.0.1:0 with HTTPS scheme",
-                client.getMessage());
+                clientError.getMessage());
     }
 
     /** Promotes a learner through a follower, which forwards the request to the leader over TLS. */
-    private void promote(long learner) {
+    private void promoteViaFollower(long learnerId) {
         List<String> names = List.of("a", "b", "c");
-        int follower = servers.get(0).node().leader() == servers.get(0).node().memberId() ? 1 : 0;
+        int followerIndex =
+                servers.get(0).node().leader() == servers.get(0).node().memberId() ? 1 : 0;
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        try (Client client = client(names.get(follower), servers.get(follower))) {
+        try (Client client = connect(names.get(followerIndex), servers.get(followerIndex))) {
             while (true) {
                 try {
-                    client.cluster().promote(learner);
+                    client.cluster().promote(learnerId);
                     return;
                 } catch (StatusRuntimeException e) {
-                    String notReady =
+                    String notReadyError =
                             "etcdserver: can only promote a learner member which is in sync with"
                                     + " leader";
-                    boolean retryable = notReady.equals(e.getStatus().getDescription());
+                    boolean retryable = notReadyError.equals(e.getStatus().getDescription());
                     if (!retryable || System.nanoTime() - deadline > 0) throw e;
                 }
             }
         }
     }
 
-    private EtcdServer start(String name, boolean existing, String transport) {
-        EtcdServer server = EtcdServer.start(config(name, existing, transport, "https", AUTO));
+    private EtcdServer start(String name, boolean joinExisting, String transport) {
+        EtcdServer server =
+                EtcdServer.start(config(name, joinExisting, transport, "https", AUTO_TLS));
         servers.add(server);
         return server;
     }
 
-    private Client client(String name, EtcdServer server) {
-        Path trusted = directory.resolve(name + "/fixtures/client/cert.pem");
+    private Client connect(String name, EtcdServer server) {
+        Path trustedCertFile = directory.resolve(name + "/fixtures/client/cert.pem");
         return Client.connect(
                 ClientConfig.of(server.clientUrls().getFirst().text())
-                        .withTls(ClientTlsConfig.trusting(trusted)));
+                        .withTls(ClientTlsConfig.trusting(trustedCertFile)));
     }
 
     private String httpsGet(String name, MemberUrl url, String path) throws Exception {
-        Path trusted = directory.resolve(name + "/fixtures/client/cert.pem");
+        Path trustedCertFile = directory.resolve(name + "/fixtures/client/cert.pem");
         HttpsURLConnection connection =
                 (HttpsURLConnection) URI.create(url.text() + path).toURL().openConnection();
         connection.setSSLSocketFactory(
-                ClientTlsConfig.trusting(trusted).context().getSocketFactory());
+                ClientTlsConfig.trusting(trustedCertFile).context().getSocketFactory());
         try (InputStream in = connection.getInputStream()) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 
-    private static MemberUrl reserve(String scheme) throws IOException {
+    private static MemberUrl reserveUrl(String scheme) throws IOException {
         return MemberUrl.parse(scheme + "://127.0.0.1:" + FreePorts.next());
     }
 
     private ServerConfig config(
-            String name, boolean existing, String transport, String clients, Security security) {
-        List<String> pairs = new ArrayList<>();
-        peers.forEach((member, url) -> pairs.add(member + "=" + url));
-        List<MemberUrl> peerUrls = List.of(peers.get(name));
-        List<MemberUrl> client =
-                MemberUrl.parseList(clients.contains(":") ? clients : clients + "://127.0.0.1:0");
+            String name,
+            boolean joinExisting,
+            String transport,
+            String clientUrlsOrScheme,
+            Security security) {
+        List<String> initialClusterEntries = new ArrayList<>();
+        peerUrlsByName.forEach((member, url) -> initialClusterEntries.add(member + "=" + url));
+        List<MemberUrl> peerUrls = List.of(peerUrlsByName.get(name));
+        List<MemberUrl> clientUrls =
+                MemberUrl.parseList(
+                        clientUrlsOrScheme.contains(":")
+                                ? clientUrlsOrScheme
+                                : clientUrlsOrScheme + "://127.0.0.1:0");
         return new ServerConfig(
                 name,
                 directory.resolve(name),
                 Optional.empty(),
-                new Addresses(peerUrls, client, List.of(), peerUrls, client),
-                new Bootstrap(String.join(",", pairs), existing, "t"),
+                new Addresses(peerUrls, clientUrls, List.of(), peerUrls, clientUrls),
+                new Bootstrap(String.join(",", initialClusterEntries), joinExisting, "t"),
                 Raft.DEFAULT,
                 Limits.DEFAULT,
                 MaintenanceConfig.DEFAULT,

@@ -38,71 +38,75 @@ final class UnixPeersIT extends ClusterTestBase {
     @CsvSource({"unix, tcp", "unixs, tcp", "unixs, http2"})
     @Tag("HT-24")
     @Tag("TL-17")
-    void memberJoinsReplicatesAndForwardsLeaseQueries(String scheme, String plugin)
+    void memberJoinsReplicatesAndForwardsLeaseQueries(String scheme, String transportPlugin)
             throws Exception {
-        transport = plugin;
-        Path firstFile = directory.resolve("localhost:1");
-        peers.put("a", MemberUrl.parse(scheme + "://" + firstFile));
-        EtcdServer first = startAndAwait("a", false);
-        long lease =
+        transport = transportPlugin;
+        Path firstSocketFile = directory.resolve("localhost:1");
+        peerUrlsByName.put("a", MemberUrl.parse(scheme + "://" + firstSocketFile));
+        EtcdServer first = startAndAwaitReady("a", false);
+        long leaseId =
                 LeaseGrpc.newBlockingStub(channel(first))
                         .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
                         .getID();
-        peers.put("b", MemberUrl.parse(scheme + "://" + directory.resolve("localhost:2")));
-        retryChange(() -> addMember(first, peers.get("b").text()));
+        peerUrlsByName.put("b", MemberUrl.parse(scheme + "://" + directory.resolve("localhost:2")));
+        retryChange(() -> addMember(first, peerUrlsByName.get("b").text()));
 
-        EtcdServer second = startAndAwait("b", true);
+        EtcdServer second = startAndAwaitReady("b", true);
         put(second, "k", "v");
 
         assertEquals("v", get(first, "k"));
-        var request = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
+        var request = LeaseTimeToLiveRequest.newBuilder().setID(leaseId).build();
         for (EtcdServer server : List.of(first, second)) {
-            var leases = LeaseGrpc.newBlockingStub(channel(server));
+            var leaseStub = LeaseGrpc.newBlockingStub(channel(server));
             assertEquals(
-                    600, retryUnavailable(() -> leases.leaseTimeToLive(request)).getGrantedTTL());
+                    600,
+                    retryUnavailable(() -> leaseStub.leaseTimeToLive(request)).getGrantedTTL());
         }
         try (var untrustedClient = new HttpClient(TlsLayer.DEFAULT, Duration.ofSeconds(60), 1)) {
-            Request version = Request.of("GET", "/version", Duration.ofSeconds(60));
+            Request versionRequest = Request.of("GET", "/version", Duration.ofSeconds(60));
             if (scheme.equals("unixs")) {
                 assertThrows(
-                        SSLException.class, () -> untrustedClient.send(peers.get("a"), version));
+                        SSLException.class,
+                        () -> untrustedClient.send(peerUrlsByName.get("a"), versionRequest));
             } else {
-                assertEquals(200, untrustedClient.send(peers.get("a"), version).status());
+                assertEquals(
+                        200,
+                        untrustedClient.send(peerUrlsByName.get("a"), versionRequest).status());
             }
         }
         first.close();
-        assertFalse(Files.exists(firstFile));
+        assertFalse(Files.exists(firstSocketFile));
     }
 
-    private EtcdServer startAndAwait(String name, boolean existing) throws Exception {
-        ServerConfig plain = config(name, name, existing, Cluster.DEFAULT);
+    private EtcdServer startAndAwaitReady(String name, boolean joinExisting) throws Exception {
+        ServerConfig defaults = config(name, name, joinExisting, Cluster.DEFAULT);
         Security security =
                 new Security(
                         TlsConfig.NONE,
                         false,
                         TlsConfig.NONE,
-                        peers.get(name).isSecure(),
+                        peerUrlsByName.get(name).isSecure(),
                         1,
                         TlsPolicy.DEFAULT);
         EtcdServer server =
                 start(
                         new ServerConfig(
                                 name,
-                                plain.dataDir(),
-                                plain.walDir(),
-                                plain.addresses(),
-                                plain.bootstrap(),
-                                plain.raft(),
-                                plain.limits(),
-                                plain.maintenance(),
-                                plain.storage(),
-                                plain.cluster(),
-                                plain.http(),
+                                defaults.dataDir(),
+                                defaults.walDir(),
+                                defaults.addresses(),
+                                defaults.bootstrap(),
+                                defaults.raft(),
+                                defaults.limits(),
+                                defaults.maintenance(),
+                                defaults.storage(),
+                                defaults.cluster(),
+                                defaults.http(),
                                 security,
-                                plain.auth(),
-                                plain.hostOptions(),
-                                plain.policies(),
-                                plain.features()));
+                                defaults.auth(),
+                                defaults.hostOptions(),
+                                defaults.policies(),
+                                defaults.features()));
         server.ready().get(60, TimeUnit.SECONDS);
         return server;
     }

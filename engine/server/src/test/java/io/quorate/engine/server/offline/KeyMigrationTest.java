@@ -33,23 +33,23 @@ import java.util.Optional;
 class KeyMigrationTest {
     @TempDir Path tempDir;
 
-    private int migrate(String directory, boolean includeTtlKeys, Optional<Path> transformer)
+    private int migrate(String dataDirName, boolean includeTtlKeys, Optional<Path> transformer)
             throws IOException {
         return KeyMigration.run(
                 new KeyMigration.Request(
-                        tempDir.resolve(directory),
+                        tempDir.resolve(dataDirName),
                         Optional.empty(),
                         includeTtlKeys,
                         transformer,
                         Storage.of("file")));
     }
 
-    private int migrate(String directory) throws IOException {
-        return migrate(directory, true, Optional.empty());
+    private int migrate(String dataDirName) throws IOException {
+        return migrate(dataDirName, true, Optional.empty());
     }
 
-    private LiveMember start(String directory) throws Exception {
-        return new LiveMember(tempDir.resolve(directory), "file");
+    private LiveMember start(String dataDirName) throws Exception {
+        return new LiveMember(tempDir.resolve(dataDirName), "file");
     }
 
     /** Returns the {@code modifiedIndex} of a v2 response. */
@@ -70,11 +70,11 @@ class KeyMigrationTest {
             // After a crash, all these writes are in the log but not in the state.
             member.copyAsCrashed(tempDir.resolve("crashed"));
         }
-        for (String directory : List.of("member", "crashed")) {
-            assertEquals(2, migrate(directory));
-            assertEquals(0, migrate(directory));
-            try (LiveMember member = start(directory)) {
-                KeyValue foo = member.find("/foo");
+        for (String dataDirName : List.of("member", "crashed")) {
+            assertEquals(2, migrate(dataDirName));
+            assertEquals(0, migrate(dataDirName));
+            try (LiveMember member = start(dataDirName)) {
+                KeyValue foo = member.getKeyValue("/foo");
                 assertEquals("bar", foo.getValue().toStringUtf8());
                 assertEquals(lastIndex, foo.getModRevision());
                 assertEquals(1, foo.getVersion());
@@ -97,10 +97,10 @@ class KeyMigrationTest {
         assertEquals(1, migrate("member", false, Optional.empty()));
         assertEquals(1, migrate("member"));
         try (LiveMember member = start("member")) {
-            KeyValue both = member.find("/both");
-            assertEquals("of v2", both.getValue().toStringUtf8());
-            assertEquals(createRevision, both.getCreateRevision());
-            assertEquals(2, both.getVersion());
+            KeyValue overwrittenKey = member.getKeyValue("/both");
+            assertEquals("of v2", overwrittenKey.getValue().toStringUtf8());
+            assertEquals(createRevision, overwrittenKey.getCreateRevision());
+            assertEquals(2, overwrittenKey.getVersion());
             assertEquals("of v3", member.get("own"));
             assertEquals("1", member.get("/lives"));
         }
@@ -111,15 +111,16 @@ class KeyMigrationTest {
         try (LiveMember member = start("member")) {
             member.v2Request("/dir/foo", "value=bar");
         }
-        Path nodes = tempDir.resolve("nodes");
+        Path transformerInputFile = tempDir.resolve("nodes");
         // A KeyValue: key "new", revisions 5 and 6, version 1, value "v".
         Path program =
                 writeScript(
-                        "cat >" + nodes,
+                        "cat >" + transformerInputFile,
                         "printf '\\016\\0\\0\\0\\0\\0\\0\\0'",
                         "printf '\\012\\003new\\020\\005\\030\\006\\040\\001\\052\\001v'");
         assertEquals(1, migrate("member", true, Optional.of(program)));
-        String input = Files.readString(nodes).replaceAll("Index\":\\d+", "Index\":N");
+        String input =
+                Files.readString(transformerInputFile).replaceAll("Index\":\\d+", "Index\":N");
         assertEquals(
                 """
                 {"key":"/dir","dir":true,"modifiedIndex":N,"createdIndex":N}
@@ -152,7 +153,7 @@ class KeyMigrationTest {
             member.copyAsCrashed(tempDir.resolve("crashed"));
         }
         try (var stores = new OfflineStores(Storage.of("file"));
-                var stopped =
+                var stoppedMember =
                         StoppedMember.open(stores, tempDir.resolve("crashed"), Optional.empty())) {
             WriteBatch batch = new WriteBatch();
             for (long id = 1; id <= 2; id++) {
@@ -160,7 +161,10 @@ class KeyMigrationTest {
                         new Member(id, "m" + id, List.of("http://m" + id), List.of(), false);
                 batch.put(Keyspaces.MEMBERS, new byte[] {(byte) id}, MemberJson.write(member));
             }
-            stopped.state().commit(batch, stopped.state().applied(), Durability.SYNC).join();
+            stoppedMember
+                    .state()
+                    .commit(batch, stoppedMember.state().applied(), Durability.SYNC)
+                    .join();
         }
         ConfigException thrown = assertThrows(ConfigException.class, () -> migrate("crashed"));
         assertTrue(thrown.getMessage().contains("start all members"), thrown::getMessage);

@@ -26,12 +26,13 @@ import java.util.Optional;
 class MemberBackupTest {
     @TempDir Path directory;
 
-    private MemberBackup.Result backUp(String from, String to, boolean withV3) throws IOException {
+    private MemberBackup.Result backUp(String sourceDirName, String targetDirName, boolean withV3)
+            throws IOException {
         return MemberBackup.run(
                 new MemberBackup.Request(
-                        directory.resolve(from),
+                        directory.resolve(sourceDirName),
                         Optional.empty(),
-                        directory.resolve(to),
+                        directory.resolve(targetDirName),
                         Optional.empty(),
                         withV3,
                         Storage.of("file")));
@@ -40,36 +41,38 @@ class MemberBackupTest {
     @Test
     void backupContainsRequestedDataWithNewIds() throws Exception {
         String v2Response;
-        long id;
+        long memberId;
         int hash;
         try (LiveMember member = new LiveMember(directory.resolve("member"), "file")) {
             member.put("key", "of v3");
             member.v2Request("/foo", "value=bar");
             v2Response = member.v2Request("/foo", "");
-            id = member.server.node().status().memberId();
-            hash = member.hash();
+            memberId = member.server.node().status().memberId();
+            hash = member.hashKv();
             assertThrows(
                     StorageException.LockedException.class, () -> backUp("member", "early", true));
             // After a crash, all these writes are in the log but not in the state.
             member.copyAsCrashed(directory.resolve("crashed"));
         }
-        for (String from : new String[] {"member", "crashed"}) {
-            assertTrue(backUp(from, from + "-v2", false).v3Omitted());
-            try (LiveMember copy = new LiveMember(directory.resolve(from + "-v2"), "file")) {
-                assertEquals(v2Response, copy.v2Request("/foo", ""));
-                assertEquals("", copy.get("key"));
-                assertEquals(2, copy.put("key", "new"));
+        for (String sourceDirName : new String[] {"member", "crashed"}) {
+            assertTrue(backUp(sourceDirName, sourceDirName + "-v2", false).v3Omitted());
+            try (LiveMember backupMember =
+                    new LiveMember(directory.resolve(sourceDirName + "-v2"), "file")) {
+                assertEquals(v2Response, backupMember.v2Request("/foo", ""));
+                assertEquals("", backupMember.get("key"));
+                assertEquals(2, backupMember.put("key", "new"));
             }
-            MemberBackup.Result fullBackup = backUp(from, from + "-all", true);
+            MemberBackup.Result fullBackup = backUp(sourceDirName, sourceDirName + "-all", true);
             assertEquals(1, fullBackup.keys());
-            try (LiveMember copy = new LiveMember(directory.resolve(from + "-all"), "file")) {
-                assertEquals(v2Response, copy.v2Request("/foo", ""));
-                assertEquals(hash, copy.hash());
-                assertNotEquals(id, copy.server.node().status().memberId());
+            try (LiveMember backupMember =
+                    new LiveMember(directory.resolve(sourceDirName + "-all"), "file")) {
+                assertEquals(v2Response, backupMember.v2Request("/foo", ""));
+                assertEquals(hash, backupMember.hashKv());
+                assertNotEquals(memberId, backupMember.server.node().status().memberId());
             }
         }
-        ConfigException notEmpty =
+        ConfigException notEmptyError =
                 assertThrows(ConfigException.class, () -> backUp("member", "crashed", true));
-        assertTrue(notEmpty.getMessage().contains("is not empty"), notEmpty::getMessage);
+        assertTrue(notEmptyError.getMessage().contains("is not empty"), notEmptyError::getMessage);
     }
 }

@@ -46,7 +46,7 @@ import java.util.stream.Stream;
 /** Tests restoring new members from the snapshot of an in-process member. */
 @Timeout(120)
 class SnapshotRestoreIT {
-    private static final String PEER = "http://127.0.0.1:2380";
+    private static final String PEER_URL = "http://127.0.0.1:2380";
 
     @TempDir Path directory;
 
@@ -59,24 +59,24 @@ class SnapshotRestoreIT {
         try (LiveMember source = new LiveMember(directory.resolve("old"), "file")) {
             for (int i = 0; i < 300; i++) source.put("key" + i, "value" + i);
             source.kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(utf8("key7")).build());
-            hash = source.hash();
+            hash = source.hashKv();
             source.saveSnapshot(snapshot);
         }
-        restore(request(snapshot, "restored", 0));
-        try (LiveMember restored = new LiveMember(directory.resolve("restored"), "file")) {
-            assertEquals(hash, restored.hash());
-            assertEquals("value8", restored.get("key8"));
-            assertEquals("", restored.get("key7"));
+        restore(restoreRequest(snapshot, "restored", 0));
+        try (LiveMember restoredMember = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals(hash, restoredMember.hashKv());
+            assertEquals("value8", restoredMember.get("key8"));
+            assertEquals("", restoredMember.get("key7"));
             Member self =
-                    ClusterGrpc.newBlockingStub(restored.channel)
+                    ClusterGrpc.newBlockingStub(restoredMember.channel)
                             .memberList(MemberListRequest.getDefaultInstance())
                             .getMembers(0);
             assertEquals("a", self.getName());
-            long revision = restored.put("after", "restore");
+            long revision = restoredMember.put("after", "restore");
             assertEquals(303, revision);
         }
-        try (LiveMember restarted = new LiveMember(directory.resolve("restored"), "file")) {
-            assertEquals("restore", restarted.get("after"));
+        try (LiveMember restartedMember = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals("restore", restartedMember.get("after"));
         }
     }
 
@@ -88,15 +88,15 @@ class SnapshotRestoreIT {
             for (int i = 0; i < 10; i++) source.put("k", "v" + i);
             source.saveSnapshot(snapshot);
         }
-        restore(request(snapshot, "restored", 1000));
-        try (LiveMember restored = new LiveMember(directory.resolve("restored"), "file")) {
-            assertEquals("v9", restored.get("k"));
-            assertEquals(1012, restored.put("x", "y"));
+        restore(restoreRequest(snapshot, "restored", 1000));
+        try (LiveMember restoredMember = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals("v9", restoredMember.get("k"));
+            assertEquals(1012, restoredMember.put("x", "y"));
             StatusRuntimeException thrown =
                     assertThrows(
                             StatusRuntimeException.class,
                             () ->
-                                    restored.kv.range(
+                                    restoredMember.kv.range(
                                             RangeRequest.newBuilder()
                                                     .setKey(utf8("k"))
                                                     .setRevision(11)
@@ -117,7 +117,7 @@ class SnapshotRestoreIT {
             for (int i = 0; i < 50; i++) source.put("k" + i % 5, "v" + i);
             source.kv.compact(
                     CompactionRequest.newBuilder().setRevision(30).setPhysical(true).build());
-            hash = source.hash();
+            hash = source.hashKv();
             source.saveSnapshot(snapshot);
         }
         try (BoltFile file = BoltFile.open(snapshot);
@@ -135,20 +135,20 @@ class SnapshotRestoreIT {
             for (int i = 0; i < 500; i++) source.put("key" + i, "value" + i);
             source.saveSnapshot(snapshot);
         }
-        byte[] original = Files.readAllBytes(snapshot);
+        byte[] originalBytes = Files.readAllBytes(snapshot);
 
-        Files.write(snapshot, Arrays.copyOf(original, original.length - 32));
+        Files.write(snapshot, Arrays.copyOf(originalBytes, originalBytes.length - 32));
         assertRejected(
                 ConfigException.class,
                 snapshot,
                 "snapshot missing hash but --skip-hash-check=false");
 
-        byte[] corrupted = original.clone();
-        corrupted[original.length / 2] ^= 1;
-        Files.write(snapshot, corrupted);
+        byte[] corruptedBytes = originalBytes.clone();
+        corruptedBytes[originalBytes.length / 2] ^= 1;
+        Files.write(snapshot, corruptedBytes);
         assertRejected(StorageException.CorruptionException.class, snapshot, "expected sha256 [");
 
-        Files.write(snapshot, Arrays.copyOf(original, original.length / 2));
+        Files.write(snapshot, Arrays.copyOf(originalBytes, originalBytes.length / 2));
         assertRejected(StorageException.CorruptionException.class, snapshot, "is truncated");
 
         Files.write(snapshot, new byte[8192]);
@@ -157,13 +157,15 @@ class SnapshotRestoreIT {
                 snapshot,
                 "is not a bbolt file");
 
-        Files.write(snapshot, original);
+        Files.write(snapshot, originalBytes);
         Files.createDirectories(directory.resolve("target/something"));
-        ConfigException notEmpty =
-                assertThrows(ConfigException.class, () -> restore(request(snapshot, "target", 0)));
+        ConfigException notEmptyError =
+                assertThrows(
+                        ConfigException.class,
+                        () -> restore(restoreRequest(snapshot, "target", 0)));
         assertEquals(
                 "data-dir \"" + directory.resolve("target") + "\" not empty or could not be read",
-                notEmpty.getMessage());
+                notEmptyError.getMessage());
     }
 
     /**
@@ -174,30 +176,30 @@ class SnapshotRestoreIT {
     @ValueSource(strings = {"2.3.8", "3.4.23"})
     @Tag("PK-29")
     void restoresV2KeysFromEtcdDataDirectory(String version) throws Exception {
-        Path etcd = directory.resolve("etcd");
-        unpack(Path.of("../etcd-formats/src/test/resources/etcd-" + version + ".zip"), etcd);
-        restore(request(etcd, "restored", 0));
-        try (OfflineState offline =
+        Path etcdDataDir = directory.resolve("etcd");
+        unpack(Path.of("../etcd-formats/src/test/resources/etcd-" + version + ".zip"), etcdDataDir);
+        restore(restoreRequest(etcdDataDir, "restored", 0));
+        try (OfflineState offlineState =
                         OfflineState.open(
                                 directory.resolve("restored"),
                                 Optional.empty(),
                                 Map.of(),
                                 Duration.ofSeconds(10));
-                StateMachine state = StateMachine.open(offline.store())) {
+                StateMachine state = StateMachine.open(offlineState.store())) {
             var found = (V2Result.Found) state.v2Store().get("/1/message");
             assertEquals("<b> & \"ü\" 😀", ((V2Node.File) found.node()).value());
             assertEquals(50, state.v2Store().index());
         }
-        try (LiveMember restored = new LiveMember(directory.resolve("restored"), "file")) {
-            assertEquals(2, restored.put("first", "key"));
+        try (LiveMember restoredMember = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals(2, restoredMember.put("first", "key"));
         }
     }
 
-    private static void unpack(Path zip, Path into) throws IOException {
+    private static void unpack(Path zip, Path targetDir) throws IOException {
         try (FileSystem files = FileSystems.newFileSystem(zip);
                 Stream<Path> paths = Files.walk(files.getPath("/"))) {
             for (Path file : paths.filter(Files::isRegularFile).toList()) {
-                Path target = into.resolve(file.toString().substring(1));
+                Path target = targetDir.resolve(file.toString().substring(1));
                 Files.createDirectories(target.getParent());
                 Files.copy(file, target);
             }
@@ -210,19 +212,20 @@ class SnapshotRestoreIT {
 
     private void assertRejected(
             Class<? extends Exception> type, Path snapshot, String expectedMessage) {
-        Exception e = assertThrows(type, () -> restore(request(snapshot, "target", 0)));
+        Exception e = assertThrows(type, () -> restore(restoreRequest(snapshot, "target", 0)));
         assertTrue(e.getMessage().contains(expectedMessage), e.getMessage());
         assertFalse(Files.exists(directory.resolve("target")));
     }
 
-    private SnapshotRestore.Request request(Path snapshot, String target, long bump) {
+    private SnapshotRestore.Request restoreRequest(
+            Path snapshot, String target, long revisionBump) {
         return new SnapshotRestore.Request(
                 snapshot,
                 false,
-                bump,
+                revisionBump,
                 "a",
-                PEER,
-                "a=" + PEER,
+                PEER_URL,
+                "a=" + PEER_URL,
                 "restored",
                 directory.resolve(target),
                 Optional.empty(),

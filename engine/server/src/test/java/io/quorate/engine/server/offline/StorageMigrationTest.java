@@ -38,14 +38,15 @@ class StorageMigrationTest {
 
     @TempDir Path directory;
 
-    private static ServerConfig.Storage storageConfig(String log, String state) {
-        return new ServerConfig.Storage(log, state, Map.of(), Optional.empty());
+    private static ServerConfig.Storage storageConfig(String logPlugin, String statePlugin) {
+        return new ServerConfig.Storage(logPlugin, statePlugin, Map.of(), Optional.empty());
     }
 
-    private static <T> T open(Path path, String plugin, Part part, Class<T> type)
+    private static <T> T openStore(Path path, String plugin, Part part, Class<T> type)
             throws IOException {
         Files.createDirectories(path);
-        var provider = PluginRegistry.load(Optional.empty()).find(plugin, part).provider();
+        var provider =
+                PluginRegistry.load(Optional.empty()).findStoragePlugin(plugin, part).provider();
         var env =
                 new Stores.Env(
                         path,
@@ -56,8 +57,8 @@ class StorageMigrationTest {
         return type.cast(part == Part.LOG ? provider.openLog(env) : provider.openState(env));
     }
 
-    private void writeMember(Path dataDir, String plugin) throws IOException {
-        RaftLog log = open(ServerConfig.logDir(dataDir), plugin, Part.LOG, RaftLog.class);
+    private void writeMemberData(Path dataDir, String plugin) throws IOException {
+        RaftLog log = openStore(ServerConfig.logDir(dataDir), plugin, Part.LOG, RaftLog.class);
         log.initialize(new LogIdentity(7, 8));
         for (long i = 1; i <= 40; i++) {
             byte[] data = new byte[(int) (1 + i * 5000 % 90_000)];
@@ -68,7 +69,7 @@ class StorageMigrationTest {
         log.compact(12);
         log.close();
         StateStore state =
-                open(ServerConfig.stateDir(dataDir), plugin, Part.STATE, StateStore.class);
+                openStore(ServerConfig.stateDir(dataDir), plugin, Part.STATE, StateStore.class);
         for (int i = 0; i < 300; i++) {
             WriteBatch batch = new WriteBatch();
             byte[] key = "k%04d".formatted(i).getBytes();
@@ -82,29 +83,35 @@ class StorageMigrationTest {
 
     @Test
     void migrationAcrossPluginsPreservesDigests() throws IOException {
-        Path first = directory.resolve("a");
-        Path second = directory.resolve("b");
-        Path third = directory.resolve("c");
-        writeMember(first, "file");
-        var forward =
+        Path sourceDir = directory.resolve("a");
+        Path intermediateDir = directory.resolve("b");
+        Path finalDir = directory.resolve("c");
+        writeMemberData(sourceDir, "file");
+        var firstResult =
                 StorageMigration.run(
                         new StorageMigration.Request(
-                                first, Optional.empty(), second, storageConfig("xodus", "xodus")));
-        var backward =
+                                sourceDir,
+                                Optional.empty(),
+                                intermediateDir,
+                                storageConfig("xodus", "xodus")));
+        var secondResult =
                 StorageMigration.run(
                         new StorageMigration.Request(
-                                second, Optional.empty(), third, storageConfig("file", "xodus")));
-        assertEquals(600, forward.records());
-        assertEquals(28, forward.entries());
-        assertEquals(forward, backward);
-        RaftLog log = open(ServerConfig.logDir(third), "file", Part.LOG, RaftLog.class);
+                                intermediateDir,
+                                Optional.empty(),
+                                finalDir,
+                                storageConfig("file", "xodus")));
+        assertEquals(600, firstResult.records());
+        assertEquals(28, firstResult.entries());
+        assertEquals(firstResult, secondResult);
+        RaftLog log = openStore(ServerConfig.logDir(finalDir), "file", Part.LOG, RaftLog.class);
         assertEquals(new LogIdentity(7, 8), log.identity());
         assertEquals(12, log.baseIndex());
         assertEquals(new HardState(3, 8, 40), log.hardState());
         assertEquals(3, log.term(40));
         log.close();
         StateStore state =
-                open(ServerConfig.stateDir(third), "xodus", Part.STATE, StateStore.class);
+                openStore(ServerConfig.stateDir(finalDir), "xodus", Part.STATE, StateStore.class);
         assertEquals(new LogPosition(301, 2), state.applied());
         try (ReadView view = state.view()) {
             assertArrayEquals(new byte[2990], view.get(KEYS, "k0299".getBytes()));
@@ -114,15 +121,16 @@ class StorageMigrationTest {
 
     @Test
     void runningMemberAndNonEmptyTargetAreRejected() throws IOException {
-        Path first = directory.resolve("a");
-        writeMember(first, "file");
+        Path sourceDir = directory.resolve("a");
+        writeMemberData(sourceDir, "file");
         var request =
                 new StorageMigration.Request(
-                        first,
+                        sourceDir,
                         Optional.empty(),
                         directory.resolve("b"),
                         storageConfig("xodus", "file"));
-        RaftLog lockedLog = open(ServerConfig.logDir(first), "file", Part.LOG, RaftLog.class);
+        RaftLog lockedLog =
+                openStore(ServerConfig.logDir(sourceDir), "file", Part.LOG, RaftLog.class);
         assertThrows(StorageException.LockedException.class, () -> StorageMigration.run(request));
         lockedLog.close();
         StorageMigration.run(request);
@@ -132,8 +140,8 @@ class StorageMigrationTest {
                         .contains("is not empty"));
     }
 
-    /** The source of a state store that accepts every call and is always empty. */
-    private static final String LOSSY_STATE_STORE =
+    /** The Java source of a state store that accepts every call and is always empty. */
+    private static final String LOSSY_STATE_STORE_SOURCE =
             """
             return (StateStore) new java.lang.reflect.InvocationHandler() {
                 public Object invoke(Object on, java.lang.reflect.Method method, Object[] given) {
@@ -151,17 +159,17 @@ class StorageMigrationTest {
 
     @Test
     void mismatchedCopyIsRejected() throws IOException {
-        Path first = directory.resolve("a");
-        writeMember(first, "file");
+        Path sourceDir = directory.resolve("a");
+        writeMemberData(sourceDir, "file");
         Path pluginDir = Files.createDirectory(directory.resolve("plugins"));
         TestPluginBuilder.storage()
-                .withMethod("public StateStore openState(StorageEnv env)", LOSSY_STATE_STORE)
+                .withMethod("public StateStore openState(StorageEnv env)", LOSSY_STATE_STORE_SOURCE)
                 .install(pluginDir, "acme");
         var targetStorage =
                 new ServerConfig.Storage("file", "acme", Map.of(), Optional.of(pluginDir));
         var request =
                 new StorageMigration.Request(
-                        first, Optional.empty(), directory.resolve("b"), targetStorage);
+                        sourceDir, Optional.empty(), directory.resolve("b"), targetStorage);
         String message =
                 assertThrows(
                                 StorageException.CorruptionException.class,
@@ -173,11 +181,11 @@ class StorageMigrationTest {
 
     @Test
     void nonDurableTargetPluginIsRejected() throws IOException {
-        Path first = directory.resolve("a");
-        writeMember(first, "file");
+        Path sourceDir = directory.resolve("a");
+        writeMemberData(sourceDir, "file");
         var request =
                 new StorageMigration.Request(
-                        first,
+                        sourceDir,
                         Optional.empty(),
                         directory.resolve("b"),
                         storageConfig("memory", "xodus"));

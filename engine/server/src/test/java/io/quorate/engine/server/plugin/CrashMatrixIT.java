@@ -49,9 +49,9 @@ import java.util.stream.Stream;
 class CrashMatrixIT {
     private static final int CRASH_POINTS = Integer.getInteger("crash.points", 8);
     private static final int STEPS = 90;
-    private static final int CHECKPOINT_EVERY = 15;
-    private static final Path LOG = Path.of("/simulated/log");
-    private static final Path STATE = Path.of("/simulated/state");
+    private static final int STEPS_PER_COMPARISON = 15;
+    private static final Path LOG_DIR = Path.of("/simulated/log");
+    private static final Path STATE_DIR = Path.of("/simulated/state");
 
     static Stream<Arguments> pairs() {
         List<StorageProvider> providers =
@@ -77,9 +77,11 @@ class CrashMatrixIT {
         long seed = Long.getLong("crash.seed", System.nanoTime());
         try {
             SimulatedDisk disk = new SimulatedDisk();
-            Trial uninterrupted = new Trial(log, state, seed);
+            Trial uninterruptedTrial = new Trial(log, state, seed);
             disk.powerOffAfter(Integer.MAX_VALUE);
-            assertTrue(uninterrupted.runUntilCrash(disk), "run without a power cut must complete");
+            assertTrue(
+                    uninterruptedTrial.runUntilCrash(disk),
+                    "run without a power cut must complete");
             if (!log.capabilities().durable() || !state.capabilities().durable()) return;
             long ioCalls = Integer.MAX_VALUE - disk.remainingOperations();
             for (int point = 0; point < CRASH_POINTS; point++) {
@@ -133,13 +135,13 @@ class CrashMatrixIT {
             StateStore store = null;
             StateMachine state = null;
             try {
-                log = logProvider.openLog(env(LOG, disk, logProvider, Part.LOG));
-                store = stateProvider.openState(env(STATE, disk, stateProvider, Part.STATE));
+                log = logProvider.openLog(env(LOG_DIR, disk, logProvider, Part.LOG));
+                store = stateProvider.openState(env(STATE_DIR, disk, stateProvider, Part.STATE));
                 state = StateMachine.open(store);
                 StateMachine oracle = recover(log, state);
                 for (int i = 1; i <= STEPS; i++) {
-                    step(log, state, oracle);
-                    if (i % CHECKPOINT_EVERY == 0) assertStatesEqual(oracle, state);
+                    runRandomStep(log, state, oracle);
+                    if (i % STEPS_PER_COMPARISON == 0) assertStatesEqual(oracle, state);
                 }
                 oracle.close();
                 return true;
@@ -157,24 +159,24 @@ class CrashMatrixIT {
         }
 
         private StateMachine recover(RaftLog log, StateMachine state) {
-            long base = log.baseIndex();
-            long last = log.lastIndex();
+            long baseIndex = log.baseIndex();
+            long lastIndex = log.lastIndex();
             assertTrue(
-                    state.applied().index() >= base,
+                    state.applied().index() >= baseIndex,
                     "the log is missing entries that the state needs");
-            assertTrue(state.applied().index() <= last, "the state is ahead of the log");
+            assertTrue(state.applied().index() <= lastIndex, "the state is ahead of the log");
             assertTrue(
-                    last >= acknowledgedCount,
-                    last + " entries, acknowledged " + acknowledgedCount);
-            for (LogEntry entry : log.read(base + 1, last + 1, Long.MAX_VALUE)) {
+                    lastIndex >= acknowledgedCount,
+                    lastIndex + " entries, acknowledged " + acknowledgedCount);
+            for (LogEntry entry : log.read(baseIndex + 1, lastIndex + 1, Long.MAX_VALUE)) {
                 assertArrayEquals(entries.get((int) entry.index() - 1), entry.data());
             }
             // Unacknowledged entries may be lost, and then never reappear.
-            while (entries.size() > last) entries.removeLast();
+            while (entries.size() > lastIndex) entries.removeLast();
             acknowledgedCount = entries.size();
-            StateMachine oracle = StateMachine.open(inMemory());
-            for (int i = 1; i <= last; i++) apply(oracle, i);
-            for (long i = state.applied().index() + 1; i <= last; i++) apply(state, i);
+            StateMachine oracle = StateMachine.open(openInMemoryStore());
+            for (int i = 1; i <= lastIndex; i++) apply(oracle, i);
+            for (long i = state.applied().index() + 1; i <= lastIndex; i++) apply(state, i);
             assertStatesEqual(oracle, state);
             assertTrue(state.revision() >= revision, "the revision decreased");
             assertTrue(
@@ -182,13 +184,14 @@ class CrashMatrixIT {
             return oracle;
         }
 
-        private void step(RaftLog log, StateMachine state, StateMachine oracle) {
+        private void runRandomStep(RaftLog log, StateMachine state, StateMachine oracle) {
             int roll = random.nextInt(100);
             if (roll < 50) propose(log, state, oracle, 1 + random.nextInt(4));
             else if (roll < 70) state.compactStep(1 + random.nextInt(6));
             else if (roll < 82) await(state.commit(Durability.LAZY));
-            else if (roll < 90) state.commit(Durability.SYNC); // stays in flight during later steps
-            else if (roll < 94) await(state.commit(Durability.SYNC));
+            else if (roll < 90) {
+                state.commit(Durability.SYNC); // not awaited, so it overlaps later steps
+            } else if (roll < 94) await(state.commit(Durability.SYNC));
             else if (roll < 97) log.compact(syncAndGetAppliedIndex(state));
             else state.defragment();
         }
@@ -217,10 +220,10 @@ class CrashMatrixIT {
         }
 
         private void apply(StateMachine state, long index) {
-            Command command = command(entries.get((int) index - 1), state);
+            Command command = deriveCommand(entries.get((int) index - 1), state);
             try {
                 state.apply(command, new LogPosition(index, 1));
-            } catch (EtcdException rejected) {
+            } catch (EtcdException e) {
                 // Rejections are deterministic and still advance the applied position.
             }
         }
@@ -228,7 +231,7 @@ class CrashMatrixIT {
         /**
          * Derives a command from the entry and the state alone, so that replay is deterministic.
          */
-        private static Command command(byte[] data, StateMachine state) {
+        private static Command deriveCommand(byte[] data, StateMachine state) {
             Random random = new Random(ByteBuffer.wrap(data).getLong());
             byte[] key = {(byte) ('a' + random.nextInt(12))};
             byte[] end = {(byte) (key[0] + 1 + random.nextInt(3))};
@@ -246,14 +249,14 @@ class CrashMatrixIT {
                         new Command.Txn(
                                 List.of(),
                                 List.of(
-                                        new Command.PutOp(put(key, 0, random)),
-                                        new Command.PutOp(put(new byte[] {'z'}, 0, random))),
+                                        new Command.PutOp(randomPut(key, 0, random)),
+                                        new Command.PutOp(randomPut(new byte[] {'z'}, 0, random))),
                                 List.of());
-                default -> put(key, lease, random);
+                default -> randomPut(key, lease, random);
             };
         }
 
-        private static Command.Put put(byte[] key, long lease, Random random) {
+        private static Command.Put randomPut(byte[] key, long lease, Random random) {
             byte[] value = new byte[random.nextInt(random.nextInt(8) == 0 ? 3000 : 200)];
             random.nextBytes(value);
             return new Command.Put(key, value, lease, false, false, false);
@@ -270,11 +273,11 @@ class CrashMatrixIT {
         }
     }
 
-    private static StateStore inMemory() {
+    private static StateStore openInMemoryStore() {
         return PluginRegistry.load(Optional.empty())
-                .find("memory", Part.STATE)
+                .findStoragePlugin("memory", Part.STATE)
                 .provider()
-                .openState(TestStorageEnv.forDirectory(STATE));
+                .openState(TestStorageEnv.forDirectory(STATE_DIR));
     }
 
     /** Uses small files, so that a short run covers every file rollover. */
@@ -311,10 +314,10 @@ class CrashMatrixIT {
     /**
      * Closes a store, ignoring storage errors: power may be off, and only the next start matters.
      */
-    private static void closeQuietly(AutoCloseable part) {
-        if (part == null) return;
+    private static void closeQuietly(AutoCloseable store) {
+        if (store == null) return;
         try {
-            part.close();
+            store.close();
         } catch (StorageException e) {
             // Expected after a power cut.
         } catch (Exception e) {

@@ -34,16 +34,18 @@ import java.util.Optional;
 @Tag("T32")
 @Timeout(120)
 class FaultyPluginTest {
-    private static final String OPEN_LOG = "public RaftLog openLog(StorageEnv env)";
-    private static final String OPEN_STATE = "public StateStore openState(StorageEnv env)";
+    private static final String OPEN_LOG_SIGNATURE = "public RaftLog openLog(StorageEnv env)";
+    private static final String OPEN_STATE_SIGNATURE =
+            "public StateStore openState(StorageEnv env)";
 
     @TempDir Path directory;
 
     @Test
     void missingNativeLibraryErrorNamesPluginAndJar() throws IOException {
         TestPluginBuilder.storage()
-                .withMethod(OPEN_STATE, "System.loadLibrary(\"acme-native\"); return null;")
-                .install(plugins(), "acme");
+                .withMethod(
+                        OPEN_STATE_SIGNATURE, "System.loadLibrary(\"acme-native\"); return null;")
+                .install(pluginsDir(), "acme");
         String message = startError(storage("file", "acme", Map.of()));
         assertTrue(message.startsWith("storage plugin \"acme\" (version 2.5, "), message);
         assertTrue(message.contains("acme/acme.jar) cannot open the state store in "), message);
@@ -56,10 +58,10 @@ class FaultyPluginTest {
     void pluginExceptionIsReportedWithRootCause() throws IOException {
         TestPluginBuilder.storage()
                 .withMethod(
-                        OPEN_LOG,
+                        OPEN_LOG_SIGNATURE,
                         "throw new IllegalStateException(\"no engine\", new Exception(\"no"
                                 + " license\"));")
-                .install(plugins(), "acme");
+                .install(pluginsDir(), "acme");
         String message = startError(storage("acme", "file", Map.of()));
         assertTrue(message.contains("cannot open the raft log in "), message);
         assertTrue(
@@ -69,8 +71,9 @@ class FaultyPluginTest {
     @Test
     void unrelatedIllegalArgumentIsReportedAsPluginFailure() throws IOException {
         TestPluginBuilder.storage()
-                .withMethod(OPEN_LOG, "throw new IllegalArgumentException(\"no acme here\");")
-                .install(plugins(), "acme");
+                .withMethod(
+                        OPEN_LOG_SIGNATURE, "throw new IllegalArgumentException(\"no acme here\");")
+                .install(pluginsDir(), "acme");
         String message = startError(storage("acme", "file", Map.of()));
         assertTrue(message.startsWith("storage plugin \"acme\" (version 2.5, "), message);
     }
@@ -81,17 +84,18 @@ class FaultyPluginTest {
     @Test
     void stateStoreIsClosedWhenLogFailsToOpen() throws Exception {
         TestPluginBuilder.storage()
-                .withMethod(OPEN_LOG, "throw new NoClassDefFoundError(\"com/acme/Engine\");")
-                .install(plugins(), "acme");
+                .withMethod(
+                        OPEN_LOG_SIGNATURE, "throw new NoClassDefFoundError(\"com/acme/Engine\");")
+                .install(pluginsDir(), "acme");
         assertTrue(startError(storage("acme", "file", Map.of())).contains("com/acme/Engine"));
         EtcdServer.start(config(storage("file", "file", Map.of()), "tcp")).close();
     }
 
     @Test
-    void nullFromPluginIsReported() throws IOException {
+    void nullReturnedByPluginFailsStart() throws IOException {
         TestPluginBuilder.storage()
-                .withMethod(OPEN_STATE, "return null;")
-                .install(plugins(), "acme");
+                .withMethod(OPEN_STATE_SIGNATURE, "return null;")
+                .install(pluginsDir(), "acme");
         assertTrue(startError(storage("file", "acme", Map.of())).contains("it returned null"));
     }
 
@@ -101,7 +105,7 @@ class FaultyPluginTest {
                 .withMethod(
                         "public Transport open(TransportEnv env, TransportHandler handler)",
                         "throw new UnsatisfiedLinkError(\"no verbs\");")
-                .install(plugins(), "acme");
+                .install(pluginsDir(), "acme");
         String message = startError(config(storage("file", "file", Map.of()), "acme"));
         assertTrue(message.startsWith("transport plugin \"acme\" (version 2.5, "), message);
         assertTrue(message.contains("no verbs"), message);
@@ -127,8 +131,8 @@ class FaultyPluginTest {
 
     @Test
     void duplicatePluginNameFailsStartEvenIfUnused() throws IOException {
-        TestPluginBuilder.storage().install(plugins(), "one");
-        TestPluginBuilder.storage().install(plugins(), "two");
+        TestPluginBuilder.storage().install(pluginsDir(), "one");
+        TestPluginBuilder.storage().install(pluginsDir(), "two");
         String message = startError(storage("file", "file", Map.of()));
         assertTrue(message.startsWith("two storage plugins are named \"acme\": "), message);
     }
@@ -137,17 +141,19 @@ class FaultyPluginTest {
     void incompatibleSpiMajorVersionFailsStart() throws IOException {
         TestPluginBuilder.storage()
                 .withMethod("public int spiMajor()", "return 2;")
-                .install(plugins(), "acme");
+                .install(pluginsDir(), "acme");
         String message = startError(storage("file", "acme", Map.of()));
         assertTrue(message.contains("was built for version 2.0 of the storage SPI"), message);
     }
 
-    private Path plugins() throws IOException {
+    private Path pluginsDir() throws IOException {
         return Files.createDirectories(directory.resolve("plugins"));
     }
 
-    private Storage storage(String log, String state, Map<String, Map<String, String>> settings) {
-        return new Storage(log, state, settings, Optional.of(directory.resolve("plugins")));
+    private Storage storage(
+            String logPlugin, String statePlugin, Map<String, Map<String, String>> settings) {
+        return new Storage(
+                logPlugin, statePlugin, settings, Optional.of(directory.resolve("plugins")));
     }
 
     private String startError(Storage storage) {
@@ -156,12 +162,12 @@ class FaultyPluginTest {
 
     private ServerConfig config(Storage storage, String transport) {
         List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> advertised = MemberUrl.parseList("http://127.0.0.1:2380");
+        List<MemberUrl> advertisedUrls = MemberUrl.parseList("http://127.0.0.1:2380");
         return new ServerConfig(
                 "a",
                 directory.resolve("data"),
                 Optional.empty(),
-                new Addresses(anyPort, anyPort, List.of(), advertised, advertised),
+                new Addresses(anyPort, anyPort, List.of(), advertisedUrls, advertisedUrls),
                 new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
                 Raft.DEFAULT,
                 Limits.DEFAULT,

@@ -30,13 +30,13 @@ class PluginRegistryTest {
         List<String> names =
                 plugins.storagePlugins().stream().map(PluginRegistry.StoragePlugin::name).toList();
         assertEquals(List.of("file", "memory", "xodus"), names);
-        assertEquals("memory", plugins.find("memory", Part.STATE).name());
+        assertEquals("memory", plugins.findStoragePlugin("memory", Part.STATE).name());
     }
 
     @Test
     void pluginsOfAllKindsAreListed() throws IOException {
         TestPluginBuilder.transport().install(directory, "acme");
-        List<String> listed =
+        List<String> listedPlugins =
                 PluginRegistry.load(Optional.of(directory)).list().stream()
                         .map(plugin -> plugin.kind() + " " + plugin.name())
                         .toList();
@@ -52,7 +52,7 @@ class PluginRegistryTest {
                         "discovery static",
                         "discovery token",
                         "discovery url"),
-                listed);
+                listedPlugins);
     }
 
     @Test
@@ -72,7 +72,7 @@ class PluginRegistryTest {
      * run.
      */
     private static String lookupError(PluginRegistry plugins, String name, Part part) {
-        return assertThrows(ConfigException.class, () -> plugins.find(name, part))
+        return assertThrows(ConfigException.class, () -> plugins.findStoragePlugin(name, part))
                 .getMessage()
                 .replaceAll(" \\([^)]*\\)", "");
     }
@@ -81,7 +81,7 @@ class PluginRegistryTest {
     void pluginDirectoryIsLoadedInItsOwnLayer() throws IOException {
         TestPluginBuilder.storage().install(directory, "acme");
         PluginRegistry.StoragePlugin plugin =
-                PluginRegistry.load(Optional.of(directory)).find("acme", Part.LOG);
+                PluginRegistry.load(Optional.of(directory)).findStoragePlugin("acme", Part.LOG);
         assertEquals("2.5", plugin.version());
         assertTrue(plugin.location().endsWith("acme/acme.jar"), plugin.location());
         ModuleLayer layer = plugin.provider().getClass().getModule().getLayer();
@@ -92,14 +92,16 @@ class PluginRegistryTest {
     void requiredPluginMustBeInstalledInThatVersion() throws IOException {
         TestPluginBuilder.storage().install(directory, "acme");
         PluginRegistry plugins = PluginRegistry.load(Optional.of(directory));
-        plugins.require(List.of("memory", "acme", "acme:2.5"));
-        for (String required : List.of("acme:2.6", "rocks", "rocks:1.0.0")) {
+        plugins.requireInstalled(List.of("memory", "acme", "acme:2.5"));
+        for (String requiredPlugin : List.of("acme:2.6", "rocks", "rocks:1.0.0")) {
             String message =
                     assertThrows(
                                     ConfigException.class,
-                                    () -> plugins.require(List.of("memory", required)))
+                                    () ->
+                                            plugins.requireInstalled(
+                                                    List.of("memory", requiredPlugin)))
                             .getMessage();
-            assertTrue(message.contains("the plugin " + required + ","), message);
+            assertTrue(message.contains("the plugin " + requiredPlugin + ","), message);
             assertTrue(message.contains("etcd plugins install"), message);
         }
     }
@@ -174,11 +176,14 @@ class PluginRegistryTest {
                         + " io.quorate.spi.storage.StorageProvider, ");
     }
 
-    /** Its provider would implement a different copy of the server's interface. */
+    /**
+     * The plugin's provider would implement the bundled copy of the interface instead of the
+     * server's.
+     */
     @Test
     void pluginThatBundlesSpiIsRejected() throws IOException {
         TestPluginBuilder.storage().install(directory, "acme");
-        URI spi =
+        URI spiLocation =
                 StorageProvider.class
                         .getModule()
                         .getLayer()
@@ -186,7 +191,8 @@ class PluginRegistryTest {
                         .findModule("io.quorate.spi.storage")
                         .flatMap(module -> module.reference().location())
                         .orElseThrow();
-        TestPluginBuilder.copy(Path.of(spi), directory.resolve("acme/spi-storage.jar"));
+        TestPluginBuilder.copyModuleAsJar(
+                Path.of(spiLocation), directory.resolve("acme/spi-storage.jar"));
         assertLoadFails(
                 "the plugin in " + directory.resolve("acme") + " bundles a copy of the SPI",
                 "spi-storage.jar",

@@ -12,26 +12,30 @@ import java.util.List;
 
 @Tag("FL-13")
 class MemoryLockTest {
-    private static final String LIMIT =
+    private static final String LIMIT_LINE_FORMAT =
             "Max locked memory         %s              %s     bytes     ";
 
     @Test
     void finiteLimitIsRejectedWithRemediation() {
-        ConfigException rejected =
-                assertThrows(ConfigException.class, () -> check("8388608", "00000000a80425fb"));
-        assertTrue(rejected.getMessage().contains("locked memory is limited to 8388608 bytes"));
-        assertTrue(rejected.getMessage().contains("LimitMEMLOCK=infinity"));
+        ConfigException thrown =
+                assertThrows(
+                        ConfigException.class,
+                        () -> checkMemlockLimit("8388608", "00000000a80425fb"));
+        assertTrue(thrown.getMessage().contains("locked memory is limited to 8388608 bytes"));
+        assertTrue(thrown.getMessage().contains("LimitMEMLOCK=infinity"));
     }
 
     @Test
-    void unlimitedOrCapabilityIsAccepted() {
-        check("unlimited", "0000000000000000");
-        check("8388608", "0000000000004000");
+    void unlimitedMemlockOrIpcLockCapabilityIsAccepted() {
+        checkMemlockLimit("unlimited", "0000000000000000");
+        checkMemlockLimit("8388608", "0000000000004000");
     }
 
-    private static void check(String limit, String capabilities) {
+    private static void checkMemlockLimit(String limit, String capabilities) {
         MemoryLock.checkLimit(
-                List.of("Max file size             1 1 bytes", LIMIT.formatted(limit, limit)),
+                List.of(
+                        "Max file size             1 1 bytes",
+                        LIMIT_LINE_FORMAT.formatted(limit, limit)),
                 List.of("Name:\tjava", "CapEff:\t" + capabilities));
     }
 }

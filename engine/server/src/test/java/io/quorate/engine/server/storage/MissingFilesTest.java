@@ -31,13 +31,14 @@ class MissingFilesTest {
     @ParameterizedTest
     @ValueSource(strings = {"file", "xodus"})
     void memberIsRejectedUntilTheMissingFilesAreBack(String plugin) throws Exception {
-        Path data = directory.resolve("crashed");
+        Path dataDir = directory.resolve("crashed");
         try (LiveMember member = new LiveMember(directory.resolve("data"), plugin)) {
             member.put("key", "value");
             // The write is in the log only, and the state looks like that of a new member.
-            member.copyAsCrashed(data);
+            member.copyAsCrashed(dataDir);
         }
-        for (Path partDirectory : List.of(ServerConfig.logDir(data), ServerConfig.stateDir(data))) {
+        for (Path partDirectory :
+                List.of(ServerConfig.logDir(dataDir), ServerConfig.stateDir(dataDir))) {
             List<Path> files =
                     DataDirectory.listNames(partDirectory).stream()
                             .map(partDirectory::resolve)
@@ -45,35 +46,36 @@ class MissingFilesTest {
             Path marker = partDirectory.resolve("STAMP");
             List<Path> allButMarker = new ArrayList<>(files);
             allButMarker.remove(marker);
-            for (List<Path> lost :
+            for (List<Path> lostPaths :
                     List.of(List.of(partDirectory), files, List.of(marker), allButMarker)) {
-                assertRejectedWithout(lost, data, partDirectory, plugin);
+                assertRejectedWithout(lostPaths, dataDir, partDirectory, plugin);
             }
         }
-        try (LiveMember member = new LiveMember(data, plugin)) {
+        try (LiveMember member = new LiveMember(dataDir, plugin)) {
             assertEquals("value", member.get("key"));
         }
     }
 
     private void assertRejectedWithout(
-            List<Path> lost, Path data, Path partDirectory, String plugin) throws IOException {
-        Path aside = Files.createTempDirectory(directory, "aside");
-        for (Path path : lost) Files.move(path, aside.resolve(path.getFileName()));
-        // The first rejection must not create what lets the second start succeed.
-        for (int start = 0; start < 2; start++) {
+            List<Path> lostPaths, Path dataDir, Path partDirectory, String plugin)
+            throws IOException {
+        Path backupDir = Files.createTempDirectory(directory, "aside");
+        for (Path path : lostPaths) Files.move(path, backupDir.resolve(path.getFileName()));
+        // Start twice: the first failed start must not create files that let the second succeed.
+        for (int attempt = 0; attempt < 2; attempt++) {
             String message =
                     assertThrows(
                                     StorageException.CorruptionException.class,
-                                    () -> new LiveMember(data, plugin).close(),
-                                    lost::toString)
+                                    () -> new LiveMember(dataDir, plugin).close(),
+                                    lostPaths::toString)
                             .getMessage();
             assertTrue(
                     message.contains(partDirectory.toString()) && message.contains("restore"),
                     message);
         }
-        for (Path path : lost) {
+        for (Path path : lostPaths) {
             DurableFiles.deleteTree(path);
-            Files.move(aside.resolve(path.getFileName()), path);
+            Files.move(backupDir.resolve(path.getFileName()), path);
         }
     }
 }

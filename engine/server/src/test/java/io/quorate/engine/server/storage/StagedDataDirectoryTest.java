@@ -32,16 +32,17 @@ class StagedDataDirectoryTest {
         Path wal = directory.resolve(walName);
         Files.createDirectories(dataDir().resolve("lost+found"));
         DataDirectory first;
-        try (var target = StagedDataDirectory.claim(dataDir(), Optional.of(wal))) {
+        try (var target = StagedDataDirectory.acquire(dataDir(), Optional.of(wal))) {
             first = target.begin();
         }
-        // A kill, unlike a failure, performs no cleanup.
-        Files.createFile(Files.createDirectories(first.log()).resolve("stale"));
-        Files.createFile(Files.createDirectories(first.state()).resolve("stale"));
-        try (var target = StagedDataDirectory.claim(dataDir(), Optional.of(wal))) {
+        // Simulate the files left by a killed command, which, unlike a failed one, does not clean
+        // up.
+        Files.createFile(Files.createDirectories(first.logDir()).resolve("stale"));
+        Files.createFile(Files.createDirectories(first.stateDir()).resolve("stale"));
+        try (var target = StagedDataDirectory.acquire(dataDir(), Optional.of(wal))) {
             DataDirectory second = target.begin();
-            Files.createFile(second.log().resolve("new"));
-            Files.createFile(second.state().resolve("new"));
+            Files.createFile(second.logDir().resolve("new"));
+            Files.createFile(second.stateDir().resolve("new"));
             target.commit();
         }
         assertFalse(StagedDataDirectory.isIncomplete(dataDir()));
@@ -52,7 +53,7 @@ class StagedDataDirectoryTest {
     @Test
     void walDirectoryThatWasReusedMeanwhileIsNotDeleted() throws IOException {
         Path wal = directory.resolve("wal");
-        try (var target = StagedDataDirectory.claim(dataDir(), Optional.of(wal))) {
+        try (var target = StagedDataDirectory.acquire(dataDir(), Optional.of(wal))) {
             target.begin();
         }
         DurableFiles.deleteTree(wal);
@@ -64,8 +65,8 @@ class StagedDataDirectoryTest {
 
     @Test
     void secondCommandIsRejectedWhileTheFirstRuns() throws IOException {
-        try (var target = StagedDataDirectory.claim(dataDir(), Optional.empty())) {
-            Path file = Files.createFile(target.begin().state().resolve("file"));
+        try (var target = StagedDataDirectory.acquire(dataDir(), Optional.empty())) {
+            Path file = Files.createFile(target.begin().stateDir().resolve("file"));
             assertTrue(claimError(Optional.empty()).contains("another command is writing"));
             assertTrue(Files.exists(file));
         }
@@ -80,10 +81,10 @@ class StagedDataDirectoryTest {
 
     @Test
     void memberStartsEmptyOnlyAfterTheStagingDirectoryIsRemoved() throws Exception {
-        try (var target = StagedDataDirectory.claim(dataDir(), Optional.empty())) {
+        try (var target = StagedDataDirectory.acquire(dataDir(), Optional.empty())) {
             target.begin();
         }
-        Path staging = dataDir().resolve(StagedDataDirectory.STAGING);
+        Path staging = dataDir().resolve(StagedDataDirectory.STAGING_DIR_NAME);
         String message =
                 assertThrows(StartException.class, () -> new LiveMember(dataDir(), "file").close())
                         .getMessage();
@@ -99,7 +100,7 @@ class StagedDataDirectoryTest {
     private String claimError(Optional<Path> walDir) {
         return assertThrows(
                         ConfigException.class,
-                        () -> StagedDataDirectory.claim(dataDir(), walDir).close())
+                        () -> StagedDataDirectory.acquire(dataDir(), walDir).close())
                 .getMessage();
     }
 }

@@ -26,11 +26,11 @@ import java.util.regex.Pattern;
 
 /** Checks that the documented settings of the built-in storage plugins match the code. */
 class StorageSettingsTest {
-    private static final Path ROOT =
+    private static final Path REPOSITORY_ROOT =
             Path.of(System.getProperty("user.dir"), "..", "..").normalize();
 
     /** Matches a table row with a key, a default and a range. */
-    private static final Pattern ROW =
+    private static final Pattern TABLE_ROW =
             Pattern.compile(
                     "^\\| `([a-z.-]+)` \\| `([^`]+)` \\| ([^|]+) \\| [^|]+ \\|$",
                     Pattern.MULTILINE);
@@ -39,33 +39,38 @@ class StorageSettingsTest {
 
     @Test
     void configurationPageListsEverySettingWithDefaultAndRange() throws IOException {
-        Map<String, String> declared = new TreeMap<>();
+        Map<String, String> expectedSettings = new TreeMap<>();
         for (PluginRegistry.StoragePlugin plugin :
                 PluginRegistry.load(Optional.empty()).storagePlugins()) {
             for (Part part : plugin.provider().parts()) {
-                declared.putAll(
+                expectedSettings.putAll(
                         declaredSettings(
-                                plugin.provider(), part, plugin.name() + "." + name(part) + "."));
+                                plugin.provider(),
+                                part,
+                                plugin.name() + "." + partName(part) + "."));
             }
         }
-        String page = Files.readString(ROOT.resolve("docs/reference/configuration.md"));
+        String page = Files.readString(REPOSITORY_ROOT.resolve("docs/reference/configuration.md"));
         String section = extractSection(page, "## Storage settings", "\n## ");
-        assertEquals(declared, parseTable(section));
+        assertEquals(expectedSettings, parseTable(section));
     }
 
     @Test
     void readmeOfEachPluginListsItsSettingsWithDefaultAndRange() throws IOException {
         for (PluginRegistry.StoragePlugin plugin :
                 PluginRegistry.load(Optional.empty()).storagePlugins()) {
-            Path readme = ROOT.resolve("backends").resolve(plugin.name()).resolve("README.md");
+            Path readme =
+                    REPOSITORY_ROOT.resolve("backends").resolve(plugin.name()).resolve("README.md");
             String text = Files.readString(readme);
             for (Part part : plugin.provider().parts()) {
-                Map<String, String> declared = declaredSettings(plugin.provider(), part, "");
+                Map<String, String> expectedSettings =
+                        declaredSettings(plugin.provider(), part, "");
                 String section =
-                        declared.isEmpty()
+                        expectedSettings.isEmpty()
                                 ? ""
-                                : extractSection(text, "## Settings of the " + name(part), "\n## ");
-                assertEquals(declared, parseTable(section), readme + ", " + part);
+                                : extractSection(
+                                        text, "## Settings of the " + partName(part), "\n## ");
+                assertEquals(expectedSettings, parseTable(section), readme + ", " + part);
             }
         }
     }
@@ -92,7 +97,8 @@ class StorageSettingsTest {
 
     private static Map<String, String> parseTable(String section) {
         Map<String, String> rows = new TreeMap<>();
-        ROW.matcher(section)
+        TABLE_ROW
+                .matcher(section)
                 .results()
                 .forEach(row ->
                         rows.put(
@@ -101,14 +107,14 @@ class StorageSettingsTest {
         return rows;
     }
 
-    private static String extractSection(String text, String heading, String end) {
+    private static String extractSection(String text, String heading, String endMarker) {
         int from = text.indexOf(heading);
         if (from < 0) throw new AssertionError("no \"" + heading + "\"");
-        int to = text.indexOf(end, from + heading.length());
+        int to = text.indexOf(endMarker, from + heading.length());
         return text.substring(from, to < 0 ? text.length() : to);
     }
 
-    private static String name(Part part) {
+    private static String partName(Part part) {
         return part.name().toLowerCase(Locale.ROOT);
     }
 

@@ -30,14 +30,14 @@ public final class AlarmCodec {
     public static Alarm decode(byte[] record) {
         try {
             AlarmMember alarm = AlarmMember.parseFrom(record);
-            if (!alarm.getUnknownFields().isEmpty()) throw malformed();
+            if (!alarm.getUnknownFields().isEmpty()) throw malformedRecordException();
             return new Alarm(alarm.getMemberID(), alarm.getAlarmValue());
         } catch (InvalidProtocolBufferException e) {
-            throw malformed();
+            throw malformedRecordException();
         }
     }
 
-    private static StorageException malformed() {
+    private static StorageException malformedRecordException() {
         return new StorageException.CorruptionException(
                 "keyspace alarm: a record is not an etcdserverpb.AlarmMember; restore this member"
                         + " from a snapshot or from its peers",

@@ -21,7 +21,7 @@ import java.util.List;
  */
 public final class AlarmStore {
     private static final byte[] NO_VALUE = new byte[0];
-    private static final Comparator<Alarm> ORDER =
+    private static final Comparator<Alarm> ALARM_ORDER =
             Comparator.comparingInt(Alarm::type)
                     .thenComparing(Alarm::memberId, Long::compareUnsigned);
 
@@ -32,7 +32,7 @@ public final class AlarmStore {
         try (Cursor cursor = view.cursor(Keyspaces.ALARM, null, null, false)) {
             while (cursor.next()) loadedAlarms.add(AlarmCodec.decode(cursor.key()));
         }
-        loadedAlarms.sort(ORDER);
+        loadedAlarms.sort(ALARM_ORDER);
         activeAlarms = List.copyOf(loadedAlarms);
     }
 
@@ -51,7 +51,7 @@ public final class AlarmStore {
             batch.put(Keyspaces.ALARM, AlarmCodec.encode(alarm), NO_VALUE);
             List<Alarm> updatedAlarms = new ArrayList<>(activeAlarms);
             updatedAlarms.add(alarm);
-            updatedAlarms.sort(ORDER);
+            updatedAlarms.sort(ALARM_ORDER);
             activeAlarms = List.copyOf(updatedAlarms);
         }
         return List.of(alarm);
@@ -70,7 +70,7 @@ public final class AlarmStore {
      *
      * @throws EtcdException if an alarm blocks the command
      */
-    public void check(Command command) {
+    public void checkNotBlocked(Command command) {
         if (activeAlarms.isEmpty()) return;
         if (isActive(Alarm.CORRUPT) && isBlockedByCorruptAlarm(command)) {
             throw EtcdError.CORRUPT_CLUSTER.exception();

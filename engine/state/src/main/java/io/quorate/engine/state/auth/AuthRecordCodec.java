@@ -93,15 +93,15 @@ final class AuthRecordCodec {
             rejectUnknownFields(message, keyspace);
             return message;
         } catch (InvalidProtocolBufferException e) {
-            throw malformed(keyspace);
+            throw malformedRecordException(keyspace);
         }
     }
 
     private static void rejectUnknownFields(Message message, String keyspace) {
-        if (!message.getUnknownFields().isEmpty()) throw malformed(keyspace);
+        if (!message.getUnknownFields().isEmpty()) throw malformedRecordException(keyspace);
     }
 
-    private static StorageException malformed(String keyspace) {
+    private static StorageException malformedRecordException(String keyspace) {
         return new StorageException.CorruptionException(
                 "keyspace "
                         + keyspace

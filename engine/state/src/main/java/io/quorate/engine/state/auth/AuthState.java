@@ -75,40 +75,40 @@ public final class AuthState {
      */
     public byte[] passwordHash(String user) {
         if (!enabled) throw EtcdError.AUTH_NOT_ENABLED.exception();
-        User existing = users.get(user);
-        if (existing == null) throw EtcdError.AUTH_FAILED.exception();
-        if (existing.noPassword()) throw EtcdError.NO_PASSWORD_USER.exception();
-        return existing.password().clone();
+        User existingUser = users.get(user);
+        if (existingUser == null) throw EtcdError.AUTH_FAILED.exception();
+        if (existingUser.noPassword()) throw EtcdError.NO_PASSWORD_USER.exception();
+        return existingUser.password().clone();
     }
 
     /** Requires read permission on all keys of a range. */
     public void requireRead(Caller caller, byte[] key, byte[] rangeEnd) {
-        require(caller, key, rangeEnd, false);
+        requirePermission(caller, key, rangeEnd, false);
     }
 
     /** Requires read permission on the range of a query. */
     public void requireRead(Caller caller, RangeQuery query) {
-        require(caller, query.key(), query.rangeEnd(), false);
+        requirePermission(caller, query.key(), query.rangeEnd(), false);
     }
 
     /** Requires write permission on all keys of a range. */
     public void requireWrite(Caller caller, byte[] key, byte[] rangeEnd) {
-        require(caller, key, rangeEnd, true);
+        requirePermission(caller, key, rangeEnd, true);
     }
 
     /** Requires read permission on each of the keys. Always passes for the role root. */
-    public void requireReads(Caller caller, List<byte[]> keys) {
+    public void requireReadOnKeys(Caller caller, List<byte[]> keys) {
         if (isUnrestricted(caller)) return;
-        for (byte[] key : keys) require(caller, key, NO_RANGE_END, false);
+        for (byte[] key : keys) requirePermission(caller, key, NO_RANGE_END, false);
     }
 
     /** Requires write permission on each of the keys. Always passes for the role root. */
-    public void requireWrites(Caller caller, List<byte[]> keys) {
+    public void requireWriteOnKeys(Caller caller, List<byte[]> keys) {
         if (isUnrestricted(caller)) return;
-        for (byte[] key : keys) require(caller, key, NO_RANGE_END, true);
+        for (byte[] key : keys) requirePermission(caller, key, NO_RANGE_END, true);
     }
 
-    private void require(Caller caller, byte[] key, byte[] rangeEnd, boolean write) {
+    private void requirePermission(Caller caller, byte[] key, byte[] rangeEnd, boolean write) {
         if (!enabled) return;
         if (caller.authRevision() == 0) throw EtcdError.USER_EMPTY.exception();
         if (caller.authRevision() < revision) throw EtcdError.AUTH_OLD_REVISION.exception();
@@ -117,8 +117,8 @@ public final class AuthState {
         if (user.isRoot()) return;
         RangePermissions permissions =
                 permissionCache.computeIfAbsent(user.name(), name -> mergePermissions(user));
-        KeyRangeSet allowed = write ? permissions.writable : permissions.readable;
-        if (!allowed.contains(key, rangeEnd)) throw EtcdError.PERMISSION_DENIED.exception();
+        KeyRangeSet allowedKeys = write ? permissions.writable : permissions.readable;
+        if (!allowedKeys.contains(key, rangeEnd)) throw EtcdError.PERMISSION_DENIED.exception();
     }
 
     /** Requires the role root. Like etcd, this does not check the auth revision. */
@@ -136,8 +136,8 @@ public final class AuthState {
     }
 
     /**
-     * Rejects a caller if users or roles have changed since it was authenticated. Call this after a
-     * read, because the caller may have lost a permission between the check and the read.
+     * Rejects a caller if users or roles have changed since the caller was authenticated. Call this
+     * after a read, because the caller may have lost a permission between the check and the read.
      */
     public void requireCurrentRevision(Caller caller) {
         if (caller.authRevision() != 0 && caller.authRevision() != revision) {
@@ -163,8 +163,8 @@ public final class AuthState {
 
     /** Returns whether the user exists and has the role. */
     public boolean hasRole(String user, String role) {
-        User existing = users.get(user);
-        return existing != null && existing.roles().contains(role);
+        User existingUser = users.get(user);
+        return existingUser != null && existingUser.roles().contains(role);
     }
 
     /**
@@ -196,27 +196,29 @@ public final class AuthState {
      * write} is false.
      */
     public List<String> rolesAllowing(String user, byte[] key, boolean write) {
-        return rolesOf(user).stream().filter(role -> allows(role, key, write)).toList();
+        return rolesOf(user).stream().filter(role -> roleAllows(role, key, write)).toList();
     }
 
-    private boolean allows(String role, byte[] key, boolean write) {
-        List<Permission> matching =
+    private boolean roleAllows(String role, byte[] key, boolean write) {
+        List<Permission> matchingPermissions =
                 permissionsOf(role).stream()
                         .filter(write ? Permission::allowsWrites : Permission::allowsReads)
                         .toList();
-        return new KeyRangeSet(matching).contains(key, NO_RANGE_END);
+        return new KeyRangeSet(matchingPermissions).contains(key, NO_RANGE_END);
     }
 
     private RangePermissions mergePermissions(User user) {
-        List<Permission> granted =
+        List<Permission> grantedPermissions =
                 user.roles().stream()
                         .map(roles::get)
                         .filter(role -> role != null)
                         .flatMap(role -> role.permissions().stream())
                         .toList();
         return new RangePermissions(
-                new KeyRangeSet(granted.stream().filter(Permission::allowsReads).toList()),
-                new KeyRangeSet(granted.stream().filter(Permission::allowsWrites).toList()));
+                new KeyRangeSet(
+                        grantedPermissions.stream().filter(Permission::allowsReads).toList()),
+                new KeyRangeSet(
+                        grantedPermissions.stream().filter(Permission::allowsWrites).toList()));
     }
 
     Optional<User> user(String name) {

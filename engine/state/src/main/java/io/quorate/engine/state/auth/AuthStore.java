@@ -35,8 +35,8 @@ public final class AuthStore {
 
     private static final byte[] ENABLED_KEY = AuthRecordCodec.utf8("authEnabled");
     private static final byte[] REVISION_KEY = AuthRecordCodec.utf8("authRevision");
-    private static final byte[] ON = {1};
-    private static final byte[] OFF = {0};
+    private static final byte[] ENABLED_VALUE = {1};
+    private static final byte[] DISABLED_VALUE = {0};
     private static final byte[] NO_PASSWORD = {};
 
     /**
@@ -71,7 +71,7 @@ public final class AuthStore {
                 });
         state =
                 new AuthState(
-                        enabled != null && enabled.length == 1 && enabled[0] == ON[0],
+                        enabled != null && enabled.length == 1 && enabled[0] == ENABLED_VALUE[0],
                         revision == null ? FIRST_REVISION : ByteBuffer.wrap(revision).getLong(),
                         users,
                         roles);
@@ -149,7 +149,7 @@ public final class AuthStore {
     private void enable(WriteBatch batch) {
         if (state.enabled()) return;
         requireRootUser();
-        batch.put(Keyspaces.AUTH, ENABLED_KEY, ON);
+        batch.put(Keyspaces.AUTH, ENABLED_KEY, ENABLED_VALUE);
         state = new AuthState(true, state.revision(), copyUsers(), copyRoles());
     }
 
@@ -161,7 +161,7 @@ public final class AuthStore {
 
     private void disable(WriteBatch batch) {
         if (!state.enabled()) return;
-        batch.put(Keyspaces.AUTH, ENABLED_KEY, OFF);
+        batch.put(Keyspaces.AUTH, ENABLED_KEY, DISABLED_VALUE);
         publish(false, copyUsers(), copyRoles(), batch);
     }
 
@@ -206,7 +206,7 @@ public final class AuthStore {
         roles.add(role);
         roles.sort(AuthState.UTF8_ORDER);
         User updatedUser = user.withRoles(roles);
-        if (!etcdCompatible) checkSize(AuthRecordCodec.encode(updatedUser));
+        if (!etcdCompatible) checkRecordSize(AuthRecordCodec.encode(updatedUser));
         save(updatedUser, batch);
     }
 
@@ -255,47 +255,49 @@ public final class AuthStore {
     /** Grants a permission to a role, replacing any existing permission for the same range. */
     private void grantPermission(
             AuthCommand.RoleGrantPermission grant, boolean etcdCompatible, WriteBatch batch) {
-        Permission added =
+        Permission newPermission =
                 grant.permission().orElseThrow(EtcdError.PERMISSION_NOT_GIVEN::exception);
-        if (!added.hasValidRange()) throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
+        if (!newPermission.hasValidRange()) throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
         Role role = requireExistingRole(grant.role());
         List<Permission> permissions = new ArrayList<>(role.permissions());
         boolean replaced = false;
         for (int i = 0; i < permissions.size(); i++) {
-            Permission old = permissions.get(i);
-            if (old.hasRange(added.key(), added.rangeEnd())) {
-                permissions.set(i, added);
+            Permission existingPermission = permissions.get(i);
+            if (existingPermission.hasRange(newPermission.key(), newPermission.rangeEnd())) {
+                permissions.set(i, newPermission);
                 replaced = true;
             }
             // etcd compares only with the first permission that has this key.
-            if (etcdCompatible && Arrays.equals(old.key(), added.key())) break;
+            if (etcdCompatible && Arrays.equals(existingPermission.key(), newPermission.key())) {
+                break;
+            }
         }
-        if (!replaced) permissions.add(added);
+        if (!replaced) permissions.add(newPermission);
         permissions.sort(Comparator.comparing(Permission::key, Arrays::compareUnsigned));
         Role updatedRole = new Role(role.name(), List.copyOf(permissions));
-        if (!etcdCompatible) checkSize(AuthRecordCodec.encode(updatedRole));
+        if (!etcdCompatible) checkRecordSize(AuthRecordCodec.encode(updatedRole));
         save(updatedRole, batch);
     }
 
     /**
-     * Rejects a record that grants have grown beyond the size that a backend must support.
-     * Concurrent grants add up, so this cannot be checked before the proposal. etcd has no such
-     * limit.
+     * Rejects a user or role record that a grant would make larger than the size that every storage
+     * plugin must support. Concurrent grants add up, so this cannot be checked before the proposal.
+     * etcd has no such limit.
      */
-    private static void checkSize(byte[] record) {
+    private static void checkRecordSize(byte[] record) {
         if (record.length > MAX_RECORD_BYTES) throw EtcdError.TOO_MANY_GRANTS.exception();
     }
 
     private void revokePermission(AuthCommand.RoleRevokePermission revoke, WriteBatch batch) {
         Role role = requireExistingRole(revoke.role());
-        List<Permission> remaining =
+        List<Permission> remainingPermissions =
                 role.permissions().stream()
                         .filter(existing -> !existing.hasRange(revoke.key(), revoke.rangeEnd()))
                         .toList();
-        if (remaining.size() == role.permissions().size()) {
+        if (remainingPermissions.size() == role.permissions().size()) {
             throw EtcdError.PERMISSION_NOT_GRANTED.exception();
         }
-        save(new Role(role.name(), remaining), batch);
+        save(new Role(role.name(), remainingPermissions), batch);
     }
 
     private User requireExistingUser(String name) {

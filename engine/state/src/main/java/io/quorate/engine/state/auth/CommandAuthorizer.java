@@ -30,7 +30,8 @@ public record CommandAuthorizer(
             case Command.Put put -> checkPut(put);
             case Command.DeleteRange delete -> checkDelete(delete);
             case Command.Txn txn -> checkTxn(txn);
-            case Command.LeaseRevoke(long id) -> auth.requireWrites(caller, leaseKeys.apply(id));
+            case Command.LeaseRevoke(long id) ->
+                    auth.requireWriteOnKeys(caller, leaseKeys.apply(id));
             case AuthCommand authCommand -> checkAuthCommand(authCommand);
             // The v2 API does its own authorization, and proposes permitted requests as root.
             case Command.V2Write change -> auth.requireRoot(caller);
@@ -54,7 +55,7 @@ public record CommandAuthorizer(
     private void checkPut(Command.Put put) {
         auth.requireWrite(caller, put.key(), NO_RANGE_END);
         // Attaching a key to a lease requires the same permissions as revoking that lease.
-        if (put.lease() != 0) auth.requireWrites(caller, leaseKeys.apply(put.lease()));
+        if (put.lease() != 0) auth.requireWriteOnKeys(caller, leaseKeys.apply(put.lease()));
         if (put.prevKv()) auth.requireRead(caller, put.key(), NO_RANGE_END);
     }
 

@@ -22,22 +22,24 @@ final class KeyRangeSet {
 
     /** Creates the union of the permissions' ranges. */
     KeyRangeSet(List<Permission> permissions) {
-        List<KeyRange> sorted = new ArrayList<>();
+        List<KeyRange> sortedRanges = new ArrayList<>();
         for (Permission permission : permissions) {
             KeyRange range = KeyRange.of(permission.key(), permission.rangeEnd());
-            sorted.add(
+            sortedRanges.add(
                     range.single()
                             ? new KeyRange(permission.key(), successor(permission.key()), false)
                             : range);
         }
-        sorted.sort(Comparator.comparing(KeyRange::from, Arrays::compareUnsigned));
+        sortedRanges.sort(Comparator.comparing(KeyRange::from, Arrays::compareUnsigned));
         KeyRange current = null;
-        for (KeyRange next : sorted) {
+        for (KeyRange next : sortedRanges) {
             // Old etcd versions accepted empty ranges, which grant nothing.
             if (compareEnds(next.from(), next.to()) >= 0) continue;
             if (current != null && compareEnds(next.from(), current.to()) <= 0) {
-                boolean longer = compareEnds(next.to(), current.to()) > 0;
-                current = new KeyRange(current.from(), longer ? next.to() : current.to(), false);
+                boolean extendsCurrent = compareEnds(next.to(), current.to()) > 0;
+                current =
+                        new KeyRange(
+                                current.from(), extendsCurrent ? next.to() : current.to(), false);
             } else {
                 current = next;
             }

@@ -141,7 +141,7 @@ public sealed interface Command
             byte[] key,
             byte[] rangeEnd,
             Target target,
-            Relation relation,
+            CompareResult result,
             long number,
             byte[] value) {}
 
@@ -155,7 +155,7 @@ public sealed interface Command
     }
 
     /** The comparison operator. The ordinals are the protobuf enum numbers. */
-    enum Relation {
+    enum CompareResult {
         EQUAL,
         GREATER,
         LESS,

@@ -7,7 +7,7 @@ import java.util.List;
 /** Estimates how many bytes a command adds to the store, for the storage quota. */
 public final class QuotaCost {
     private static final int KEY_OVERHEAD_BYTES = 256;
-    private static final int LEASE_BYTES = 64;
+    private static final int LEASE_OVERHEAD_BYTES = 64;
 
     private QuotaCost() {}
 
@@ -20,7 +20,7 @@ public final class QuotaCost {
             case Command.Txn txn -> txnCost(txn);
             case Command.V2Write(V2Command change) -> v2WriteCost(change);
             case Command.DeleteRange delete -> 0;
-            case Command.LeaseGrant grant -> LEASE_BYTES;
+            case Command.LeaseGrant grant -> LEASE_OVERHEAD_BYTES;
             case Command.LeaseRevoke revoke -> 0;
             case Command.LeaseCheckpoint checkpoint -> 0;
             case Command.Compact compact -> 0;

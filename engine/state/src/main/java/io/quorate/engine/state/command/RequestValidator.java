@@ -25,7 +25,8 @@ public final class RequestValidator {
 
     private static final Comparator<byte[]> KEY_ORDER = Arrays::compareUnsigned;
 
-    private static final Pattern VERSION = Pattern.compile("\\d{1,9}\\.\\d{1,9}\\.\\d{1,9}");
+    private static final Pattern VERSION_PATTERN =
+            Pattern.compile("\\d{1,9}\\.\\d{1,9}\\.\\d{1,9}");
 
     private RequestValidator() {}
 
@@ -35,7 +36,7 @@ public final class RequestValidator {
      * @return the URLs as etcd stores them: trimmed, normalized and sorted
      * @throws InvalidValueException with etcd's message if the list is empty or a URL is invalid
      */
-    public static List<String> peerUrls(List<String> urls) {
+    public static List<String> parsePeerUrls(List<String> urls) {
         if (urls.isEmpty()) throw new InvalidValueException("no valid URLs given");
         return urls.stream().map(url -> MemberUrl.parse(url).text()).sorted().toList();
     }
@@ -46,7 +47,9 @@ public final class RequestValidator {
      * @throws EtcdException MALFORMED_VERSION unless it is three numbers separated by dots
      */
     public static void checkVersion(String version) {
-        if (!VERSION.matcher(version).matches()) throw EtcdError.MALFORMED_VERSION.exception();
+        if (!VERSION_PATTERN.matcher(version).matches()) {
+            throw EtcdError.MALFORMED_VERSION.exception();
+        }
     }
 
     /**
@@ -61,7 +64,7 @@ public final class RequestValidator {
      * Checks a query for a range stream, which supports neither custom sort orders nor revision
      * filters.
      */
-    public static void checkStream(RangeQuery query) {
+    public static void checkRangeStream(RangeQuery query) {
         check(query);
         if (!query.hasDefaultOrder()) throw EtcdError.STREAM_SORT.exception();
         if (query.hasRevisionFilters()) throw EtcdError.STREAM_FILTERS.exception();
@@ -101,10 +104,10 @@ public final class RequestValidator {
      * served as a read without a proposal. A nested transaction always counts as a write.
      */
     public static boolean isReadOnly(Command.Txn txn) {
-        return areRanges(txn.success()) && areRanges(txn.failure());
+        return containsOnlyRangeOps(txn.success()) && containsOnlyRangeOps(txn.failure());
     }
 
-    private static boolean areRanges(List<Command.Op> ops) {
+    private static boolean containsOnlyRangeOps(List<Command.Op> ops) {
         return ops.stream().allMatch(Command.RangeOp.class::isInstance);
     }
 
@@ -116,21 +119,21 @@ public final class RequestValidator {
      * Checks the size and the operations of a transaction. The operation limit of a nested
      * transaction is its parent's limit minus the parent's size.
      */
-    private static void checkOps(Command.Txn txn, int budget) {
+    private static void checkOps(Command.Txn txn, int maxOps) {
         int branchSize = Math.max(txn.success().size(), txn.failure().size());
-        int used = Math.max(txn.compares().size(), branchSize);
-        if (used > budget) throw EtcdError.TOO_MANY_OPS.exception();
+        int txnSize = Math.max(txn.compares().size(), branchSize);
+        if (txnSize > maxOps) throw EtcdError.TOO_MANY_OPS.exception();
         for (Command.Compare compare : txn.compares()) requireKey(compare.key());
-        for (Command.Op op : txn.success()) checkOp(op, budget - used);
-        for (Command.Op op : txn.failure()) checkOp(op, budget - used);
+        for (Command.Op op : txn.success()) checkOp(op, maxOps - txnSize);
+        for (Command.Op op : txn.failure()) checkOp(op, maxOps - txnSize);
     }
 
-    private static void checkOp(Command.Op op, int budget) {
+    private static void checkOp(Command.Op op, int maxOps) {
         switch (op) {
             case Command.RangeOp(RangeQuery query) -> check(query);
             case Command.PutOp(Command.Put put) -> check(put);
             case Command.DeleteRangeOp(Command.DeleteRange delete) -> check(delete);
-            case Command.TxnOp(Command.Txn txn) -> checkOps(txn, budget);
+            case Command.TxnOp(Command.Txn txn) -> checkOps(txn, maxOps);
             case Command.EmptyOp() -> throw EtcdError.KEY_NOT_FOUND.exception();
         }
     }
@@ -147,7 +150,7 @@ public final class RequestValidator {
             if (op instanceof Command.DeleteRangeOp(var delete)) writes.delete(delete);
         }
         for (Command.Op op : branch) {
-            if (op instanceof Command.TxnOp(var txn)) addNested(writes, txn);
+            if (op instanceof Command.TxnOp(var txn)) addNestedWrites(writes, txn);
         }
         for (Command.Op op : branch) {
             if (op instanceof Command.PutOp(var put)) writes.put(put.key(), Set.of());
@@ -155,7 +158,7 @@ public final class RequestValidator {
         return writes;
     }
 
-    private static void addNested(WriteSet writes, Command.Txn txn) {
+    private static void addNestedWrites(WriteSet writes, Command.Txn txn) {
         WriteSet success = collectWrites(txn.success());
         WriteSet failure = collectWrites(txn.failure());
         for (byte[] key : success.puts) writes.put(key, Set.of());

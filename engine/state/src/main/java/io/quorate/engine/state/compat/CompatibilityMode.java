@@ -13,11 +13,11 @@ import java.util.Optional;
  * 24). The mode is stored with the state, so that offline tools replay the log in the same way. A
  * state that has never been part of a mixed cluster has no stored mode.
  *
- * @param etcd the settings of the etcd members, or empty in native mode
+ * @param etcdSettings the settings of the etcd members, or empty in native mode
  * @param sinceIndex the index of the last entry that was applied in the other mode, or 0 if there
  *     is none
  */
-public record CompatibilityMode(Optional<EtcdApplySettings> etcd, long sinceIndex) {
+public record CompatibilityMode(Optional<EtcdApplySettings> etcdSettings, long sinceIndex) {
     /**
      * The key in the {@code meta} keyspace. The record is local to a member, and is excluded from
      * snapshot files.
@@ -43,13 +43,13 @@ public record CompatibilityMode(Optional<EtcdApplySettings> etcd, long sinceInde
 
     public byte[] encode() {
         ByteBuffer out = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES).putLong(sinceIndex);
-        etcd.ifPresent(
+        etcdSettings.ifPresent(
                 settings -> out.putLong(settings.minLeaseTtl()).putInt(settings.maxLearners()));
         return Arrays.copyOf(out.array(), out.position());
     }
 
     /** Returns whether the log is applied as etcd applies it. */
     public boolean isEtcdCompatible() {
-        return etcd.isPresent();
+        return etcdSettings.isPresent();
     }
 }

@@ -21,7 +21,7 @@ import java.lang.invoke.VarHandle;
  * </ul>
  *
  * <p>There is one entry per version, so its size matters. This class has only the fields for a
- * key's first version or a tombstone; {@link Updated} and {@link Full} add the others.
+ * key's first version or a tombstone; {@link UpdateEntry} and {@link ExtendedEntry} add the others.
  */
 public sealed class IndexEntry {
     private static final VarHandle RECORD;
@@ -43,7 +43,7 @@ public sealed class IndexEntry {
     public final long mainRevision;
 
     /** The sub revision, or its bitwise complement for a tombstone. */
-    private final int subAndTombstone;
+    private final int encodedSubRevision;
 
     private @Nullable IndexEntry older;
     private byte @Nullable [] record;
@@ -51,12 +51,12 @@ public sealed class IndexEntry {
     private IndexEntry(
             byte[] key,
             long mainRevision,
-            int subAndTombstone,
+            int encodedSubRevision,
             @Nullable IndexEntry older,
             byte @Nullable [] record) {
         this.key = key;
         this.mainRevision = mainRevision;
-        this.subAndTombstone = subAndTombstone;
+        this.encodedSubRevision = encodedSubRevision;
         this.older = older;
         this.record = record;
     }
@@ -72,12 +72,12 @@ public sealed class IndexEntry {
             @Nullable IndexEntry older,
             byte @Nullable [] record) {
         if (lease != 0 || version != (int) version) {
-            return new Full(
+            return new ExtendedEntry(
                     key, mainRevision, subRevision, createRevision, version, lease, older, record);
         }
         return version == 1 && createRevision == mainRevision
                 ? new IndexEntry(key, mainRevision, subRevision, older, record)
-                : new Updated(
+                : new UpdateEntry(
                         key,
                         mainRevision,
                         subRevision,
@@ -112,11 +112,11 @@ public sealed class IndexEntry {
     }
 
     /** An update of an existing key, without a lease. */
-    private static final class Updated extends IndexEntry {
+    private static final class UpdateEntry extends IndexEntry {
         private final long createRevision;
         private final int version;
 
-        Updated(
+        UpdateEntry(
                 byte[] key,
                 long mainRevision,
                 int subRevision,
@@ -141,12 +141,12 @@ public sealed class IndexEntry {
     }
 
     /** A put with a lease, or with a version that does not fit in an int. */
-    private static final class Full extends IndexEntry {
+    private static final class ExtendedEntry extends IndexEntry {
         private final long createRevision;
         private final long version;
         private final long lease;
 
-        Full(
+        ExtendedEntry(
                 byte[] key,
                 long mainRevision,
                 int subRevision,
@@ -178,21 +178,21 @@ public sealed class IndexEntry {
     }
 
     public int subRevision() {
-        return subAndTombstone < 0 ? ~subAndTombstone : subAndTombstone;
+        return encodedSubRevision < 0 ? ~encodedSubRevision : encodedSubRevision;
     }
 
     public boolean tombstone() {
-        return subAndTombstone < 0;
+        return encodedSubRevision < 0;
     }
 
-    /** Returns the revision that created the key's current generation, or 0 for a tombstone. */
+    /** Returns the revision at which the key was last created, or 0 for a tombstone. */
     public long createRevision() {
-        return subAndTombstone < 0 ? 0 : mainRevision;
+        return encodedSubRevision < 0 ? 0 : mainRevision;
     }
 
-    /** Returns the number of puts in this generation, or 0 for a tombstone. */
+    /** Returns the number of puts since the key was last created, or 0 for a tombstone. */
     public long version() {
-        return subAndTombstone < 0 ? 0 : 1;
+        return encodedSubRevision < 0 ? 0 : 1;
     }
 
     /** Returns the ID of the attached lease, or 0 if there is none. */
@@ -235,6 +235,6 @@ public sealed class IndexEntry {
 
     /** Returns 1 for a put and 0 for a tombstone. */
     int liveCount() {
-        return subAndTombstone < 0 ? 0 : 1;
+        return encodedSubRevision < 0 ? 0 : 1;
     }
 }

@@ -19,7 +19,7 @@ public final class IndexEntrySorter {
      * Recursion limit, after which keys are compared directly. Keys that differ only in trailing
      * zeros reach it.
      */
-    private static final int MAX_ROUNDS = 16;
+    private static final int MAX_RECURSION_DEPTH = 16;
 
     private static final Comparator<IndexEntry> BY_KEY =
             (a, b) -> Arrays.compareUnsigned(a.key, b.key);
@@ -30,9 +30,9 @@ public final class IndexEntrySorter {
         sort(entries, 0, count, 1);
     }
 
-    private static void sort(IndexEntry[] entries, int from, int to, int round) {
+    private static void sort(IndexEntry[] entries, int from, int to, int depth) {
         int count = to - from;
-        if (count <= COMPARISON_SORT_THRESHOLD || round > MAX_ROUNDS) {
+        if (count <= COMPARISON_SORT_THRESHOLD || depth > MAX_RECURSION_DEPTH) {
             Arrays.sort(entries, from, to, BY_KEY);
             return;
         }
@@ -41,9 +41,9 @@ public final class IndexEntrySorter {
         long indexMask = Long.highestOneBit(count) * 2 - 1;
         long[] sortKeys = new long[count];
         for (int i = 0; i < count; i++) {
-            long word = KeyPrefixes.prefixOf(entries[from + i].key, prefixLength);
+            long keyPrefix = KeyPrefixes.prefixOf(entries[from + i].key, prefixLength);
             // Flip the sign bit for unsigned order.
-            sortKeys[i] = (word & ~indexMask | i) ^ Long.MIN_VALUE;
+            sortKeys[i] = (keyPrefix & ~indexMask | i) ^ Long.MIN_VALUE;
         }
         Arrays.parallelSort(sortKeys);
         IndexEntry[] unsorted = Arrays.copyOfRange(entries, from, to);
@@ -55,7 +55,7 @@ public final class IndexEntrySorter {
             if (i < count && (sortKeys[i] | indexMask) == (sortKeys[runStart] | indexMask)) {
                 continue;
             }
-            if (i - runStart > 1) sort(entries, from + runStart, from + i, round + 1);
+            if (i - runStart > 1) sort(entries, from + runStart, from + i, depth + 1);
             runStart = i;
         }
     }

@@ -25,6 +25,9 @@ public final class KeyIndex {
     /** Two siblings are merged if their combined size is at most this. */
     private static final int MAX_MERGED_SIZE = 48;
 
+    /**
+     * A node that shrinks below this size is merged with a sibling, if the result is small enough.
+     */
     private static final int MERGE_THRESHOLD = 16;
 
     /**
@@ -35,7 +38,12 @@ public final class KeyIndex {
     /** Upper bound on the tree height; more levels would need an impossible number of keys. */
     private static final int MAX_DEPTH = 32;
 
+    /**
+     * Incremented by each {@link #freeze()}. Only nodes that were created in the current epoch may
+     * be mutated.
+     */
     private long epoch = 1;
+
     private Node root = new Leaf(epoch, new IndexEntry[8], 0, 0, KeyPrefixes.EMPTY);
 
     /** The inner nodes on the path of the current operation, from the root down. */
@@ -50,7 +58,7 @@ public final class KeyIndex {
     private @Nullable Node splitSibling;
 
     /** The change in the number of live keys caused by the current operation. */
-    private int liveDelta;
+    private int liveKeysDelta;
 
     /**
      * Bulk-loads an index.
@@ -58,7 +66,7 @@ public final class KeyIndex {
      * @param entries the newest version of each key, sorted by key
      * @param count the number of array elements to use
      */
-    public static KeyIndex of(IndexEntry[] entries, int count) {
+    public static KeyIndex bulkLoad(IndexEntry[] entries, int count) {
         KeyIndex index = new KeyIndex();
         List<Node> nodes = new ArrayList<>();
         for (int from = 0; from < count; from += BULK_LOAD_SIZE) {
@@ -111,7 +119,7 @@ public final class KeyIndex {
     public void put(byte[] key, VersionFactory factory) {
         splitSibling = null;
         Leaf leaf = descend(key);
-        Node child = add(leaf, key, factory);
+        Node child = putInLeaf(leaf, key, factory);
         while (depth > 0) {
             Inner inner = popPath();
             child = replaceAfterPut(inner, childIndexes[depth], child);
@@ -182,9 +190,9 @@ public final class KeyIndex {
 
     /** Returns the number of live keys in [from, to). A null bound means unbounded. */
     public static int count(Node root, byte @Nullable [] from, byte @Nullable [] to) {
-        int before = from == null ? 0 : rank(root, from);
-        int beforeEnd = to == null ? root.liveKeys : rank(root, to);
-        return Math.max(0, beforeEnd - before);
+        int fromRank = from == null ? 0 : rank(root, from);
+        int toRank = to == null ? root.liveKeys : rank(root, to);
+        return Math.max(0, toRank - fromRank);
     }
 
     /**
@@ -260,38 +268,40 @@ public final class KeyIndex {
         return rank;
     }
 
-    private Node add(Leaf leaf, byte[] key, VersionFactory factory) {
+    private Node putInLeaf(Leaf leaf, byte[] key, VersionFactory factory) {
         int index = leaf.find(key);
         IndexEntry newest = index < 0 ? null : leaf.entries[index];
         IndexEntry entry = factory.create(newest);
         if (newest != null) {
-            liveDelta = entry.liveCount() - newest.liveCount();
+            liveKeysDelta = entry.liveCount() - newest.liveCount();
             Leaf node = ensureMutable(leaf);
             node.entries[index] = entry;
-            node.liveKeys += liveDelta;
+            node.liveKeys += liveKeysDelta;
             return node;
         }
-        liveDelta = entry.liveCount();
+        liveKeysDelta = entry.liveCount();
         return insert(leaf, ~index, entry);
     }
 
     private Leaf insert(Leaf leaf, int index, IndexEntry entry) {
         if (leaf.size == NODE_CAPACITY) return splitAndInsert(leaf, index, entry);
-        boolean grow = leaf.epoch != epoch || leaf.size == leaf.entries.length;
+        boolean needsNewArray = leaf.epoch != epoch || leaf.size == leaf.entries.length;
         // Allocate spare slots, because further inserts into the same leaf are likely before the
         // next freeze.
         IndexEntry[] entries =
-                grow ? new IndexEntry[Math.min(NODE_CAPACITY, (leaf.size + 8) & ~7)] : leaf.entries;
-        if (grow) System.arraycopy(leaf.entries, 0, entries, 0, index);
+                needsNewArray
+                        ? new IndexEntry[Math.min(NODE_CAPACITY, (leaf.size + 8) & ~7)]
+                        : leaf.entries;
+        if (needsNewArray) System.arraycopy(leaf.entries, 0, entries, 0, index);
         System.arraycopy(leaf.entries, index, entries, index + 1, leaf.size - index);
         entries[index] = entry;
         KeyPrefixes prefixes = leaf.prefixesWith(index, entry.key, entries);
-        if (grow) {
-            return new Leaf(epoch, entries, leaf.size + 1, leaf.liveKeys + liveDelta, prefixes);
+        if (needsNewArray) {
+            return new Leaf(epoch, entries, leaf.size + 1, leaf.liveKeys + liveKeysDelta, prefixes);
         }
         leaf.prefixes = prefixes;
         leaf.size++;
-        leaf.liveKeys += liveDelta;
+        leaf.liveKeys += liveKeysDelta;
         return leaf;
     }
 
@@ -319,7 +329,7 @@ public final class KeyIndex {
         splitSibling = null;
         Inner node = ensureMutable(inner);
         node.children[index] = child;
-        node.liveKeys += liveDelta;
+        node.liveKeys += liveKeysDelta;
         if (right != null) insert(node, index + 1, right);
         return node;
     }
@@ -359,20 +369,20 @@ public final class KeyIndex {
     private Leaf remove(Leaf leaf, byte[] key) {
         int index = leaf.find(key);
         if (index < 0) throw new IllegalStateException("the key to remove is not in the index");
-        liveDelta = -leaf.entries[index].liveCount();
+        liveKeysDelta = -leaf.entries[index].liveCount();
         Leaf node = ensureMutable(leaf);
         System.arraycopy(node.entries, index + 1, node.entries, index, node.size - index - 1);
         node.size--;
         node.entries[node.size] = null;
         node.prefixes = node.prefixes.remove(index);
-        node.liveKeys += liveDelta;
+        node.liveKeys += liveKeysDelta;
         return node;
     }
 
     private Inner replaceAfterRemove(Inner inner, int index, Node child) {
         Inner node = ensureMutable(inner);
         node.children[index] = child;
-        node.liveKeys += liveDelta;
+        node.liveKeys += liveKeysDelta;
         if (child.size == 0) node.removeChild(index);
         else if (child.size < MERGE_THRESHOLD) mergeWithSibling(node, index);
         return node;
@@ -498,8 +508,8 @@ public final class KeyIndex {
         /** Returns the index of a key, or the bitwise complement of its insertion point. */
         int find(byte[] key) {
             if (size == 0) return ~0;
-            int position = prefixes.compareToCommonPrefix(key, entries[0].key);
-            if (position != 0) return position < 0 ? ~0 : ~size;
+            int prefixComparison = prefixes.compareToCommonPrefix(key, entries[0].key);
+            if (prefixComparison != 0) return prefixComparison < 0 ? ~0 : ~size;
             long prefix = prefixes.prefixOf(key);
             int low = 0;
             int high = size - 1;
@@ -569,8 +579,8 @@ public final class KeyIndex {
         /** Returns the index of the only child that can contain a key. */
         int childIndex(byte[] key) {
             if (size == 1) return 0;
-            int position = prefixes.compareToCommonPrefix(key, separators[1]);
-            if (position != 0) return position < 0 ? 0 : size - 1;
+            int prefixComparison = prefixes.compareToCommonPrefix(key, separators[1]);
+            if (prefixComparison != 0) return prefixComparison < 0 ? 0 : size - 1;
             long prefix = prefixes.prefixOf(key);
             int low = 1;
             int high = size - 1;

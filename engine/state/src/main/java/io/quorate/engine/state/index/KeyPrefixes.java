@@ -7,12 +7,13 @@ import java.util.Arrays;
 import java.util.function.IntFunction;
 
 /**
- * Abbreviated keys that speed up the search within a B+ tree node. For each of the node's sorted
- * keys, it stores the eight bytes after their common prefix as an unsigned number. A binary search
- * compares these contiguous numbers and usually dereferences only one key, which avoids a cache
- * miss per step.
+ * Abbreviated keys that speed up the search within a B+ tree node. A key's abbreviation is the
+ * eight bytes that follow the common prefix of the node's keys, read as an unsigned number. A
+ * binary search compares these contiguous numbers and usually dereferences only one key, which
+ * avoids a cache miss per step.
  *
- * <p>Short keys are padded with zeros, so equal prefixes do not imply equal keys. Immutable.
+ * <p>Abbreviations are truncated or padded with zeros, so equal abbreviations do not imply equal
+ * keys. Immutable.
  */
 final class KeyPrefixes {
     static final KeyPrefixes EMPTY = new KeyPrefixes(0, new long[0]);
@@ -21,11 +22,11 @@ final class KeyPrefixes {
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final int commonPrefixLength;
-    private final long[] prefixes;
+    private final long[] abbreviatedKeys;
 
-    private KeyPrefixes(int commonPrefixLength, long[] prefixes) {
+    private KeyPrefixes(int commonPrefixLength, long[] abbreviatedKeys) {
         this.commonPrefixLength = commonPrefixLength;
-        this.prefixes = prefixes;
+        this.abbreviatedKeys = abbreviatedKeys;
     }
 
     static KeyPrefixes of(int count, IntFunction<byte[]> keys) {
@@ -33,14 +34,16 @@ final class KeyPrefixes {
         byte[] first = keys.apply(0);
         int mismatch = Arrays.mismatch(first, keys.apply(count - 1));
         int commonPrefixLength = mismatch < 0 ? first.length : mismatch;
-        long[] prefixes = new long[count];
-        for (int i = 0; i < count; i++) prefixes[i] = prefixOf(keys.apply(i), commonPrefixLength);
-        return new KeyPrefixes(commonPrefixLength, prefixes);
+        long[] abbreviatedKeys = new long[count];
+        for (int i = 0; i < count; i++) {
+            abbreviatedKeys[i] = prefixOf(keys.apply(i), commonPrefixLength);
+        }
+        return new KeyPrefixes(commonPrefixLength, abbreviatedKeys);
     }
 
     /**
-     * Compares a key with the node's common prefix. A negative result means that it precedes all
-     * keys of the node, a positive one that it follows them, and 0 that it shares the prefix.
+     * Compares a key with the node's common prefix. The result is negative if the key precedes all
+     * keys of the node, positive if it follows them, and 0 if it shares the prefix.
      *
      * @param nodeKey any key of the node
      */
@@ -54,36 +57,36 @@ final class KeyPrefixes {
     }
 
     /**
-     * Compares the i-th abbreviated key with {@code prefix}. A result of 0 means that the full keys
-     * must be compared.
+     * Compares the i-th abbreviated key with the given abbreviated key. A result of 0 means that
+     * the full keys must be compared.
      */
-    int compare(int i, long prefix) {
-        return Long.compareUnsigned(prefixes[i], prefix);
+    int compare(int i, long abbreviatedKey) {
+        return Long.compareUnsigned(abbreviatedKeys[i], abbreviatedKey);
     }
 
     /** Returns a copy with a key inserted. The key must share the common prefix. */
     KeyPrefixes insert(int index, byte[] key) {
-        long[] copy = new long[prefixes.length + 1];
-        System.arraycopy(prefixes, 0, copy, 0, index);
+        long[] copy = new long[abbreviatedKeys.length + 1];
+        System.arraycopy(abbreviatedKeys, 0, copy, 0, index);
         copy[index] = prefixOf(key, commonPrefixLength);
-        System.arraycopy(prefixes, index, copy, index + 1, prefixes.length - index);
+        System.arraycopy(abbreviatedKeys, index, copy, index + 1, abbreviatedKeys.length - index);
         return new KeyPrefixes(commonPrefixLength, copy);
     }
 
     KeyPrefixes remove(int index) {
-        long[] copy = new long[prefixes.length - 1];
-        System.arraycopy(prefixes, 0, copy, 0, index);
-        System.arraycopy(prefixes, index + 1, copy, index, copy.length - index);
+        long[] copy = new long[abbreviatedKeys.length - 1];
+        System.arraycopy(abbreviatedKeys, 0, copy, 0, index);
+        System.arraycopy(abbreviatedKeys, index + 1, copy, index, copy.length - index);
         return new KeyPrefixes(commonPrefixLength, copy);
     }
 
     /** Returns eight bytes of a key, starting at {@code from} and padded with zeros. */
     static long prefixOf(byte[] key, int from) {
         if (key.length - from >= Long.BYTES) return (long) BIG_ENDIAN_LONG.get(key, from);
-        long prefix = 0;
+        long abbreviatedKey = 0;
         for (int i = from; i < key.length; i++) {
-            prefix |= (key[i] & 255L) << Byte.SIZE * (Long.BYTES - 1 - (i - from));
+            abbreviatedKey |= (key[i] & 255L) << Byte.SIZE * (Long.BYTES - 1 - (i - from));
         }
-        return prefix;
+        return abbreviatedKey;
     }
 }

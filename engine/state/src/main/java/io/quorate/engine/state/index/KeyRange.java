@@ -32,16 +32,16 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean single) {
     }
 
     public void ascend(KeyIndex.Node root, KeyIndex.Visitor visitor) {
-        if (single) visitOne(root, visitor);
+        if (single) visitSingleKey(root, visitor);
         else KeyIndex.ascend(root, from, to, visitor);
     }
 
     public void descend(KeyIndex.Node root, KeyIndex.Visitor visitor) {
-        if (single) visitOne(root, visitor);
+        if (single) visitSingleKey(root, visitor);
         else KeyIndex.descend(root, from, to, visitor);
     }
 
-    private void visitOne(KeyIndex.Node root, KeyIndex.Visitor visitor) {
+    private void visitSingleKey(KeyIndex.Node root, KeyIndex.Visitor visitor) {
         IndexEntry newest = KeyIndex.get(root, from);
         if (newest != null) visitor.visit(newest);
     }

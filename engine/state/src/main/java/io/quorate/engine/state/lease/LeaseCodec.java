@@ -12,7 +12,7 @@ import java.util.HexFormat;
 
 /**
  * Encodes a lease as etcd stores it. The key is the ID as 8 big-endian bytes, and the value is a
- * {@code leasepb.Lease} (ID 1, TTL 2, RemainingTTL 3).
+ * {@code leasepb.Lease} (field numbers: ID = 1, TTL = 2, RemainingTTL = 3).
  */
 public final class LeaseCodec {
     private LeaseCodec() {}
@@ -48,14 +48,16 @@ public final class LeaseCodec {
         try {
             var lease = io.quorate.api.proto.lease.Lease.parseFrom(record);
             boolean matchesKey = lease.getID() != 0 && Arrays.equals(key, key(lease.getID()));
-            if (!matchesKey || !lease.getUnknownFields().isEmpty()) throw malformed(key);
+            if (!matchesKey || !lease.getUnknownFields().isEmpty()) {
+                throw malformedRecordException(key);
+            }
             return new Lease(lease.getID(), lease.getTTL(), lease.getRemainingTTL());
         } catch (InvalidProtocolBufferException e) {
-            throw malformed(key);
+            throw malformedRecordException(key);
         }
     }
 
-    private static StorageException malformed(byte[] key) {
+    private static StorageException malformedRecordException(byte[] key) {
         return new StorageException.CorruptionException(
                 "keyspace lease, record "
                         + HexFormat.of().formatHex(key)

@@ -27,10 +27,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * become visible atomically when the command ends.
  */
 public final class LeaseStore {
-    private final Map<Long, LeaseEntry> byId = new ConcurrentHashMap<>();
+    private final Map<Long, LeaseEntry> leasesById = new ConcurrentHashMap<>();
 
     /** The attachments and detachments of the current command, in order. */
-    private final List<KeyChange> pendingChanges = new ArrayList<>();
+    private final List<AttachmentChange> pendingChanges = new ArrayList<>();
 
     private LeaseStore() {}
 
@@ -40,11 +40,11 @@ public final class LeaseStore {
         try (Cursor cursor = view.cursor(Keyspaces.LEASE, null, null, false)) {
             while (cursor.next()) leases.add(LeaseCodec.decode(cursor.key(), cursor.value()));
         }
-        if (!leases.byId.isEmpty()) leases.attachAll(index);
+        if (!leases.leasesById.isEmpty()) leases.attachIndexedKeys(index);
         return leases;
     }
 
-    private void attachAll(KeyIndex index) {
+    private void attachIndexedKeys(KeyIndex index) {
         KeyIndex.ascend(
                 index.root(),
                 null,
@@ -57,17 +57,17 @@ public final class LeaseStore {
     }
 
     public boolean exists(long id) {
-        return byId.containsKey(id);
+        return leasesById.containsKey(id);
     }
 
     public Optional<Lease> get(long id) {
-        return Optional.ofNullable(byId.get(id)).map(entry -> entry.lease);
+        return Optional.ofNullable(leasesById.get(id)).map(entry -> entry.lease);
     }
 
     public List<Lease> all() {
-        List<Lease> all = new ArrayList<>(byId.size());
-        byId.values().forEach(entry -> all.add(entry.lease));
-        return all;
+        List<Lease> leases = new ArrayList<>(leasesById.size());
+        leasesById.values().forEach(entry -> leases.add(entry.lease));
+        return leases;
     }
 
     /**
@@ -75,7 +75,7 @@ public final class LeaseStore {
      * not exist.
      */
     public List<byte[]> keys(long id) {
-        LeaseEntry entry = byId.get(id);
+        LeaseEntry entry = leasesById.get(id);
         if (entry == null) return List.of();
         byte[][] keys;
         synchronized (this) {
@@ -99,10 +99,10 @@ public final class LeaseStore {
     /** Persists the remaining TTLs. Leases that no longer exist are skipped. */
     public void checkpoint(Command.LeaseCheckpoint command, WriteBatch batch) {
         for (Command.Checkpoint checkpoint : command.checkpoints()) {
-            LeaseEntry entry = byId.get(checkpoint.id());
+            LeaseEntry entry = leasesById.get(checkpoint.id());
             if (entry == null) continue;
-            Lease old = entry.lease;
-            entry.lease = new Lease(old.id(), old.ttl(), checkpoint.remainingTtl());
+            Lease oldLease = entry.lease;
+            entry.lease = new Lease(oldLease.id(), oldLease.ttl(), checkpoint.remainingTtl());
             LeaseCodec.put(entry.lease, batch);
         }
     }
@@ -110,11 +110,11 @@ public final class LeaseStore {
     /** Removes a lease. The caller must then delete its keys as part of the same command. */
     public void revoke(long id, WriteBatch batch) {
         LeaseCodec.delete(id, batch);
-        byId.remove(id);
+        leasesById.remove(id);
     }
 
     private void add(Lease lease) {
-        byId.put(lease.id(), new LeaseEntry(lease));
+        leasesById.put(lease.id(), new LeaseEntry(lease));
     }
 
     /**
@@ -125,13 +125,13 @@ public final class LeaseStore {
     public void reassign(byte[] key, long oldLease, long newLease) {
         if (oldLease == newLease) return;
         if (oldLease != 0 && exists(oldLease)) {
-            pendingChanges.add(new KeyChange(oldLease, key, false));
+            pendingChanges.add(new AttachmentChange(oldLease, key, false));
         }
         attach(newLease, key);
     }
 
     private void attach(long id, byte[] key) {
-        if (id != 0) pendingChanges.add(new KeyChange(id, key, true));
+        if (id != 0) pendingChanges.add(new AttachmentChange(id, key, true));
     }
 
     /** Publishes the attachments and detachments of the current command. */
@@ -143,14 +143,14 @@ public final class LeaseStore {
         pendingChanges.clear();
     }
 
-    private void applyChange(KeyChange change) {
-        LeaseEntry entry = byId.get(change.id);
+    private void applyChange(AttachmentChange change) {
+        LeaseEntry entry = leasesById.get(change.id);
         if (entry == null) return; // ignore a stored key whose lease does not exist
         if (change.attach) entry.keys.add(change.key);
         else entry.keys.remove(change.key);
     }
 
-    private record KeyChange(long id, byte[] key, boolean attach) {}
+    private record AttachmentChange(long id, byte[] key, boolean attach) {}
 
     private static final class LeaseEntry {
         volatile Lease lease;

@@ -18,7 +18,7 @@ import java.util.List;
 public final class MemberJson {
     private final String text;
     private final JsonReader json;
-    private boolean promotion;
+    private boolean isPromotion;
 
     private MemberJson(String text) {
         this.text = text;
@@ -29,7 +29,7 @@ public final class MemberJson {
     public static byte[] write(Member member) {
         JsonWriter json = JsonWriter.goCompatible();
         write(member, json);
-        return utf8(json);
+        return toUtf8Bytes(json);
     }
 
     private static void write(Member member, JsonWriter json) {
@@ -47,7 +47,7 @@ public final class MemberJson {
         json.endArray();
     }
 
-    private static byte[] utf8(JsonWriter json) {
+    private static byte[] toUtf8Bytes(JsonWriter json) {
         return json.toString().getBytes(StandardCharsets.UTF_8);
     }
 
@@ -79,7 +79,7 @@ public final class MemberJson {
     public static byte[] writePromotion(long id) {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("id").unsigned(id);
         json.name("peerURLs").nullValue().name("isPromote").value(true);
-        return utf8(json.endObject());
+        return toUtf8Bytes(json.endObject());
     }
 
     /**
@@ -90,14 +90,14 @@ public final class MemberJson {
     public static boolean isPromotion(byte[] json) {
         MemberJson reader = new MemberJson(new String(json, StandardCharsets.UTF_8));
         reader.parse();
-        return reader.promotion;
+        return reader.isPromotion;
     }
 
     /** Encodes members as a JSON array. */
     public static byte[] writeList(List<Member> members) {
         JsonWriter json = JsonWriter.goCompatible().beginArray();
         for (Member member : members) write(member, json);
-        return utf8(json.endArray());
+        return toUtf8Bytes(json.endArray());
     }
 
     /**
@@ -132,7 +132,7 @@ public final class MemberJson {
                 case "peerURLs" -> peerUrls = readStrings();
                 case "clientURLs" -> clientUrls = readStrings();
                 case "isLearner" -> learner = Boolean.parseBoolean(json.literal());
-                case "isPromote" -> promotion = Boolean.parseBoolean(json.literal());
+                case "isPromote" -> isPromotion = Boolean.parseBoolean(json.literal());
                 default -> json.skip();
             }
         }

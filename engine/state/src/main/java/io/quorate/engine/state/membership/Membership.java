@@ -35,14 +35,14 @@ public final class Membership {
     private volatile Optional<String> clusterVersion;
 
     public Membership(ReadView view) {
-        TreeMap<Long, Member> loaded = newMemberMap();
+        TreeMap<Long, Member> loadedMembers = newMemberMap();
         try (Cursor cursor = view.cursor(Keyspaces.MEMBERS, null, null, false)) {
             while (cursor.next()) {
                 Member member = MemberJson.read(cursor.value());
-                loaded.put(member.id(), member);
+                loadedMembers.put(member.id(), member);
             }
         }
-        members = Collections.unmodifiableMap(loaded);
+        members = Collections.unmodifiableMap(loadedMembers);
         removedIds = loadRemovedIds(view);
         clusterVersion =
                 Optional.ofNullable(view.get(Keyspaces.CLUSTER, CLUSTER_VERSION_KEY))
@@ -79,18 +79,18 @@ public final class Membership {
     }
 
     private static Set<Long> loadRemovedIds(ReadView view) {
-        Set<Long> loaded = new HashSet<>();
+        Set<Long> loadedIds = new HashSet<>();
         try (Cursor cursor = view.cursor(Keyspaces.MEMBERS_REMOVED, null, null, false)) {
             while (cursor.next()) {
                 String id = new String(cursor.key(), StandardCharsets.UTF_8);
                 try {
-                    loaded.add(Long.parseUnsignedLong(id, 16));
+                    loadedIds.add(Long.parseUnsignedLong(id, 16));
                 } catch (NumberFormatException e) {
                     throw RecordReader.malformedRecordException(Keyspaces.MEMBERS_REMOVED, id);
                 }
             }
         }
-        return Set.copyOf(loaded);
+        return Set.copyOf(loadedIds);
     }
 
     public boolean isRemoved(long id) {
@@ -111,8 +111,8 @@ public final class Membership {
         if (removedIds.contains(member.id())) throw EtcdError.MEMBER_NOT_FOUND.exception();
         if (members.containsKey(member.id())) throw EtcdError.MEMBER_EXISTS.exception();
         requireUniquePeerUrls(member.id(), member.peerUrls());
-        long learners = members.values().stream().filter(Member::learner).count();
-        if (member.learner() && learners >= maxLearners) {
+        long learnerCount = members.values().stream().filter(Member::learner).count();
+        if (member.learner() && learnerCount >= maxLearners) {
             throw EtcdError.TOO_MANY_LEARNERS.exception();
         }
         save(member, batch);
@@ -120,44 +120,44 @@ public final class Membership {
 
     public void apply(Command.MemberRemove remove, WriteBatch batch) {
         Member member = requireMember(remove.id());
-        TreeMap<Long, Member> remaining = newMemberMap();
-        remaining.putAll(members);
-        remaining.remove(member.id());
+        TreeMap<Long, Member> remainingMembers = newMemberMap();
+        remainingMembers.putAll(members);
+        remainingMembers.remove(member.id());
         // Raft needs at least one voter. The check before the proposal may have seen an older
         // membership.
-        if (!member.learner() && remaining.values().stream().allMatch(Member::learner)) {
+        if (!member.learner() && remainingMembers.values().stream().allMatch(Member::learner)) {
             throw EtcdError.NOT_ENOUGH_STARTED.exception();
         }
         Set<Long> newRemovedIds = new HashSet<>(removedIds);
         newRemovedIds.add(member.id());
-        batch.delete(Keyspaces.MEMBERS, key(member.id()));
-        batch.put(Keyspaces.MEMBERS_REMOVED, key(member.id()), REMOVED_VALUE);
+        batch.delete(Keyspaces.MEMBERS, memberKey(member.id()));
+        batch.put(Keyspaces.MEMBERS_REMOVED, memberKey(member.id()), REMOVED_VALUE);
         removedIds = Set.copyOf(newRemovedIds);
-        members = Collections.unmodifiableMap(remaining);
+        members = Collections.unmodifiableMap(remainingMembers);
     }
 
     public void apply(Command.MemberUpdate update, WriteBatch batch) {
-        Member current = requireMember(update.id());
-        requireUniquePeerUrls(current.id(), update.peerUrls());
+        Member currentMember = requireMember(update.id());
+        requireUniquePeerUrls(currentMember.id(), update.peerUrls());
         save(
                 new Member(
-                        current.id(),
-                        current.name(),
+                        currentMember.id(),
+                        currentMember.name(),
                         update.peerUrls(),
-                        current.clientUrls(),
-                        current.learner()),
+                        currentMember.clientUrls(),
+                        currentMember.learner()),
                 batch);
     }
 
     public void apply(Command.MemberPromote promote, WriteBatch batch) {
-        Member current = requireMember(promote.id());
-        if (!current.learner()) throw EtcdError.MEMBER_NOT_LEARNER.exception();
+        Member currentMember = requireMember(promote.id());
+        if (!currentMember.learner()) throw EtcdError.MEMBER_NOT_LEARNER.exception();
         save(
                 new Member(
-                        current.id(),
-                        current.name(),
-                        current.peerUrls(),
-                        current.clientUrls(),
+                        currentMember.id(),
+                        currentMember.name(),
+                        currentMember.peerUrls(),
+                        currentMember.clientUrls(),
                         false),
                 batch);
     }
@@ -177,14 +177,14 @@ public final class Membership {
     }
 
     public void apply(Command.MemberAttributes command, WriteBatch batch) {
-        Member current = requireMember(command.id());
+        Member currentMember = requireMember(command.id());
         save(
                 new Member(
-                        current.id(),
+                        currentMember.id(),
                         command.name(),
-                        current.peerUrls(),
+                        currentMember.peerUrls(),
                         command.clientUrls(),
-                        current.learner()),
+                        currentMember.learner()),
                 batch);
     }
 
@@ -199,7 +199,7 @@ public final class Membership {
         TreeMap<Long, Member> updatedMembers = newMemberMap();
         updatedMembers.putAll(members);
         updatedMembers.put(member.id(), member);
-        batch.put(Keyspaces.MEMBERS, key(member.id()), MemberJson.write(member));
+        batch.put(Keyspaces.MEMBERS, memberKey(member.id()), MemberJson.write(member));
         members = Collections.unmodifiableMap(updatedMembers);
     }
 
@@ -207,7 +207,7 @@ public final class Membership {
         return new TreeMap<>(Long::compareUnsigned);
     }
 
-    private static byte[] key(long id) {
+    private static byte[] memberKey(long id) {
         return MetaStore.key(Long.toHexString(id));
     }
 }

@@ -48,7 +48,9 @@ public enum EtcdError {
     LEARNER_NOT_READY(
             9, "etcdserver: can only promote a learner member which is in sync with leader"),
     TOO_MANY_LEARNERS(9, "etcdserver: too many learner members in cluster"),
-    /** etcd declares another status code for this error, but actually sends UNKNOWN. */
+    /**
+     * Sent as UNKNOWN, as etcd does, although etcd declares a different status code for this error.
+     */
     NOT_ENOUGH_STARTED(2, "etcdserver: re-configuration failed due to not enough started members"),
     NOT_SUPPORTED_FOR_LEARNER(9, "etcdserver: rpc not supported for learner"),
     BAD_MEMBER_URLS(3, "etcdserver: given member URLs are invalid"),
@@ -74,8 +76,8 @@ public enum EtcdError {
     /** etcd maps this error to no status code, so it is sent as UNKNOWN. */
     NO_PASSWORD_USER(2, "auth: authentication failed, password was given for no password user"),
     /**
-     * The member has only the public key for its tokens. Sent as UNKNOWN, like {@link
-     * #NO_PASSWORD_USER}.
+     * The member cannot sign tokens, because it has only the public key. Sent as UNKNOWN, like
+     * {@link #NO_PASSWORD_USER}.
      */
     VERIFY_ONLY(2, "auth: token signing attempted with verify-only key"),
     /**
@@ -89,13 +91,13 @@ public enum EtcdError {
     NAME_TOO_LONG(3, "etcdserver: user or role name exceeds 32768 bytes; use a shorter name"),
     /** Not an etcd error: a user or role record that a storage plugin may not be able to store. */
     TOO_MANY_GRANTS(3, "etcdserver: grants of one user or role exceed 8 MiB; revoke some first"),
-    /** Not an etcd error: a v2 path that is too expensive to store. */
+    /** Not an etcd error: a v2 path that exceeds the limit on its length or depth. */
     PATH_TOO_LONG(3, "etcdserver: v2 path exceeds 8192 characters or 1000 segments; shorten it"),
     /** Not an etcd error: a string that UTF-8 cannot represent. */
     UNPAIRED_SURROGATE(3, "etcdserver: string contains an unpaired surrogate; send valid Unicode"),
     /** Not an etcd error: an ID that Raft reserves for itself. */
     RESERVED_MEMBER_ID(3, "etcdserver: member ID is reserved; retry to get another ID"),
-    /** Not an etcd error: a cluster version that cannot be compared with others. */
+    /** Not an etcd error: a cluster version that is not of the form MAJOR.MINOR.PATCH. */
     MALFORMED_VERSION(3, "etcdserver: version must have the form MAJOR.MINOR.PATCH");
 
     private final int grpcCode;

@@ -23,6 +23,7 @@ public record Permission(int type, byte[] key, byte[] rangeEnd) {
         return type == WRITE || type == READWRITE;
     }
 
+    /** Returns whether this permission has exactly the given key and range end. */
     public boolean hasRange(byte[] otherKey, byte[] otherEnd) {
         return Arrays.equals(key, otherKey) && Arrays.equals(rangeEnd, otherEnd);
     }

@@ -22,7 +22,7 @@ final class CompactionHasher {
     private final CRC32C crc = new CRC32C();
 
     /** Whether the compaction keeps any record; computed lazily. */
-    private @Nullable Boolean anyKept;
+    private @Nullable Boolean keepsAnyRecord;
 
     /**
      * Creates a hasher for one compaction.
@@ -43,7 +43,7 @@ final class CompactionHasher {
      * @param isNewest whether it is the key's newest version at the compact revision
      */
     void add(byte[] revisionKey, byte[] record, boolean isNewest) {
-        if (!isHashed(revisionKey, isNewest)) return;
+        if (!shouldHash(revisionKey, isNewest)) return;
         crc.update(revisionKey);
         crc.update(record);
     }
@@ -54,26 +54,28 @@ final class CompactionHasher {
                 (int) crc.getValue(), previousCompactRevision, compactRevision, currentRevision);
     }
 
-    private boolean isHashed(byte[] revisionKey, boolean isNewest) {
+    private boolean shouldHash(byte[] revisionKey, boolean isNewest) {
         long mainRevision = RevisionKey.mainRevision(revisionKey);
         if (mainRevision > previousCompactRevision) return true;
         boolean tombstone = RevisionKey.isTombstone(revisionKey);
         if (mainRevision == previousCompactRevision && tombstone) return false;
-        return !anyKept() || (!tombstone && isNewest);
+        return !keepsAnyRecord() || (!tombstone && isNewest);
     }
 
-    private boolean anyKept() {
-        if (anyKept == null) {
+    private boolean keepsAnyRecord() {
+        if (keepsAnyRecord == null) {
             // The scan stops at the first key that keeps a version.
-            anyKept =
+            keepsAnyRecord =
                     !KeyIndex.ascend(
                             index.root(), new byte[0], null, newest -> !keepsAnyVersion(newest));
         }
-        return anyKept;
+        return keepsAnyRecord;
     }
 
     private boolean keepsAnyVersion(IndexEntry newest) {
-        IndexEntry kept = newest.newestAt(compactRevision);
-        return kept != null && (!kept.tombstone() || kept.mainRevision == compactRevision);
+        IndexEntry newestAtCompactRevision = newest.newestAt(compactRevision);
+        return newestAtCompactRevision != null
+                && (!newestAtCompactRevision.tombstone()
+                        || newestAtCompactRevision.mainRevision == compactRevision);
     }
 }

@@ -19,16 +19,18 @@ public final class CompactionHashes {
         return hashes;
     }
 
-    public Optional<KvHash> find(long revision) {
+    public Optional<KvHash> findByRevision(long revision) {
         return hashes.stream().filter(hash -> hash.hashRevision() == revision).findFirst();
     }
 
     void add(KvHash hash) {
-        List<KvHash> updated = new ArrayList<>(hashes);
-        updated.add(hash);
-        updated.sort(Comparator.comparingLong(KvHash::hashRevision));
+        List<KvHash> updatedHashes = new ArrayList<>(hashes);
+        updatedHashes.add(hash);
+        updatedHashes.sort(Comparator.comparingLong(KvHash::hashRevision));
         hashes =
                 List.copyOf(
-                        updated.subList(Math.max(0, updated.size() - MAX_HASHES), updated.size()));
+                        updatedHashes.subList(
+                                Math.max(0, updatedHashes.size() - MAX_HASHES),
+                                updatedHashes.size()));
     }
 }

@@ -44,8 +44,8 @@ public final class Compactor {
     /** A step ends after this many bytes of records, regardless of their number. */
     private static final int MAX_STEP_BYTES = 1 << 20;
 
-    private static final String SCHEDULED_KEY = "scheduledCompactRev";
-    private static final String FINISHED_KEY = "finishedCompactRev";
+    private static final String SCHEDULED_REVISION_KEY = "scheduledCompactRev";
+    private static final String FINISHED_REVISION_KEY = "finishedCompactRev";
 
     private final KeyIndex index;
     private final MetaStore meta;
@@ -68,11 +68,14 @@ public final class Compactor {
     private @Nullable CompactionHasher hasher;
 
     /** Whether all records up to the scheduled revision are in the store. */
-    private boolean scheduleCommitted;
+    private boolean compactCommandCommitted;
 
     private final KeyValueCodec codec = new KeyValueCodec();
 
-    /** The last compaction whose final commit has completed. Guarded by {@link #waiters}. */
+    /**
+     * The revision of the last compaction whose final commit has completed. Guarded by {@link
+     * #waiters}.
+     */
     private long committedRevision;
 
     /** Guarded by {@link #waiters}. */
@@ -84,10 +87,10 @@ public final class Compactor {
     public Compactor(KeyIndex index, MetaStore meta) {
         this.index = index;
         this.meta = meta;
-        scheduledRevision = meta.revision(SCHEDULED_KEY);
-        finishedRevision = meta.revision(FINISHED_KEY);
+        scheduledRevision = meta.revision(SCHEDULED_REVISION_KEY);
+        finishedRevision = meta.revision(FINISHED_REVISION_KEY);
         committedRevision = finishedRevision;
-        scheduleCommitted = true;
+        compactCommandCommitted = true;
         if (scheduledRevision > finishedRevision) startScan();
     }
 
@@ -96,7 +99,8 @@ public final class Compactor {
      * there is none.
      */
     public static long lastCompactRevision(MetaStore meta) {
-        return Math.max(meta.revision(SCHEDULED_KEY), meta.revision(FINISHED_KEY));
+        return Math.max(
+                meta.revision(SCHEDULED_REVISION_KEY), meta.revision(FINISHED_REVISION_KEY));
     }
 
     /**
@@ -105,13 +109,13 @@ public final class Compactor {
      * @param previousRevision the previous compact revision, or -1 if there is none
      */
     public void schedule(long revision, long previousRevision, WriteBatch batch) {
-        // If an earlier compaction is unfinished, its remaining records differ between members, and
-        // so would the hash. Revision 0 has no records, and in a hash request it means the current
-        // revision.
+        // Skip the hash if an earlier compaction is unfinished: its remaining records differ
+        // between members, and so would the hash. Also skip it for revision 0, which has no records
+        // and in a hash request means the current revision.
         boolean shouldHash = !running && scheduledRevision == finishedRevision && revision > 0;
         scheduledRevision = revision;
-        scheduleCommitted = false;
-        meta.put(SCHEDULED_KEY, RevisionKey.of(revision, 0, false), batch);
+        compactCommandCommitted = false;
+        meta.put(SCHEDULED_REVISION_KEY, RevisionKey.of(revision, 0, false), batch);
         if (running) return;
         startScan();
         if (shouldHash) hasher = new CompactionHasher(index, previousRevision, revision);
@@ -119,7 +123,7 @@ public final class Compactor {
 
     /** Signals that the batch with the Compact command has been committed to the store. */
     public void committed() {
-        scheduleCommitted = true;
+        compactCommandCommitted = true;
     }
 
     public CompactionHashes hashes() {
@@ -150,16 +154,18 @@ public final class Compactor {
      */
     public Optional<CompactionReport> step(
             int maxRecords, StateStore store, long revision, WriteBatch batch) {
-        if (!running || !scheduleCommitted) return Optional.empty();
+        if (!running || !compactCommandCommitted) return Optional.empty();
         byte[] end = RevisionKey.of(targetRevision + 1, 0, false);
         try (ReadView view = store.view();
                 Cursor cursor = view.cursor(Keyspaces.KEY, nextKey, end, false)) {
-            int bytes = 0;
-            for (int visited = 0; visited < maxRecords && bytes < MAX_STEP_BYTES; visited++) {
-                if (!cursor.next()) return Optional.of(finish(revision, batch));
+            int scannedBytes = 0;
+            for (int scannedRecords = 0;
+                    scannedRecords < maxRecords && scannedBytes < MAX_STEP_BYTES;
+                    scannedRecords++) {
+                if (!cursor.next()) return Optional.of(finishScan(revision, batch));
                 byte[] revisionKey = cursor.key();
                 byte[] record = cursor.value();
-                bytes += record.length;
+                scannedBytes += record.length;
                 compactRecord(revisionKey, record, batch);
                 nextKey =
                         RevisionKey.of(
@@ -173,22 +179,24 @@ public final class Compactor {
 
     private void compactRecord(byte[] revisionKey, byte[] record, WriteBatch batch) {
         byte[] key = codec.read(record).key();
-        IndexEntry newer = null;
-        IndexEntry kept = KeyIndex.get(index.root(), key);
-        while (kept != null && kept.mainRevision > targetRevision) {
-            newer = kept;
-            kept = kept.older();
+        IndexEntry newerVersion = null;
+        IndexEntry newestAtTarget = KeyIndex.get(index.root(), key);
+        while (newestAtTarget != null && newestAtTarget.mainRevision > targetRevision) {
+            newerVersion = newestAtTarget;
+            newestAtTarget = newestAtTarget.older();
         }
         boolean isNewest =
-                kept != null
-                        && kept.mainRevision == RevisionKey.mainRevision(revisionKey)
-                        && kept.subRevision() == RevisionKey.subRevision(revisionKey);
+                newestAtTarget != null
+                        && newestAtTarget.mainRevision == RevisionKey.mainRevision(revisionKey)
+                        && newestAtTarget.subRevision() == RevisionKey.subRevision(revisionKey);
         if (hasher != null) hasher.add(revisionKey, record, isNewest);
-        if (kept != null && isNewest) {
-            kept.setOlder(null);
-            if (!kept.tombstone() || kept.mainRevision == targetRevision) return;
-            if (newer == null) index.remove(key);
-            else newer.setOlder(null);
+        if (newestAtTarget != null && isNewest) {
+            newestAtTarget.setOlder(null);
+            if (!newestAtTarget.tombstone() || newestAtTarget.mainRevision == targetRevision) {
+                return;
+            }
+            if (newerVersion == null) index.remove(key);
+            else newerVersion.setOlder(null);
         }
         batch.delete(Keyspaces.KEY, revisionKey);
         deletedRecords++;
@@ -208,24 +216,24 @@ public final class Compactor {
 
     /** Signals that the commit with the last deletions up to {@code revision} has completed. */
     public void committed(long revision) {
-        List<CompletableFuture<Void>> completed;
+        List<CompletableFuture<Void>> completedFutures;
         synchronized (waiters) {
             committedRevision = Math.max(committedRevision, revision);
-            var head = waiters.headMap(committedRevision, true);
-            completed = new ArrayList<>(head.values());
-            head.clear();
+            var satisfiedWaiters = waiters.headMap(committedRevision, true);
+            completedFutures = new ArrayList<>(satisfiedWaiters.values());
+            satisfiedWaiters.clear();
         }
-        completed.forEach(future -> future.complete(null));
+        completedFutures.forEach(future -> future.complete(null));
     }
 
     public void close() {
-        List<CompletableFuture<Void>> pending;
+        List<CompletableFuture<Void>> pendingFutures;
         synchronized (waiters) {
             closed = true;
-            pending = new ArrayList<>(waiters.values());
+            pendingFutures = new ArrayList<>(waiters.values());
             waiters.clear();
         }
-        pending.forEach(future -> future.completeExceptionally(closedException()));
+        pendingFutures.forEach(future -> future.completeExceptionally(closedException()));
     }
 
     private static StorageException closedException() {
@@ -240,12 +248,13 @@ public final class Compactor {
         hasher = null;
     }
 
-    private CompactionReport finish(long revision, WriteBatch batch) {
+    private CompactionReport finishScan(long currentRevision, WriteBatch batch) {
         finishedRevision = targetRevision;
-        meta.put(FINISHED_KEY, RevisionKey.of(targetRevision, 0, false), batch);
+        meta.put(FINISHED_REVISION_KEY, RevisionKey.of(targetRevision, 0, false), batch);
         running = false;
         Optional<KvHash> hash =
-                Optional.ofNullable(hasher).map(completedHasher -> completedHasher.hash(revision));
+                Optional.ofNullable(hasher)
+                        .map(completedHasher -> completedHasher.hash(currentRevision));
         hash.ifPresent(hashes::add);
         CompactionReport report = new CompactionReport(targetRevision, deletedRecords, hash);
         if (scheduledRevision > targetRevision) startScan();

@@ -21,10 +21,16 @@ import java.util.Arrays;
  * garbage collection.
  */
 public final class IndexLoader {
-    /** Covers the fields that precede the value, for a key of about 100 bytes. */
+    /**
+     * Number of bytes read from the start of a record: enough for the fields that precede the
+     * value, if the key has up to about 100 bytes.
+     */
     private static final int PREFIX_BYTES = 128;
 
-    /** Covers the lease field, which follows the value. */
+    /**
+     * Number of bytes read from the end of a record: enough for the lease field, which follows the
+     * value.
+     */
     private static final int SUFFIX_BYTES = 16;
 
     private final KeyValueCodec codec = new KeyValueCodec();
@@ -32,20 +38,21 @@ public final class IndexLoader {
     private final byte[] suffix = new byte[SUFFIX_BYTES];
 
     /**
-     * First one entry per version; after {@link #chainVersions}, the newest version of each key.
+     * Initially holds one entry per version. After {@link #chainVersions}, holds the newest version
+     * of each key.
      */
     private IndexEntry[] entries = new IndexEntry[64];
 
-    private int count;
+    private int entryCount;
     private final long lastRevision;
     private final KeyIndex index;
 
     private IndexLoader(Cursor cursor) {
         while (cursor.next()) add(readEntry(cursor));
-        lastRevision = count == 0 ? 1 : entries[count - 1].mainRevision;
-        IndexEntrySorter.sort(entries, count);
+        lastRevision = entryCount == 0 ? 1 : entries[entryCount - 1].mainRevision;
+        IndexEntrySorter.sort(entries, entryCount);
         chainVersions();
-        index = KeyIndex.of(entries, count);
+        index = KeyIndex.bulkLoad(entries, entryCount);
         entries = new IndexEntry[0]; // free the array
     }
 
@@ -65,23 +72,23 @@ public final class IndexLoader {
     }
 
     private void add(IndexEntry entry) {
-        if (count == entries.length) entries = Arrays.copyOf(entries, 2 * count);
-        entries[count++] = entry;
+        if (entryCount == entries.length) entries = Arrays.copyOf(entries, 2 * entryCount);
+        entries[entryCount++] = entry;
     }
 
     private IndexEntry readEntry(Cursor cursor) {
         byte[] revisionKey = cursor.key();
         int length = cursor.readPrefixAndSuffix(prefix, suffix);
         if (!codec.readPrefixAndSuffix(prefix, suffix, length)) codec.read(cursor.value());
-        long main = RevisionKey.mainRevision(revisionKey);
-        int sub = (int) RevisionKey.subRevision(revisionKey);
+        long mainRevision = RevisionKey.mainRevision(revisionKey);
+        int subRevision = (int) RevisionKey.subRevision(revisionKey);
         if (RevisionKey.isTombstone(revisionKey)) {
-            return IndexEntry.tombstone(codec.key(), main, sub, null, null);
+            return IndexEntry.tombstone(codec.key(), mainRevision, subRevision, null, null);
         }
         return IndexEntry.put(
                 codec.key(),
-                main,
-                sub,
+                mainRevision,
+                subRevision,
                 codec.createRevision(),
                 codec.version(),
                 codec.lease(),
@@ -90,14 +97,14 @@ public final class IndexLoader {
     }
 
     private void chainVersions() {
-        int keys = 0;
-        for (int i = 0; i < count; i++) {
+        int keyCount = 0;
+        for (int i = 0; i < entryCount; i++) {
             IndexEntry entry = entries[i];
             entries[i] = null; // release the unlinked entry early, because heap usage peaks here
-            IndexEntry older = keys == 0 ? null : entries[keys - 1];
-            if (older == null || !Arrays.equals(older.key, entry.key)) entries[keys++] = entry;
-            else entries[keys - 1] = entry.withOlder(older);
+            IndexEntry older = keyCount == 0 ? null : entries[keyCount - 1];
+            if (older == null || !Arrays.equals(older.key, entry.key)) entries[keyCount++] = entry;
+            else entries[keyCount - 1] = entry.withOlder(older);
         }
-        count = keys;
+        entryCount = keyCount;
     }
 }

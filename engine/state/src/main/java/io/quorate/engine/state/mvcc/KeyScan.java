@@ -16,11 +16,11 @@ import java.util.function.Predicate;
  */
 public final class KeyScan {
     private final IndexSnapshot snapshot;
-    private final RecordReader records;
+    private final RecordReader recordReader;
 
-    public KeyScan(IndexSnapshot snapshot, RecordReader records) {
+    public KeyScan(IndexSnapshot snapshot, RecordReader recordReader) {
         this.snapshot = snapshot;
-        this.records = records;
+        this.recordReader = recordReader;
     }
 
     /** Returns the compact revision, or -1 before the first compaction. */
@@ -93,7 +93,7 @@ public final class KeyScan {
         /** Returns the value of a put. May read from disk. */
         public byte[] value() {
             long readRevision = Math.max(entry.mainRevision, snapshot.compactRevision());
-            return KeyValueCodec.decode(entry, records.read(entry, readRevision)).value();
+            return KeyValueCodec.decode(entry, recordReader.read(entry, readRevision)).value();
         }
 
         /** Returns the previous version, or empty if there is none or it has been compacted. */

@@ -11,7 +11,7 @@ package io.quorate.engine.state.mvcc;
  */
 public record KvHash(int hash, long compactRevision, long hashRevision, long revision) {
     /** Returns a copy with a later store revision. */
-    public KvHash withRevision(long current) {
-        return new KvHash(hash, compactRevision, hashRevision, current);
+    public KvHash withRevision(long currentRevision) {
+        return new KvHash(hash, compactRevision, hashRevision, currentRevision);
     }
 }

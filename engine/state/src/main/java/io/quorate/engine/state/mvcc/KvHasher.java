@@ -32,7 +32,7 @@ import java.util.zip.CRC32C;
  */
 public final class KvHasher {
     private final IndexSnapshot snapshot;
-    private final RecordReader records;
+    private final RecordReader recordReader;
     private final long revision;
     private final List<IndexEntry> includedEntries = new ArrayList<>();
 
@@ -41,9 +41,9 @@ public final class KvHasher {
      *
      * @param revision the hash revision, which must be neither compacted nor in the future
      */
-    public KvHasher(IndexSnapshot snapshot, RecordReader records, long revision) {
+    public KvHasher(IndexSnapshot snapshot, RecordReader recordReader, long revision) {
         this.snapshot = snapshot;
-        this.records = records;
+        this.recordReader = recordReader;
         this.revision = revision;
     }
 
@@ -56,8 +56,8 @@ public final class KvHasher {
     }
 
     public KvHash hash() {
-        boolean anyLive =
-                new ReadTxn(snapshot, records)
+        boolean anyKeyExists =
+                new ReadTxn(snapshot, recordReader)
                                 .count(new KeyRange(new byte[0], null, false), revision)
                         > 0;
         KeyIndex.ascend(
@@ -65,22 +65,23 @@ public final class KvHasher {
                 null,
                 null,
                 newest -> {
-                    collect(newest, anyLive);
+                    collectIncludedVersions(newest, anyKeyExists);
                     return true;
                 });
         includedEntries.sort(
                 Comparator.<IndexEntry>comparingLong(entry -> entry.mainRevision)
                         .thenComparingInt(IndexEntry::subRevision));
-        return new KvHash(crc(), snapshot.compactRevision(), revision, snapshot.revision());
+        return new KvHash(
+                computeChecksum(), snapshot.compactRevision(), revision, snapshot.revision());
     }
 
-    private void collect(IndexEntry newest, boolean anyLive) {
-        IndexEntry visible = newest.visibleAt(revision);
+    private void collectIncludedVersions(IndexEntry newest, boolean anyKeyExists) {
+        IndexEntry visibleVersion = newest.visibleAt(revision);
         long compactRevision = snapshot.compactRevision();
         for (IndexEntry entry = newest.newestAt(revision); entry != null; entry = entry.older()) {
             if (entry.mainRevision > compactRevision) includedEntries.add(entry);
             else {
-                if (!entry.tombstone() && (entry == visible || !anyLive)) {
+                if (!entry.tombstone() && (entry == visibleVersion || !anyKeyExists)) {
                     includedEntries.add(entry);
                 }
                 return; // Compaction deletes all older versions.
@@ -88,17 +89,17 @@ public final class KvHasher {
         }
     }
 
-    private int crc() {
+    private int computeChecksum() {
         byte[][] cachedRecords = new byte[includedEntries.size()][];
         for (int i = 0; i < cachedRecords.length; i++) {
             cachedRecords[i] = includedEntries.get(i).record();
         }
         // Records that are not cached now are committed, so a view opened after this point has
         // them.
-        ReadView view = records.view(revision);
+        ReadView view = recordReader.view(revision);
         // A compaction that started after the snapshot was taken may have unlinked versions that
         // belong in the hash.
-        records.checkNotCompacted(snapshot.compactRevision());
+        recordReader.checkNotCompacted(snapshot.compactRevision());
         CRC32C crc = new CRC32C();
         crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
         try (Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {

@@ -23,11 +23,11 @@ public final class ReadTxn {
     private static final byte[] EMPTY = new byte[0];
 
     private final IndexSnapshot snapshot;
-    private final RecordReader records;
+    private final RecordReader recordReader;
 
-    public ReadTxn(IndexSnapshot snapshot, RecordReader records) {
+    public ReadTxn(IndexSnapshot snapshot, RecordReader recordReader) {
         this.snapshot = snapshot;
-        this.records = records;
+        this.recordReader = recordReader;
     }
 
     long revision() {
@@ -42,7 +42,7 @@ public final class ReadTxn {
 
     /** Returns the current versions of all keys in a range, in key order. */
     public List<IndexEntry> current(KeyRange range) {
-        return collect(range, snapshot.revision(), Long.MAX_VALUE, false);
+        return collectVisibleEntries(range, snapshot.revision(), Long.MAX_VALUE, false);
     }
 
     public KeyValue load(IndexEntry entry) {
@@ -55,8 +55,10 @@ public final class ReadTxn {
         if (query.countOnly()) {
             return new RangeResult(snapshot.revision(), List.of(), false, count(range, revision));
         }
-        List<IndexEntry> entries = collect(range, revision, fetchLimit(query), isDescending(query));
-        long count = isComplete(query, entries) ? entries.size() : count(range, revision);
+        List<IndexEntry> entries =
+                collectVisibleEntries(
+                        range, revision, fetchLimit(query), isDescendingKeyOrder(query));
+        long count = fetchedWholeRange(query, entries) ? entries.size() : count(range, revision);
         return toResult(query, revision, entries, count);
     }
 
@@ -68,7 +70,9 @@ public final class ReadTxn {
     public RangeResult readPage(RangeQuery query) {
         long revision = readRevision(query.revision());
         KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
-        List<IndexEntry> entries = collect(range, revision, fetchLimit(query), isDescending(query));
+        List<IndexEntry> entries =
+                collectVisibleEntries(
+                        range, revision, fetchLimit(query), isDescendingKeyOrder(query));
         return toResult(query, revision, entries, entries.size());
     }
 
@@ -112,7 +116,7 @@ public final class ReadTxn {
                     if (newest.visibleAt(revision) != null) count[0]++;
                     return true;
                 });
-        records.checkNotCompacted(revision);
+        recordReader.checkNotCompacted(revision);
         return count[0];
     }
 
@@ -141,7 +145,7 @@ public final class ReadTxn {
                     case LEASE -> Long.compare(entry.lease(), compare.number());
                     case VALUE -> parseRecord(entry).compareValue(compare.value());
                 };
-        return evaluate(compare.relation(), comparison);
+        return evaluate(compare.result(), comparison);
     }
 
     private static boolean evaluateOnMissingKey(Command.Compare compare) {
@@ -150,11 +154,11 @@ public final class ReadTxn {
             // on a missing key fails.
             case VALUE -> false;
             case VERSION, CREATE, MOD, LEASE ->
-                    evaluate(compare.relation(), Long.compare(0, compare.number()));
+                    evaluate(compare.result(), Long.compare(0, compare.number()));
         };
     }
 
-    private static boolean evaluate(Command.Relation relation, int comparison) {
+    private static boolean evaluate(Command.CompareResult relation, int comparison) {
         return switch (relation) {
             case EQUAL -> comparison == 0;
             case GREATER -> comparison > 0;
@@ -164,24 +168,24 @@ public final class ReadTxn {
     }
 
     private KeyValueCodec parseRecord(IndexEntry entry) {
-        return new KeyValueCodec().read(records.read(entry, snapshot.revision()));
+        return new KeyValueCodec().read(recordReader.read(entry, snapshot.revision()));
     }
 
-    private List<IndexEntry> collect(
+    private List<IndexEntry> collectVisibleEntries(
             KeyRange range, long revision, long limit, boolean descending) {
         List<IndexEntry> entries = new ArrayList<>();
         boolean historical = revision < snapshot.revision();
         KeyIndex.Visitor visitor =
                 newest -> {
-                    IndexEntry visible = newest;
-                    if (historical) visible = newest.visibleAt(revision);
-                    else if (newest.tombstone()) visible = null;
-                    if (visible != null) entries.add(visible);
+                    IndexEntry visibleVersion = newest;
+                    if (historical) visibleVersion = newest.visibleAt(revision);
+                    else if (newest.tombstone()) visibleVersion = null;
+                    if (visibleVersion != null) entries.add(visibleVersion);
                     return entries.size() < limit;
                 };
         if (descending) range.descend(snapshot.root(), visitor);
         else range.ascend(snapshot.root(), visitor);
-        if (historical) records.checkNotCompacted(revision);
+        if (historical) recordReader.checkNotCompacted(revision);
         return entries;
     }
 
@@ -190,7 +194,7 @@ public final class ReadTxn {
      * they must be filtered or sorted first.
      */
     private static long fetchLimit(RangeQuery query) {
-        boolean inOrder = query.hasDefaultOrder() || isDescending(query);
+        boolean inOrder = query.hasDefaultOrder() || isDescendingKeyOrder(query);
         if (query.limit() <= 0 || query.hasRevisionFilters() || !inOrder) return Long.MAX_VALUE;
         return query.limit() == Long.MAX_VALUE ? query.limit() : query.limit() + 1;
     }
@@ -199,24 +203,24 @@ public final class ReadTxn {
      * Returns whether the query specifies descending key order, which needs no sort because the
      * index can be scanned backward.
      */
-    private static boolean isDescending(RangeQuery query) {
+    private static boolean isDescendingKeyOrder(RangeQuery query) {
         return query.sortTarget() == RangeQuery.SortTarget.KEY
                 && query.order() == RangeQuery.Order.DESCEND;
     }
 
-    private static boolean isComplete(RangeQuery query, List<IndexEntry> entries) {
+    private static boolean fetchedWholeRange(RangeQuery query, List<IndexEntry> entries) {
         return entries.size() < fetchLimit(query);
     }
 
     private static boolean passesFilters(IndexEntry entry, RangeQuery query) {
-        return within(entry.mainRevision, query.minModRevision(), query.maxModRevision())
-                && within(
+        return isWithinBounds(entry.mainRevision, query.minModRevision(), query.maxModRevision())
+                && isWithinBounds(
                         entry.createRevision(),
                         query.minCreateRevision(),
                         query.maxCreateRevision());
     }
 
-    private static boolean within(long revision, long min, long max) {
+    private static boolean isWithinBounds(long revision, long min, long max) {
         return (max == 0 || revision <= max) && (min == 0 || revision >= min);
     }
 
@@ -268,7 +272,7 @@ public final class ReadTxn {
     }
 
     private KeyValue load(IndexEntry entry, long revision) {
-        return KeyValueCodec.decode(entry, records.read(entry, revision));
+        return KeyValueCodec.decode(entry, recordReader.read(entry, revision));
     }
 
     /**

@@ -13,7 +13,7 @@ import java.util.Objects;
 public final class RecordCache {
     private final long maxBytes;
     private final ArrayDeque<IndexEntry> entries = new ArrayDeque<>();
-    private long bytes;
+    private long cachedBytes;
 
     public RecordCache(long maxBytes) {
         this.maxBytes = maxBytes;
@@ -22,14 +22,14 @@ public final class RecordCache {
     /** Adds an entry whose record has not been committed yet. */
     public void add(IndexEntry entry) {
         entries.addLast(entry);
-        bytes += recordBytes(entry);
+        cachedBytes += recordBytes(entry);
     }
 
     /** Signals that all added records are in the store, and evicts the excess. */
     public void onCommitted() {
-        while (bytes > maxBytes) {
+        while (cachedBytes > maxBytes) {
             IndexEntry oldest = entries.removeFirst();
-            bytes -= recordBytes(oldest);
+            cachedBytes -= recordBytes(oldest);
             oldest.evictRecord();
         }
     }

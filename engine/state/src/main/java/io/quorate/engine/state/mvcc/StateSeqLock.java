@@ -15,7 +15,7 @@ public final class StateSeqLock {
 
     private volatile CompletableFuture<Void> writeDone = CompletableFuture.completedFuture(null);
 
-    /** Runs a replacement of the state. Apply thread only. */
+    /** Runs an action that replaces the state. Must be called on the apply thread. */
     public void write(Runnable replacement) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         writeDone = done;

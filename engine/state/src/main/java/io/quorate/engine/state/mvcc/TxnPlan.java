@@ -77,7 +77,11 @@ public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nes
         }
     }
 
-    /** Executes a plan that contains only range operations. */
+    /**
+     * Executes a plan that contains only range operations.
+     *
+     * @throws IllegalArgumentException if the plan contains any other operation
+     */
     public Result.Txn executeReadOnly(ReadTxn readTxn) {
         List<Result.OpResult> results = new ArrayList<>(ops.size());
         for (Command.Op op : ops) {

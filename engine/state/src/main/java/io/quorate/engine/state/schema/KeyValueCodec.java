@@ -7,8 +7,9 @@ import io.quorate.spi.storage.StorageException;
 import java.util.Arrays;
 
 /**
- * A codec for {@code mvccpb.KeyValue} records (key 1, create_revision 2, mod_revision 3, version 4,
- * value 5, lease 6). Its output is byte-for-byte what protobuf writes.
+ * A codec for {@code mvccpb.KeyValue} records (field numbers: key = 1, create_revision = 2,
+ * mod_revision = 3, version = 4, value = 5, lease = 6). Its output is byte-for-byte what protobuf
+ * writes.
  *
  * <p>An instance parses one record at a time and remembers the field offsets, so that callers copy
  * only the fields that they need. Not thread-safe.
@@ -29,10 +30,10 @@ public final class KeyValueCodec {
     private byte[] record = EMPTY;
     private int end;
     private int offset;
-    private int keyFrom;
-    private int keyTo;
-    private int valueFrom;
-    private int valueTo;
+    private int keyStart;
+    private int keyEnd;
+    private int valueStart;
+    private int valueEnd;
     private long createRevision;
     private long modRevision;
     private long version;
@@ -111,20 +112,20 @@ public final class KeyValueCodec {
         }
         while (offset <= prefix.length - MAX_FIELD_HEADER_BYTES) {
             readField((int) readVarint());
-            if (valueTo > prefix.length - MAX_FIELD_HEADER_BYTES) return readAfterValue(suffix);
+            if (valueEnd > prefix.length - MAX_FIELD_HEADER_BYTES) return readAfterValue(suffix);
         }
         return false;
     }
 
     /** Copies the bytes that follow the value over the start of the value, and parses them. */
     private boolean readAfterValue(byte[] suffix) {
-        int trailingBytes = end - valueTo;
-        if (trailingBytes > suffix.length || trailingBytes > record.length - valueFrom) {
+        int trailingBytes = end - valueEnd;
+        if (trailingBytes > suffix.length || trailingBytes > record.length - valueStart) {
             return false;
         }
-        System.arraycopy(suffix, suffix.length - trailingBytes, record, valueFrom, trailingBytes);
-        offset = valueTo = valueFrom;
-        end = valueFrom + trailingBytes;
+        System.arraycopy(suffix, suffix.length - trailingBytes, record, valueStart, trailingBytes);
+        offset = valueEnd = valueStart;
+        end = valueStart + trailingBytes;
         readFields();
         return true;
     }
@@ -132,7 +133,7 @@ public final class KeyValueCodec {
     private void reset(byte[] bytes, int length) {
         record = bytes;
         end = length;
-        offset = keyFrom = keyTo = valueFrom = valueTo = 0;
+        offset = keyStart = keyEnd = valueStart = valueEnd = 0;
         createRevision = modRevision = version = lease = 0;
     }
 
@@ -140,49 +141,49 @@ public final class KeyValueCodec {
         try {
             while (offset < end) readField((int) readVarint());
         } catch (ArrayIndexOutOfBoundsException e) {
-            throw malformed();
+            throw malformedRecordException();
         }
-        if (offset > end) throw malformed();
+        if (offset > end) throw malformedRecordException();
     }
 
     private void readField(int tag) {
         switch (tag) {
             case KEY_TAG -> {
-                keyTo = readBytesFieldEnd();
-                keyFrom = offset;
-                offset = keyTo;
+                keyEnd = readBytesFieldEnd();
+                keyStart = offset;
+                offset = keyEnd;
             }
             case VALUE_TAG -> {
-                valueTo = readBytesFieldEnd();
-                valueFrom = offset;
-                offset = valueTo;
+                valueEnd = readBytesFieldEnd();
+                valueStart = offset;
+                offset = valueEnd;
             }
             case CREATE_REVISION_TAG -> createRevision = readVarint();
             case MOD_REVISION_TAG -> modRevision = readVarint();
             case VERSION_TAG -> version = readVarint();
             case LEASE_TAG -> lease = readVarint();
-            default -> skipUnknown(tag & 7);
+            default -> skipUnknownField(tag & 7);
         }
     }
 
-    private void skipUnknown(int wireType) {
+    private void skipUnknownField(int wireType) {
         switch (wireType) {
             case 0 -> readVarint();
             case 1 -> offset += 8;
             case 2 -> offset = readBytesFieldEnd();
             case 5 -> offset += 4;
-            default -> throw malformed();
+            default -> throw malformedRecordException();
         }
-        if (offset > end) throw malformed();
+        if (offset > end) throw malformedRecordException();
     }
 
     /**
-     * Reads the length of a bytes field. Leaves {@code offset} at its first byte, and returns the
-     * offset after its last.
+     * Reads the length of a bytes field and returns the field's exclusive end offset. Leaves {@code
+     * offset} at the first byte of the field's content.
      */
     private int readBytesFieldEnd() {
         long length = readVarint();
-        if (length < 0 || length > end - offset) throw malformed();
+        if (length < 0 || length > end - offset) throw malformedRecordException();
         return offset + (int) length;
     }
 
@@ -193,10 +194,10 @@ public final class KeyValueCodec {
             number |= (long) (next & 0x7f) << shift;
             if (next >= 0) return number;
         }
-        throw malformed();
+        throw malformedRecordException();
     }
 
-    private static StorageException malformed() {
+    private static StorageException malformedRecordException() {
         return new StorageException.CorruptionException(
                 "keyspace key: a record is not an mvccpb.KeyValue; restore this member from a"
                         + " snapshot or from its peers",
@@ -216,15 +217,15 @@ public final class KeyValueCodec {
     }
 
     public byte[] key() {
-        return Arrays.copyOfRange(record, keyFrom, keyTo);
+        return Arrays.copyOfRange(record, keyStart, keyEnd);
     }
 
     byte[] value() {
-        return valueFrom == valueTo ? EMPTY : Arrays.copyOfRange(record, valueFrom, valueTo);
+        return valueStart == valueEnd ? EMPTY : Arrays.copyOfRange(record, valueStart, valueEnd);
     }
 
     public int compareValue(byte[] other) {
-        return Arrays.compareUnsigned(record, valueFrom, valueTo, other, 0, other.length);
+        return Arrays.compareUnsigned(record, valueStart, valueEnd, other, 0, other.length);
     }
 
     private KeyValue keyValue() {

@@ -16,16 +16,16 @@ import java.util.HexFormat;
 public final class RevisionKey {
     static final int LENGTH = 17;
 
-    private static final VarHandle LONG =
+    private static final VarHandle BIG_ENDIAN_LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private RevisionKey() {}
 
     public static byte[] of(long mainRevision, long subRevision, boolean tombstone) {
         byte[] key = new byte[tombstone ? LENGTH + 1 : LENGTH];
-        LONG.set(key, 0, mainRevision);
+        BIG_ENDIAN_LONG.set(key, 0, mainRevision);
         key[8] = '_';
-        LONG.set(key, 9, subRevision);
+        BIG_ENDIAN_LONG.set(key, 9, subRevision);
         if (tombstone) key[LENGTH] = 't';
         return key;
     }
@@ -37,7 +37,7 @@ public final class RevisionKey {
     public static long mainRevision(byte[] key) {
         boolean validLength =
                 key.length == LENGTH || (key.length == LENGTH + 1 && key[LENGTH] == 't');
-        if (!validLength || key[8] != '_' || (long) LONG.get(key, 0) < 0) {
+        if (!validLength || key[8] != '_' || (long) BIG_ENDIAN_LONG.get(key, 0) < 0) {
             throw new StorageException.CorruptionException(
                     "keyspace key, record "
                             + HexFormat.of().formatHex(key)
@@ -45,11 +45,11 @@ public final class RevisionKey {
                             + " peers",
                     null);
         }
-        return (long) LONG.get(key, 0);
+        return (long) BIG_ENDIAN_LONG.get(key, 0);
     }
 
     public static long subRevision(byte[] key) {
-        return (long) LONG.get(key, 9);
+        return (long) BIG_ENDIAN_LONG.get(key, 9);
     }
 
     public static boolean isTombstone(byte[] key) {

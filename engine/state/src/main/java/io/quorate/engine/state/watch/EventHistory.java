@@ -21,7 +21,7 @@ public final class EventHistory {
 
     private volatile Node oldest;
     private volatile Node newest;
-    private long retainedAfter = Long.MAX_VALUE; // guarded by this
+    private long retainAfterRevision = Long.MAX_VALUE; // guarded by this
     private long bytes;
 
     /**
@@ -59,11 +59,11 @@ public final class EventHistory {
     public synchronized void onCommitted() {
         while (bytes > maxCommittedBytes
                 && oldest.next != null
-                && oldest.revision < retainedAfter) {
-            Node evicted = oldest;
-            oldest = Objects.requireNonNull(evicted.next);
+                && oldest.revision < retainAfterRevision) {
+            Node evictedNode = oldest;
+            oldest = Objects.requireNonNull(evictedNode.next);
             bytes -= oldest.bytes;
-            evicted.next = null;
+            evictedNode.next = null;
         }
     }
 
@@ -73,7 +73,7 @@ public final class EventHistory {
      * May be called from any thread, but there is only one such restriction at a time.
      */
     synchronized void retainAfter(long revision) {
-        retainedAfter = revision;
+        retainAfterRevision = revision;
     }
 
     /** Returns the head of the list. Its revision and all earlier ones are in the store. */
@@ -81,7 +81,7 @@ public final class EventHistory {
         return oldest;
     }
 
-    /** Returns the last appended revision, which may not be published yet. */
+    /** Returns the node of the last appended revision, which may not be published yet. */
     Node newest() {
         return newest;
     }
@@ -98,9 +98,9 @@ public final class EventHistory {
         Node(long revision, List<WatchEvent> events) {
             this.revision = revision;
             this.events = events;
-            int sum = 64;
-            for (WatchEvent event : events) sum += event.bytes();
-            bytes = sum;
+            int totalBytes = 64;
+            for (WatchEvent event : events) totalBytes += event.bytes();
+            bytes = totalBytes;
         }
     }
 }

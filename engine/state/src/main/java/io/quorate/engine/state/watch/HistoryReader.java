@@ -51,7 +51,7 @@ final class HistoryReader {
      * A batch ends after this many scanned events, even without matches, so that the consumer can
      * do other work.
      */
-    private static final int MAX_SCANNED_RECORDS = 50_000;
+    private static final int MAX_SCANNED_EVENTS = 50_000;
 
     private static final int REFERENCE_BYTES = 16;
 
@@ -67,7 +67,7 @@ final class HistoryReader {
     @SuppressWarnings("NullAway.Init")
     private WatchEvent currentEvent;
 
-    private boolean matched;
+    private boolean currentEventMatched;
 
     /** All events up to this revision have been processed. */
     private long endRevision;
@@ -87,12 +87,12 @@ final class HistoryReader {
     /**
      * The result of one read.
      *
-     * @param messages in revision order for each watcher
+     * @param buildMessages in revision order for each watcher
      * @param endRevision the revision up to which the watchers have now received all events
      * @param compacted the watchers that need compacted revisions
      */
     record Batch(
-            List<WatchMessage.Events> messages,
+            List<WatchMessage.Events> buildMessages,
             long endRevision,
             List<Watcher> compacted,
             long compactRevision) {}
@@ -118,7 +118,7 @@ final class HistoryReader {
                 read(view, oldest, fromRevision, snapshot.revision());
             }
             return new Batch(
-                    messages(snapshot.revision()), endRevision, compacted, compactRevision);
+                    buildMessages(snapshot.revision()), endRevision, compacted, compactRevision);
         }
     }
 
@@ -147,8 +147,8 @@ final class HistoryReader {
                 node = node.next) {
             reachedRevision = node.revision;
             if (node.revision < fromRevision) continue;
-            if (isFull()) return;
-            for (WatchEvent candidate : node.events) match(candidate);
+            if (isBatchFull()) return;
+            for (WatchEvent event : node.events) matchEvent(event);
             endRevision = node.revision;
         }
         endRevision = Math.max(endRevision, reachedRevision);
@@ -156,25 +156,25 @@ final class HistoryReader {
 
     /**
      * Reads revisions from the store, and returns false if the batch became full before {@code
-     * last}.
+     * lastRevision} was read.
      */
     private boolean readStore(ReadView view, long fromRevision, long lastRevision) {
-        byte[] low = RevisionKey.of(fromRevision, 0, false);
-        byte[] high = RevisionKey.of(lastRevision + 1, 0, false);
+        byte[] startKey = RevisionKey.of(fromRevision, 0, false);
+        byte[] endKey = RevisionKey.of(lastRevision + 1, 0, false);
         KeyValueCodec codec = new KeyValueCodec();
         long revision = fromRevision - 1;
-        try (Cursor cursor = view.cursor(Keyspaces.KEY, low, high, false)) {
+        try (Cursor cursor = view.cursor(Keyspaces.KEY, startKey, endKey, false)) {
             while (cursor.next()) {
                 byte[] revisionKey = cursor.key();
                 long mainRevision = RevisionKey.mainRevision(revisionKey);
                 if (mainRevision != revision) {
                     // The previous revision is complete, and there are no records in between.
                     endRevision = mainRevision - 1;
-                    if (isFull()) return false;
+                    if (isBatchFull()) return false;
                     revision = mainRevision;
                 }
                 byte[] key = codec.read(cursor.value()).key();
-                match(
+                matchEvent(
                         WatchEvent.fromRecord(
                                 key,
                                 mainRevision,
@@ -186,31 +186,31 @@ final class HistoryReader {
         return true;
     }
 
-    private boolean isFull() {
+    private boolean isBatchFull() {
         return matchedRevisionCount >= MAX_REVISIONS
                 || bytes >= MAX_BATCH_BYTES
-                || scannedEventCount >= MAX_SCANNED_RECORDS;
+                || scannedEventCount >= MAX_SCANNED_EVENTS;
     }
 
-    private void match(WatchEvent candidate) {
+    private void matchEvent(WatchEvent event) {
         scannedEventCount++;
-        currentEvent = candidate;
-        matched = false;
-        watcherIndex.visit(candidate.key(), collector);
-        if (!matched) return;
-        bytes += candidate.bytes();
-        if (candidate.revision() != lastMatchedRevision) matchedRevisionCount++;
-        lastMatchedRevision = candidate.revision();
+        currentEvent = event;
+        currentEventMatched = false;
+        watcherIndex.visit(event.key(), collector);
+        if (!currentEventMatched) return;
+        bytes += event.bytes();
+        if (event.revision() != lastMatchedRevision) matchedRevisionCount++;
+        lastMatchedRevision = event.revision();
     }
 
     private void collectIfAccepted(Watcher watcher) {
         if (!watcher.accepts(currentEvent)) return;
         if (watcher.collect(currentEvent)) matchedWatchers.add(watcher);
         bytes += REFERENCE_BYTES;
-        matched = true;
+        currentEventMatched = true;
     }
 
-    private List<WatchMessage.Events> messages(long revision) {
+    private List<WatchMessage.Events> buildMessages(long revision) {
         List<WatchMessage.Events> messages = new ArrayList<>(matchedWatchers.size());
         for (Watcher watcher : matchedWatchers) {
             messages.add(
@@ -233,29 +233,27 @@ final class HistoryReader {
         boolean unfiltered = !message.query().noPuts() && !message.query().noDeletes();
         Map<Key, WatchEvent> lastEventByKey =
                 unfiltered && events.size() > 1 ? new HashMap<>() : null;
-        for (WatchEvent currentEvent : events) {
-            WatchEvent prior =
-                    lastEventByKey == null
-                            ? null
-                            : lastEventByKey.put(new Key(currentEvent.key()), currentEvent);
-            if (currentEvent.isPreviousLoaded()) continue;
-            if (currentEvent.isCreate()) currentEvent.setPrevious(null);
-            else if (prior != null) {
-                currentEvent.setPrevious(prior.isDelete() ? null : prior.keyValue());
-            } else currentEvent.setPrevious(readPrevious(currentEvent, store, snapshotSupplier));
+        for (WatchEvent event : events) {
+            WatchEvent previousEvent =
+                    lastEventByKey == null ? null : lastEventByKey.put(new Key(event.key()), event);
+            if (event.isPreviousLoaded()) continue;
+            if (event.isCreate()) event.setPrevious(null);
+            else if (previousEvent != null) {
+                event.setPrevious(previousEvent.isDelete() ? null : previousEvent.keyValue());
+            } else event.setPrevious(readPrevious(event, store, snapshotSupplier));
         }
     }
 
     private static byte @Nullable [] readPrevious(
-            WatchEvent currentEvent, StateStore store, Supplier<IndexSnapshot> snapshotSupplier) {
-        IndexEntry newest = currentEvent.entry();
+            WatchEvent event, StateStore store, Supplier<IndexSnapshot> snapshotSupplier) {
+        IndexEntry newest = event.entry();
         if (newest == null) {
-            newest = KeyIndex.get(snapshotSupplier.get().root(), currentEvent.key());
+            newest = KeyIndex.get(snapshotSupplier.get().root(), event.key());
         }
-        IndexEntry prior = newest == null ? null : newest.visibleAt(currentEvent.revision() - 1);
-        if (prior == null) return null;
-        byte[] record = prior.record();
-        byte[] key = RevisionKey.of(prior);
+        IndexEntry previousVersion = newest == null ? null : newest.visibleAt(event.revision() - 1);
+        if (previousVersion == null) return null;
+        byte[] record = previousVersion.record();
+        byte[] key = RevisionKey.of(previousVersion);
         if (record == null) {
             // A record is evicted from the cache only after its commit, so a view opened now has
             // it.
@@ -265,7 +263,7 @@ final class HistoryReader {
         }
         // A running compaction can leave gaps in the version chain, but it publishes its revision
         // first.
-        if (currentEvent.revision() - 1 < snapshotSupplier.get().compactRevision()) return null;
+        if (event.revision() - 1 < snapshotSupplier.get().compactRevision()) return null;
         if (record == null) throw RecordReader.missingRecordException(key);
         return record;
     }

@@ -32,7 +32,7 @@ public final class WatchEvent {
     private byte @Nullable [] keyValue;
 
     /** Loaded lazily. The race is benign, because all threads find the same record. */
-    private volatile @Nullable Previous previous;
+    private volatile @Nullable PreviousRecord previous;
 
     private WatchEvent(
             byte[] key, long revision, boolean delete, byte[] record, @Nullable IndexEntry entry) {
@@ -99,7 +99,7 @@ public final class WatchEvent {
      * {@link WatchMessage.Events#prevKv}.
      */
     public byte @Nullable [] previousKeyValue() {
-        Previous loaded = previous;
+        PreviousRecord loaded = previous;
         return loaded == null ? null : loaded.record;
     }
 
@@ -109,7 +109,7 @@ public final class WatchEvent {
 
     /** Sets the previous record, or null if there is none. */
     void setPrevious(byte @Nullable [] previousRecord) {
-        previous = new Previous(previousRecord);
+        previous = new PreviousRecord(previousRecord);
     }
 
     @Nullable IndexEntry entry() {
@@ -129,5 +129,5 @@ public final class WatchEvent {
                 + revision;
     }
 
-    private record Previous(byte @Nullable [] record) {}
+    private record PreviousRecord(byte @Nullable [] record) {}
 }

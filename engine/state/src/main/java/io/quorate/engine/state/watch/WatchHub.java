@@ -85,15 +85,16 @@ public final class WatchHub implements AutoCloseable {
     /** The apply thread reads this without the lock. */
     private volatile int watcherCount;
 
-    // These two are read without the lock, which is held throughout a snapshot install.
-    private volatile int unsyncedCount;
+    // These two counters are volatile so that reading them does not need the lock, which is held
+    // throughout a snapshot install.
+    private volatile int unsyncedWatcherCount;
     private volatile int streamCount;
 
     private volatile boolean closed;
 
     /**
-     * The last dispatched revision. Null while there are no watchers, so that no history is
-     * retained.
+     * The history node of the last dispatched revision. Null while there are no watchers, so that
+     * no history is retained.
      */
     private EventHistory.@Nullable Node lastDispatched;
 
@@ -182,7 +183,7 @@ public final class WatchHub implements AutoCloseable {
 
     /** Returns the number of unsynced watchers. */
     public int slowWatcherCount() {
-        return unsyncedCount;
+        return unsyncedWatcherCount;
     }
 
     /** Returns the number of queued events, counted once per watcher. */
@@ -212,15 +213,15 @@ public final class WatchHub implements AutoCloseable {
         EventHistory.Node newest = history.newest();
         if ((long) watcherCount * newest.events.size() > MAX_INLINE_DISPATCH_WORK
                 || !lock.tryLock()) return false;
-        Set<WatchStream> toWake = new LinkedHashSet<>();
+        Set<WatchStream> streamsToWake = new LinkedHashSet<>();
         try {
             if (lastDispatched == null || lastDispatched.next != newest) return false;
-            dispatchPending(toWake);
+            dispatchPending(streamsToWake);
         } finally {
             lock.unlock();
         }
-        if (toWake.size() > 1) dispatcher.execute(() -> wake(toWake));
-        else wake(toWake);
+        if (streamsToWake.size() > 1) dispatcher.execute(() -> wake(streamsToWake));
+        else wake(streamsToWake);
         return true;
     }
 
@@ -231,13 +232,13 @@ public final class WatchHub implements AutoCloseable {
      * @param replacement installs the new state, resets the history and publishes the new snapshot
      */
     public void replaceState(Runnable replacement) {
-        Set<WatchStream> toWake = new LinkedHashSet<>();
+        Set<WatchStream> streamsToWake = new LinkedHashSet<>();
         lock.lock();
         try {
-            dispatchPending(toWake);
+            dispatchPending(streamsToWake);
             for (WatchStream stream : streams) {
                 for (Watcher watcher : stream.watchers.values()) markUnsynced(watcher);
-                toWake.add(stream);
+                streamsToWake.add(stream);
             }
             // The replacement finishes before the lock is released, so the next holder of the lock
             // either reads the new state or is woken.
@@ -246,7 +247,7 @@ public final class WatchHub implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        wake(toWake);
+        wake(streamsToWake);
     }
 
     @SuppressWarnings("NullAway") // lastDispatched is set while there are watchers
@@ -261,24 +262,24 @@ public final class WatchHub implements AutoCloseable {
 
     private void dispatch() {
         dispatchScheduled.set(false);
-        Set<WatchStream> toWake = new LinkedHashSet<>();
+        Set<WatchStream> streamsToWake = new LinkedHashSet<>();
         lock.lock();
         try {
-            dispatchPending(toWake);
+            dispatchPending(streamsToWake);
         } finally {
             lock.unlock();
         }
-        wake(toWake);
+        wake(streamsToWake);
     }
 
     /** Dispatches all published revisions to the synced watchers. */
-    private void dispatchPending(Set<WatchStream> toWake) {
+    private void dispatchPending(Set<WatchStream> streamsToWake) {
         if (lastDispatched == null) return;
         long revision = snapshotSupplier.get().revision();
         for (EventHistory.Node node = lastDispatched.next;
                 node != null && node.revision <= revision;
                 node = lastDispatched.next) {
-            if (syncedWatchers.size() > 0) dispatch(node, toWake);
+            if (syncedWatchers.size() > 0) dispatch(node, streamsToWake);
             lastDispatched = node;
         }
         history.retainAfter(lastDispatched.revision);
@@ -289,17 +290,17 @@ public final class WatchHub implements AutoCloseable {
         history.retainAfter(lastDispatched == null ? Long.MAX_VALUE : lastDispatched.revision);
     }
 
-    private void dispatch(EventHistory.Node node, Set<WatchStream> toWake) {
-        for (WatchEvent candidate : node.events) {
-            currentEvent = candidate;
-            syncedWatchers.visit(candidate.key(), collector);
+    private void dispatch(EventHistory.Node node, Set<WatchStream> streamsToWake) {
+        for (WatchEvent event : node.events) {
+            currentEvent = event;
+            syncedWatchers.visit(event.key(), collector);
         }
         for (Watcher watcher : matchedWatchers) {
             List<WatchEvent> events = watcher.takeCollected();
             // If all events match, which is common, share the list as well.
             if (events.size() == node.events.size()) events = node.events;
             enqueue(watcher, events, node);
-            toWake.add(watcher.stream);
+            streamsToWake.add(watcher.stream);
         }
         matchedWatchers.clear();
     }
@@ -326,7 +327,7 @@ public final class WatchHub implements AutoCloseable {
         watcher.state = Watcher.State.UNSYNCED;
         watcher.stream.unsyncedWatchers.add(watcher);
         watcher.unsyncedAtDrainCount = watcher.stream.onUnsynced();
-        unsyncedCount = unsyncedCount + 1;
+        unsyncedWatcherCount = unsyncedWatcherCount + 1;
     }
 
     private void addSynced(Watcher watcher) {
@@ -334,8 +335,8 @@ public final class WatchHub implements AutoCloseable {
         syncedWatchers.add(watcher);
     }
 
-    private static void wake(Iterable<WatchStream> toWake) {
-        for (WatchStream stream : toWake) wake(stream);
+    private static void wake(Iterable<WatchStream> streamsToWake) {
+        for (WatchStream stream : streamsToWake) wake(stream);
     }
 
     private static void wake(WatchStream stream) {
@@ -370,11 +371,11 @@ public final class WatchHub implements AutoCloseable {
     }
 
     private long createLocked(WatchStream stream, long watchId, WatchQuery query) {
-        KeyRange range = range(query);
-        String rejection = rejectionReason(stream, watchId, query, range);
-        if (rejection != null) {
+        KeyRange range = keyRangeOf(query);
+        String rejectionReason = rejectionReason(stream, watchId, query, range);
+        if (rejectionReason != null) {
             stream.enqueueControl(
-                    new WatchMessage.Rejected(snapshotSupplier.get().revision(), rejection));
+                    new WatchMessage.Rejected(snapshotSupplier.get().revision(), rejectionReason));
             return WatchStream.ALL_WATCHES;
         }
         long id = watchId == 0 ? stream.nextFreeId() : watchId;
@@ -401,7 +402,7 @@ public final class WatchHub implements AutoCloseable {
      * Returns the range of a query. As in etcd, an empty key means the smallest key, a single zero
      * byte.
      */
-    private static KeyRange range(WatchQuery query) {
+    private static KeyRange keyRangeOf(WatchQuery query) {
         byte[] key = query.key().length == 0 ? new byte[1] : query.key();
         return KeyRange.of(key, query.rangeEnd());
     }
@@ -456,7 +457,7 @@ public final class WatchHub implements AutoCloseable {
             case UNSYNCED -> {
                 watcher.stream.unsyncedWatchers.remove(watcher);
                 if (watcher.stream.unsyncedWatchers.isEmpty()) watcher.stream.onAllSynced();
-                unsyncedCount = unsyncedCount - 1;
+                unsyncedWatcherCount = unsyncedWatcherCount - 1;
             }
             case ENDED -> {
                 return;
@@ -500,23 +501,23 @@ public final class WatchHub implements AutoCloseable {
     }
 
     private boolean queueProgress(WatchStream stream, ProgressFactory factory) {
-        Set<WatchStream> toWake = new LinkedHashSet<>();
+        Set<WatchStream> streamsToWake = new LinkedHashSet<>();
         boolean queued;
         lock.lock();
         try {
             // Queue all published events before the notification that covers them.
-            dispatchPending(toWake);
+            dispatchPending(streamsToWake);
             WatchMessage.Progress message =
                     lastDispatched == null ? null : factory.create(lastDispatched.revision);
             queued = message != null;
             if (message != null) {
                 stream.enqueueControl(message);
-                toWake.add(stream);
+                streamsToWake.add(stream);
             }
         } finally {
             lock.unlock();
         }
-        wake(toWake);
+        wake(streamsToWake);
         return queued;
     }
 
@@ -561,34 +562,36 @@ public final class WatchHub implements AutoCloseable {
         return closed;
     }
 
-    void onDequeued(int events) {
-        queuedEvents.add(-events);
+    void onDequeued(int eventCount) {
+        queuedEvents.add(-eventCount);
     }
 
     /** Reads one batch of missed events for the unsynced watchers of a stream. */
     void readHistory(WatchStream stream, ArrayDeque<WatchMessage> output) {
-        List<Watcher> unsynced;
+        List<Watcher> unsyncedWatchers;
         lock.lock();
         try {
-            unsynced = new ArrayList<>(stream.unsyncedWatchers.size());
+            unsyncedWatchers = new ArrayList<>(stream.unsyncedWatchers.size());
             for (Watcher watcher : stream.unsyncedWatchers) {
-                if (stream.canReadHistory(watcher.unsyncedAtDrainCount)) unsynced.add(watcher);
+                if (stream.canReadHistory(watcher.unsyncedAtDrainCount)) {
+                    unsyncedWatchers.add(watcher);
+                }
             }
         } finally {
             lock.unlock();
         }
-        if (unsynced.isEmpty()) return;
+        if (unsyncedWatchers.isEmpty()) return;
         long sequence = seqLock.sequence();
         HistoryReader.Batch batch =
-                new HistoryReader(store, history, snapshotSupplier).read(unsynced);
+                new HistoryReader(store, history, snapshotSupplier).read(unsyncedWatchers);
         // The read overlapped a snapshot install. The consumer is woken again when the install
         // completes.
         if (!seqLock.validate(sequence)) return;
-        output.addAll(batch.messages());
+        output.addAll(batch.buildMessages());
         lock.lock();
         try {
             for (Watcher watcher : batch.compacted()) endCompacted(watcher, batch, output);
-            for (Watcher watcher : unsynced) advance(watcher, batch);
+            for (Watcher watcher : unsyncedWatchers) advanceWatcher(watcher, batch);
             if (stream.unsyncedWatchers.isEmpty()) stream.onAllSynced();
         } finally {
             lock.unlock();
@@ -608,12 +611,12 @@ public final class WatchHub implements AutoCloseable {
      * dispatcher.
      */
     @SuppressWarnings("NullAway") // lastDispatched is set while there are watchers
-    private void advance(Watcher watcher, HistoryReader.Batch batch) {
+    private void advanceWatcher(Watcher watcher, HistoryReader.Batch batch) {
         if (watcher.state != Watcher.State.UNSYNCED) return;
         watcher.nextRevision = Math.max(watcher.nextRevision, batch.endRevision() + 1);
         if (batch.endRevision() < lastDispatched.revision) return;
         watcher.stream.unsyncedWatchers.remove(watcher);
-        unsyncedCount = unsyncedCount - 1;
+        unsyncedWatcherCount = unsyncedWatcherCount - 1;
         addSynced(watcher);
     }
 }

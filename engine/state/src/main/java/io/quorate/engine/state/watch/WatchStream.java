@@ -48,9 +48,9 @@ public final class WatchStream implements AutoCloseable {
 
     private ArrayDeque<WatchMessage> queue = new ArrayDeque<>();
     private long queuedBytes;
-    private long queuedRevision;
-    private int queuedEvents;
-    private boolean hasUnsynced;
+    private long lastQueuedRevision;
+    private int queuedEventCount;
+    private boolean hasUnsyncedWatchers;
 
     /** Number of times that the consumer has drained the queue. */
     private long drainCount;
@@ -95,8 +95,8 @@ public final class WatchStream implements AutoCloseable {
     }
 
     /**
-     * Queues a {@link WatchMessage.Progress} for {@link #ALL_WATCHES} watches, provided that all of
-     * them are synced and have reached their start revision.
+     * Queues one {@link WatchMessage.Progress} with the ID {@link #ALL_WATCHES}, provided that the
+     * stream has watches, and all of them are synced and have reached their start revision.
      *
      * @return whether a notification was queued
      */
@@ -146,16 +146,16 @@ public final class WatchStream implements AutoCloseable {
     /** Drains the queue. Returns false if there is nothing to deliver and no history to read. */
     private boolean drainQueue() {
         synchronized (queueLock) {
-            ArrayDeque<WatchMessage> empty = drainedMessages;
+            ArrayDeque<WatchMessage> emptyQueue = drainedMessages;
             drainedMessages = queue;
-            queue = empty;
+            queue = emptyQueue;
             queuedBytes = 0;
-            queuedRevision = 0;
-            hub.onDequeued(queuedEvents);
-            queuedEvents = 0;
+            lastQueuedRevision = 0;
+            hub.onDequeued(queuedEventCount);
+            queuedEventCount = 0;
             drainCount++;
-            mustReadHistory = hasUnsynced;
-            parked = drainedMessages.isEmpty() && !hasUnsynced;
+            mustReadHistory = hasUnsyncedWatchers;
+            parked = drainedMessages.isEmpty() && !hasUnsyncedWatchers;
             return !parked;
         }
     }
@@ -181,10 +181,10 @@ public final class WatchStream implements AutoCloseable {
         synchronized (queueLock) {
             if (queuedBytes >= MAX_QUEUE_BYTES) return false;
             queue.add(message);
-            queuedEvents += message.events().size();
+            queuedEventCount += message.events().size();
             queuedBytes += MESSAGE_OVERHEAD_BYTES;
-            if (queuedRevision != node.revision) queuedBytes += node.bytes;
-            queuedRevision = node.revision;
+            if (lastQueuedRevision != node.revision) queuedBytes += node.bytes;
+            lastQueuedRevision = node.revision;
             return true;
         }
     }
@@ -205,7 +205,7 @@ public final class WatchStream implements AutoCloseable {
      */
     long onUnsynced() {
         synchronized (queueLock) {
-            hasUnsynced = true;
+            hasUnsyncedWatchers = true;
             return drainCount;
         }
     }
@@ -213,7 +213,7 @@ public final class WatchStream implements AutoCloseable {
     /** Records that no watcher is unsynced. The caller must hold the hub's lock. */
     void onAllSynced() {
         synchronized (queueLock) {
-            hasUnsynced = false;
+            hasUnsyncedWatchers = false;
         }
     }
 
@@ -260,10 +260,10 @@ public final class WatchStream implements AutoCloseable {
         unsyncedWatchers.clear();
         watchers.clear();
         synchronized (queueLock) {
-            hub.onDequeued(queuedEvents);
-            queuedEvents = 0;
+            hub.onDequeued(queuedEventCount);
+            queuedEventCount = 0;
             queue.clear();
-            hasUnsynced = false;
+            hasUnsyncedWatchers = false;
         }
     }
 }

@@ -47,7 +47,10 @@ final class Watcher {
      */
     long unsyncedAtDrainCount;
 
-    /** The position in its bucket. A watcher is in at most one {@link WatcherIndex} at a time. */
+    /**
+     * The position of this watcher in its bucket of a {@link WatcherIndex}. A watcher is in at most
+     * one index at a time.
+     */
     int slot;
 
     /** The matching events of the current dispatch or history read; otherwise null. */

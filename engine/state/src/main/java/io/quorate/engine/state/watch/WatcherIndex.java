@@ -25,7 +25,7 @@ final class WatcherIndex {
     /**
      * A reusable lookup key, which avoids allocation. It is never stored in {@link #bucketsByKey}.
      */
-    private final Key probe = new Key(new byte[0]);
+    private final Key lookupKey = new Key(new byte[0]);
 
     private final SplittableRandom priorities = new SplittableRandom(1);
     private @Nullable Node root;
@@ -39,7 +39,7 @@ final class WatcherIndex {
         size++;
         if (watcher.range.single()) {
             byte[] key = watcher.range.from();
-            Bucket bucket = bucketsByKey.get(probe.set(key));
+            Bucket bucket = bucketsByKey.get(lookupKey.set(key));
             if (bucket == null) {
                 bucket = new Bucket();
                 bucketsByKey.put(new Key(key), bucket);
@@ -47,7 +47,7 @@ final class WatcherIndex {
             bucket.add(watcher);
             return;
         }
-        Node node = find(watcher.range);
+        Node node = findNode(watcher.range);
         if (node == null) {
             node = new Node(watcher.range, priorities.nextInt());
             root = insert(root, node);
@@ -60,12 +60,12 @@ final class WatcherIndex {
     void remove(Watcher watcher) {
         size--;
         if (watcher.range.single()) {
-            Bucket bucket = bucketsByKey.get(probe.set(watcher.range.from()));
+            Bucket bucket = bucketsByKey.get(lookupKey.set(watcher.range.from()));
             bucket.remove(watcher);
-            if (bucket.size == 0) bucketsByKey.remove(probe);
+            if (bucket.size == 0) bucketsByKey.remove(lookupKey);
             return;
         }
-        Node node = find(watcher.range);
+        Node node = findNode(watcher.range);
         node.bucket.remove(watcher);
         if (node.bucket.size == 0) root = delete(root, watcher.range);
     }
@@ -75,7 +75,7 @@ final class WatcherIndex {
      * modify this index.
      */
     void visit(byte[] key, Consumer<Watcher> visitor) {
-        Bucket keyBucket = bucketsByKey.get(probe.set(key));
+        Bucket keyBucket = bucketsByKey.get(lookupKey.set(key));
         if (keyBucket != null) keyBucket.forEach(visitor);
         if (root != null) visitContaining(root, key, visitor);
     }
@@ -92,7 +92,7 @@ final class WatcherIndex {
         return end == null || Arrays.compareUnsigned(end, key) > 0;
     }
 
-    private @Nullable Node find(KeyRange range) {
+    private @Nullable Node findNode(KeyRange range) {
         Node node = root;
         while (node != null) {
             int comparison = compare(range, node.range);
@@ -161,7 +161,7 @@ final class WatcherIndex {
         return Arrays.compareUnsigned(a, b);
     }
 
-    /** A key with its cached hash code. Only the probe instance is ever mutated. */
+    /** A key with its cached hash code. Only the reusable lookup key is ever mutated. */
     private static final class Key {
         private byte[] bytes;
         private int hash;
@@ -187,7 +187,9 @@ final class WatcherIndex {
         }
     }
 
-    /** The watchers of one key or range. Each stores its own slot, so removal is O(1). */
+    /**
+     * The watchers of one key or range. Each watcher stores its own position, so removal is O(1).
+     */
     private static final class Bucket {
         private Watcher[] watchers = new Watcher[1];
         private int size;

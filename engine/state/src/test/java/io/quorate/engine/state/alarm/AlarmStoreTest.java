@@ -25,8 +25,8 @@ import java.util.List;
 
 /** Tests alarms and the commands that they block, quota costs, and the downgrade state. */
 class AlarmStoreTest {
-    private static final Alarm NOSPACE = new Alarm(6, Alarm.NOSPACE);
-    private static final Alarm CORRUPT = new Alarm(-5, Alarm.CORRUPT);
+    private static final Alarm NOSPACE_ALARM = new Alarm(6, Alarm.NOSPACE);
+    private static final Alarm CORRUPT_ALARM = new Alarm(-5, Alarm.CORRUPT);
 
     private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -35,11 +35,11 @@ class AlarmStoreTest {
         fixture.close();
     }
 
-    private List<Alarm> raise(Alarm alarm) {
+    private List<Alarm> raiseAlarm(Alarm alarm) {
         return ((Result.Alarms) fixture.apply(new Command.RaiseAlarm(alarm))).alarms();
     }
 
-    private List<Alarm> clear(Alarm alarm) {
+    private List<Alarm> clearAlarm(Alarm alarm) {
         return ((Result.Alarms) fixture.apply(new Command.ClearAlarm(alarm))).alarms();
     }
 
@@ -49,7 +49,7 @@ class AlarmStoreTest {
     void noSpaceAlarmRejectsPutsButAllowsDeletesAndCompaction() {
         fixture.put("a", "1");
         fixture.put("b", "1");
-        raise(NOSPACE);
+        raiseAlarm(NOSPACE_ALARM);
 
         fixture.assertRejected(EtcdError.NO_SPACE, Requests.put("c", "1"));
         fixture.assertRejected(
@@ -66,7 +66,7 @@ class AlarmStoreTest {
         assertEquals("", fixture.content(0));
 
         fixture.assertRejected(EtcdError.NO_SPACE, Requests.put("c", "1"));
-        clear(NOSPACE);
+        clearAlarm(NOSPACE_ALARM);
         fixture.put("c", "1");
         assertEquals("c=1", fixture.content(0));
     }
@@ -75,8 +75,8 @@ class AlarmStoreTest {
     @Tag("SE-50")
     void corruptAlarmRejectsAllKeyWrites() {
         fixture.put("a", "1");
-        raise(CORRUPT);
-        raise(NOSPACE);
+        raiseAlarm(CORRUPT_ALARM);
+        raiseAlarm(NOSPACE_ALARM);
 
         fixture.assertRejected(EtcdError.CORRUPT_CLUSTER, Requests.put("a", "2"));
         fixture.assertRejected(EtcdError.CORRUPT_CLUSTER, Requests.delete("a"));
@@ -85,7 +85,7 @@ class AlarmStoreTest {
                 EtcdError.CORRUPT_CLUSTER, new Command.Txn(List.of(), List.of(), List.of()));
         assertEquals("a=1", fixture.content(0));
 
-        clear(CORRUPT);
+        clearAlarm(CORRUPT_ALARM);
         fixture.assertRejected(EtcdError.NO_SPACE, Requests.put("a", "2"));
         fixture.delete("a");
     }
@@ -95,28 +95,28 @@ class AlarmStoreTest {
     @Tag("MA-02")
     @Tag("MA-03")
     void alarmsAreRaisedAndClearedIndividually() {
-        assertEquals(List.of(), raise(new Alarm(5, Alarm.NONE)));
-        assertEquals(List.of(CORRUPT), raise(CORRUPT));
-        assertEquals(List.of(CORRUPT), raise(CORRUPT));
-        assertEquals(List.of(NOSPACE), raise(NOSPACE));
-        assertEquals(List.of(NOSPACE, CORRUPT), fixture.state.alarms());
+        assertEquals(List.of(), raiseAlarm(new Alarm(5, Alarm.NONE)));
+        assertEquals(List.of(CORRUPT_ALARM), raiseAlarm(CORRUPT_ALARM));
+        assertEquals(List.of(CORRUPT_ALARM), raiseAlarm(CORRUPT_ALARM));
+        assertEquals(List.of(NOSPACE_ALARM), raiseAlarm(NOSPACE_ALARM));
+        assertEquals(List.of(NOSPACE_ALARM, CORRUPT_ALARM), fixture.state.alarms());
 
-        assertEquals(List.of(), clear(new Alarm(0, Alarm.CORRUPT)));
-        assertEquals(List.of(), clear(new Alarm(-5, Alarm.NOSPACE)));
-        assertEquals(List.of(CORRUPT), clear(CORRUPT));
-        assertEquals(List.of(), clear(CORRUPT));
-        assertEquals(List.of(NOSPACE), fixture.state.alarms());
+        assertEquals(List.of(), clearAlarm(new Alarm(0, Alarm.CORRUPT)));
+        assertEquals(List.of(), clearAlarm(new Alarm(-5, Alarm.NOSPACE)));
+        assertEquals(List.of(CORRUPT_ALARM), clearAlarm(CORRUPT_ALARM));
+        assertEquals(List.of(), clearAlarm(CORRUPT_ALARM));
+        assertEquals(List.of(NOSPACE_ALARM), fixture.state.alarms());
         assertEquals(1, fixture.state.revision());
     }
 
     @Test
     void alarmsSurviveRestartInEtcdFormat() {
-        raise(CORRUPT);
-        raise(NOSPACE);
-        clear(NOSPACE);
+        raiseAlarm(CORRUPT_ALARM);
+        raiseAlarm(NOSPACE_ALARM);
+        clearAlarm(NOSPACE_ALARM);
         fixture.restart();
 
-        assertEquals(List.of(CORRUPT), fixture.state.alarms());
+        assertEquals(List.of(CORRUPT_ALARM), fixture.state.alarms());
         assertEquals(1, fixture.store.recordCount(Keyspaces.ALARM));
         try (ReadView view = fixture.store.view()) {
             byte[] alarmKey = HexFormat.of().parseHex("08fbffffffffffffffff011002");
@@ -129,8 +129,8 @@ class AlarmStoreTest {
     void alarmCodecRoundTripsAndRejectsMalformedInput() {
         for (Alarm alarm :
                 List.of(
-                        NOSPACE,
-                        CORRUPT,
+                        NOSPACE_ALARM,
+                        CORRUPT_ALARM,
                         new Alarm(0, Alarm.CORRUPT),
                         new Alarm(7, 7),
                         new Alarm(Long.MIN_VALUE, 300))) {
@@ -147,8 +147,8 @@ class AlarmStoreTest {
     @Test
     @Tag("MA-08")
     void statusTextMatchesEtcd() {
-        assertEquals("memberID:6 alarm:NOSPACE", NOSPACE.statusText());
-        assertEquals("memberID:18446744073709551611 alarm:CORRUPT", CORRUPT.statusText());
+        assertEquals("memberID:6 alarm:NOSPACE", NOSPACE_ALARM.statusText());
+        assertEquals("memberID:18446744073709551611 alarm:CORRUPT", CORRUPT_ALARM.statusText());
         assertEquals("memberID:7 alarm:7", new Alarm(7, 7).statusText());
     }
 
@@ -161,19 +161,19 @@ class AlarmStoreTest {
         assertEquals(261, QuotaCost.of(largePut));
         assertEquals(0, QuotaCost.of(Requests.delete("a")));
         assertEquals(0, QuotaCost.of(Requests.compact(3)));
-        Command.Txn nested =
+        Command.Txn nestedTxn =
                 new Command.Txn(
                         List.of(),
                         List.of(new Command.PutOp(smallPut), new Command.PutOp(largePut)),
                         List.of());
-        assertEquals(519, QuotaCost.of(nested));
+        assertEquals(519, QuotaCost.of(nestedTxn));
         assertEquals(
                 519,
                 QuotaCost.of(
                         new Command.Txn(
                                 List.of(),
                                 List.of(new Command.PutOp(largePut)),
-                                List.of(new Command.TxnOp(nested)))));
+                                List.of(new Command.TxnOp(nestedTxn)))));
     }
 
     @Test

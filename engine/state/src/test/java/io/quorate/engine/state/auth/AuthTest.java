@@ -34,8 +34,8 @@ import java.util.Optional;
 
 /** Tests user and role management, and permission checks. */
 class AuthTest {
-    private static final String HASH = "aGFzaA==";
-    private static final byte[] NONE = {};
+    private static final String PASSWORD_HASH = "aGFzaA==";
+    private static final byte[] EMPTY_BYTES = {};
 
     private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -44,7 +44,7 @@ class AuthTest {
         fixture.close();
     }
 
-    private Result apply(AuthCommand command) {
+    private Result applyAsRoot(AuthCommand command) {
         return fixture.state.apply(command, fixture.state.auth().root(), fixture.nextPosition());
     }
 
@@ -69,10 +69,10 @@ class AuthTest {
     }
 
     private static AuthCommand.UserAdd userAdd(String name) {
-        return new AuthCommand.UserAdd(name, HASH, false);
+        return new AuthCommand.UserAdd(name, PASSWORD_HASH, false);
     }
 
-    private static AuthCommand grant(String role, int type, String key, byte[] end) {
+    private static AuthCommand grantPermission(String role, int type, String key, byte[] end) {
         return new AuthCommand.RoleGrantPermission(
                 role, Optional.of(new Permission(type, bytes(key), end)));
     }
@@ -82,13 +82,13 @@ class AuthTest {
      * as a caller.
      */
     private Caller enableAuthWithUser(String name, AuthCommand... setup) {
-        apply(userAdd("root"));
-        apply(new AuthCommand.UserGrantRole("root", "root"));
-        apply(userAdd(name));
-        apply(new AuthCommand.RoleAdd(name));
-        apply(new AuthCommand.UserGrantRole(name, name));
-        for (AuthCommand command : setup) apply(command);
-        apply(new AuthCommand.Enable());
+        applyAsRoot(userAdd("root"));
+        applyAsRoot(new AuthCommand.UserGrantRole("root", "root"));
+        applyAsRoot(userAdd(name));
+        applyAsRoot(new AuthCommand.RoleAdd(name));
+        applyAsRoot(new AuthCommand.UserGrantRole(name, name));
+        for (AuthCommand command : setup) applyAsRoot(command);
+        applyAsRoot(new AuthCommand.Enable());
         return caller(name);
     }
 
@@ -96,8 +96,8 @@ class AuthTest {
         return new Caller(name, fixture.state.auth().revision());
     }
 
-    private List<String> names(AuthCommand query) {
-        return ((Result.Names) apply(query)).names();
+    private List<String> queryNames(AuthCommand query) {
+        return ((Result.Names) applyAsRoot(query)).names();
     }
 
     private static Command.Put put(String key) {
@@ -109,23 +109,25 @@ class AuthTest {
     @Test
     void rejectsGrantThatMakesRoleRecordTooLarge() {
         String largeKey = "k".repeat(1 << 20);
-        apply(new AuthCommand.RoleAdd("r"));
-        for (int i = 0; i < 7; i++) apply(grant("r", Permission.READ, i + largeKey, NONE));
-        AuthCommand lastGrant = grant("r", Permission.READ, 7 + largeKey, NONE);
+        applyAsRoot(new AuthCommand.RoleAdd("r"));
+        for (int i = 0; i < 7; i++) {
+            applyAsRoot(grantPermission("r", Permission.READ, i + largeKey, EMPTY_BYTES));
+        }
+        AuthCommand lastGrant = grantPermission("r", Permission.READ, 7 + largeKey, EMPTY_BYTES);
         assertRejected(EtcdError.TOO_MANY_GRANTS, lastGrant);
 
-        apply(new AuthCommand.RoleRevokePermission("r", bytes(0 + largeKey), NONE));
-        apply(lastGrant);
+        applyAsRoot(new AuthCommand.RoleRevokePermission("r", bytes(0 + largeKey), EMPTY_BYTES));
+        applyAsRoot(lastGrant);
     }
 
     @Test
     void rejectsGrantThatMakesUserRecordTooLarge() {
         String firstRole = "a".repeat(4 << 20);
         String secondRole = "b".repeat(4 << 20);
-        apply(userAdd("u"));
-        apply(new AuthCommand.RoleAdd(firstRole));
-        apply(new AuthCommand.RoleAdd(secondRole));
-        apply(new AuthCommand.UserGrantRole("u", firstRole));
+        applyAsRoot(userAdd("u"));
+        applyAsRoot(new AuthCommand.RoleAdd(firstRole));
+        applyAsRoot(new AuthCommand.RoleAdd(secondRole));
+        applyAsRoot(new AuthCommand.UserGrantRole("u", firstRole));
         assertRejected(EtcdError.TOO_MANY_GRANTS, new AuthCommand.UserGrantRole("u", secondRole));
     }
 
@@ -139,16 +141,17 @@ class AuthTest {
     @Tag("ER-31")
     void addsListsAndDeletesUsers() {
         assertRejected(EtcdError.USER_EMPTY, userAdd(""));
-        apply(userAdd("b"));
-        apply(userAdd("ä"));
-        apply(userAdd("a"));
+        applyAsRoot(userAdd("b"));
+        applyAsRoot(userAdd("ä"));
+        applyAsRoot(userAdd("a"));
         assertRejected(EtcdError.USER_EXISTS, userAdd("b"));
-        assertEquals(List.of("a", "b", "ä"), names(new AuthCommand.UserList()));
-        assertEquals(List.of(), names(new AuthCommand.UserGet("b")));
-        apply(new AuthCommand.UserDelete("b"));
+        assertEquals(List.of("a", "b", "ä"), queryNames(new AuthCommand.UserList()));
+        assertEquals(List.of(), queryNames(new AuthCommand.UserGet("b")));
+        applyAsRoot(new AuthCommand.UserDelete("b"));
         assertRejected(EtcdError.USER_NOT_FOUND, new AuthCommand.UserGet("b"));
         assertRejected(EtcdError.USER_NOT_FOUND, new AuthCommand.UserDelete("b"));
-        assertRejected(EtcdError.USER_NOT_FOUND, new AuthCommand.UserChangePassword("b", HASH));
+        assertRejected(
+                EtcdError.USER_NOT_FOUND, new AuthCommand.UserChangePassword("b", PASSWORD_HASH));
     }
 
     @Test
@@ -161,37 +164,37 @@ class AuthTest {
     @Tag("ER-34")
     @Tag("ER-38")
     void grantsRevokesAndDeletesRoles() {
-        apply(userAdd("u"));
+        applyAsRoot(userAdd("u"));
         assertRejected(EtcdError.ROLE_EMPTY, new AuthCommand.RoleAdd(""));
         assertRejected(EtcdError.ROLE_NOT_FOUND, new AuthCommand.UserGrantRole("u", "r"));
         for (String role : List.of("r", "q")) {
-            apply(new AuthCommand.RoleAdd(role));
-            apply(new AuthCommand.UserGrantRole("u", role));
+            applyAsRoot(new AuthCommand.RoleAdd(role));
+            applyAsRoot(new AuthCommand.UserGrantRole("u", role));
         }
         assertRejected(EtcdError.ROLE_EXISTS, new AuthCommand.RoleAdd("r"));
         assertRejected(EtcdError.USER_NOT_FOUND, new AuthCommand.UserGrantRole("x", "r"));
-        assertEquals(List.of("q", "r"), names(new AuthCommand.UserGet("u")));
-        assertEquals(List.of("q", "r"), names(new AuthCommand.RoleList()));
+        assertEquals(List.of("q", "r"), queryNames(new AuthCommand.UserGet("u")));
+        assertEquals(List.of("q", "r"), queryNames(new AuthCommand.RoleList()));
 
-        long before = fixture.state.auth().revision();
-        apply(new AuthCommand.UserGrantRole("u", "r"));
+        long authRevisionBefore = fixture.state.auth().revision();
+        applyAsRoot(new AuthCommand.UserGrantRole("u", "r"));
         assertEquals(
-                before,
+                authRevisionBefore,
                 fixture.state.auth().revision(),
                 "a repeated grant must not change the auth revision");
 
-        apply(new AuthCommand.UserRevokeRole("u", "q"));
+        applyAsRoot(new AuthCommand.UserRevokeRole("u", "q"));
         assertRejected(EtcdError.ROLE_NOT_GRANTED, new AuthCommand.UserRevokeRole("u", "q"));
-        apply(new AuthCommand.RoleDelete("r"));
+        applyAsRoot(new AuthCommand.RoleDelete("r"));
         assertEquals(
                 List.of(),
-                names(new AuthCommand.UserGet("u")),
+                queryNames(new AuthCommand.UserGet("u")),
                 "a deleted role must be revoked from all users");
         assertRejected(EtcdError.ROLE_NOT_FOUND, new AuthCommand.RoleGet("r"));
         assertRejected(EtcdError.ROLE_NOT_FOUND, new AuthCommand.RoleDelete("r"));
         // The role root can be granted even if it does not exist.
-        apply(new AuthCommand.UserGrantRole("u", "root"));
-        assertEquals(List.of("root"), names(new AuthCommand.UserGet("u")));
+        applyAsRoot(new AuthCommand.UserGrantRole("u", "root"));
+        assertEquals(List.of("root"), queryNames(new AuthCommand.UserGet("u")));
     }
 
     @Test
@@ -202,27 +205,31 @@ class AuthTest {
     @Tag("ER-36")
     @Tag("ER-39")
     void permissionsAreSortedReplacedAndRevoked() {
-        apply(new AuthCommand.RoleAdd("r"));
+        applyAsRoot(new AuthCommand.RoleAdd("r"));
         assertRejected(
                 EtcdError.PERMISSION_NOT_GIVEN,
                 new AuthCommand.RoleGrantPermission("r", Optional.empty()));
-        assertRejected(EtcdError.ROLE_NOT_FOUND, grant("x", Permission.READ, "a", NONE));
-        assertRejected(EtcdError.INVALID_AUTH_MANAGEMENT, grant("r", Permission.READ, "", NONE));
         assertRejected(
-                EtcdError.INVALID_AUTH_MANAGEMENT, grant("r", Permission.READ, "b", bytes("b")));
-        apply(grant("r", Permission.READ, "k", new byte[1]));
-        apply(grant("r", Permission.READ, "a", bytes("c")));
-        apply(grant("r", Permission.WRITE, "a", NONE));
-        apply(grant("r", Permission.READWRITE, "a", NONE));
+                EtcdError.ROLE_NOT_FOUND, grantPermission("x", Permission.READ, "a", EMPTY_BYTES));
+        assertRejected(
+                EtcdError.INVALID_AUTH_MANAGEMENT,
+                grantPermission("r", Permission.READ, "", EMPTY_BYTES));
+        assertRejected(
+                EtcdError.INVALID_AUTH_MANAGEMENT,
+                grantPermission("r", Permission.READ, "b", bytes("b")));
+        applyAsRoot(grantPermission("r", Permission.READ, "k", new byte[1]));
+        applyAsRoot(grantPermission("r", Permission.READ, "a", bytes("c")));
+        applyAsRoot(grantPermission("r", Permission.WRITE, "a", EMPTY_BYTES));
+        applyAsRoot(grantPermission("r", Permission.READWRITE, "a", EMPTY_BYTES));
         assertEquals(
                 List.of(
                         new Permission(Permission.READ, bytes("a"), bytes("c")),
-                        new Permission(Permission.READWRITE, bytes("a"), NONE),
+                        new Permission(Permission.READWRITE, bytes("a"), EMPTY_BYTES),
                         new Permission(Permission.READ, bytes("k"), new byte[1])),
-                ((Result.Permissions) apply(new AuthCommand.RoleGet("r"))).permissions());
+                ((Result.Permissions) applyAsRoot(new AuthCommand.RoleGet("r"))).permissions());
 
         AuthCommand revoke = new AuthCommand.RoleRevokePermission("r", bytes("a"), bytes("c"));
-        apply(revoke);
+        applyAsRoot(revoke);
         assertRejected(EtcdError.PERMISSION_NOT_GRANTED, revoke);
         assertRejected(
                 EtcdError.ROLE_NOT_FOUND,
@@ -241,19 +248,20 @@ class AuthTest {
     @Tag("ER-28")
     void enablingAuthRequiresRootUserWithRootRole() {
         assertRejected(EtcdError.ROOT_USER_NOT_EXIST, new AuthCommand.Enable());
-        apply(userAdd("root"));
+        applyAsRoot(userAdd("root"));
         assertRejected(EtcdError.ROOT_ROLE_NOT_EXIST, new AuthCommand.Enable());
-        apply(new AuthCommand.UserGrantRole("root", "root"));
+        applyAsRoot(new AuthCommand.UserGrantRole("root", "root"));
         long revision = fixture.state.auth().revision();
-        apply(new AuthCommand.Enable());
-        apply(new AuthCommand.Enable());
+        applyAsRoot(new AuthCommand.Enable());
+        applyAsRoot(new AuthCommand.Enable());
         assertEquals(
                 new Result.AuthStatus(1, true, revision),
                 applyAs(Caller.ANONYMOUS, new AuthCommand.Status()));
-        apply(new AuthCommand.Disable());
-        apply(new AuthCommand.Disable());
+        applyAsRoot(new AuthCommand.Disable());
+        applyAsRoot(new AuthCommand.Disable());
         assertEquals(
-                new Result.AuthStatus(1, false, revision + 1), apply(new AuthCommand.Status()));
+                new Result.AuthStatus(1, false, revision + 1),
+                applyAsRoot(new AuthCommand.Status()));
     }
 
     @Test
@@ -288,7 +296,7 @@ class AuthTest {
         assertEquals(fixture.state.applied().index(), result.index());
         assertEquals(fixture.state.auth().revision(), result.authRevision());
 
-        apply(new AuthCommand.UserChangePassword("u", "bmV3"));
+        applyAsRoot(new AuthCommand.UserChangePassword("u", "bmV3"));
         assertArrayEquals(bytes("new"), fixture.state.auth().passwordHash("u"));
         assertRejected(
                 EtcdError.NO_PASSWORD_USER, new AuthCommand.UserChangePassword("u", "not base64"));
@@ -317,7 +325,9 @@ class AuthTest {
     @Tag("ER-37")
     @Tag("ER-43")
     void rejectsUnknownStaleOrUnauthorizedCaller() {
-        Caller user = enableAuthWithUser("u", grant("u", Permission.READWRITE, "a", bytes("c")));
+        Caller user =
+                enableAuthWithUser(
+                        "u", grantPermission("u", Permission.READWRITE, "a", bytes("c")));
         applyAs(user, put("a"));
         applyAs(user, put("bzz"));
         assertRejected(EtcdError.PERMISSION_DENIED, put("c"), user);
@@ -329,7 +339,7 @@ class AuthTest {
         assertRejected(EtcdError.USER_EMPTY, userAdd("v"), Caller.ANONYMOUS);
         assertRejected(EtcdError.USER_NOT_FOUND, userAdd("v"), caller("x"));
         Caller root = fixture.state.auth().root();
-        apply(userAdd("v"));
+        applyAsRoot(userAdd("v"));
         assertRejected(EtcdError.AUTH_OLD_REVISION, put("a"), user);
         applyAs(caller("u"), put("a"));
         assertRejected(EtcdError.AUTH_OLD_REVISION, put("z"), root);
@@ -353,10 +363,10 @@ class AuthTest {
     @Test
     @Tag("AU-14")
     void rootRoleReportsFullAccess() {
-        apply(new AuthCommand.RoleAdd("root"));
+        applyAsRoot(new AuthCommand.RoleAdd("root"));
         assertEquals(
-                List.of(new Permission(Permission.READWRITE, NONE, new byte[1])),
-                ((Result.Permissions) apply(new AuthCommand.RoleGet("root"))).permissions());
+                List.of(new Permission(Permission.READWRITE, EMPTY_BYTES, new byte[1])),
+                ((Result.Permissions) applyAsRoot(new AuthCommand.RoleGet("root"))).permissions());
     }
 
     @Test
@@ -365,32 +375,33 @@ class AuthTest {
         Caller user =
                 enableAuthWithUser(
                         "u",
-                        grant("u", Permission.READ, "a", bytes("c")),
-                        grant("u", Permission.READ, "c", bytes("e")),
-                        grant("u", Permission.READ, "f", NONE),
-                        grant("u", Permission.READ, "x", new byte[1]));
+                        grantPermission("u", Permission.READ, "a", bytes("c")),
+                        grantPermission("u", Permission.READ, "c", bytes("e")),
+                        grantPermission("u", Permission.READ, "f", EMPTY_BYTES),
+                        grantPermission("u", Permission.READ, "x", new byte[1]));
         assertReadPermission(user, true, "a", bytes("e"));
         assertReadPermission(user, true, "b", bytes("d"));
-        assertReadPermission(user, true, "d", NONE);
-        assertReadPermission(user, false, "e", NONE);
+        assertReadPermission(user, true, "d", EMPTY_BYTES);
+        assertReadPermission(user, false, "e", EMPTY_BYTES);
         assertReadPermission(user, false, "a", bytes("f"));
-        assertReadPermission(user, true, "f", NONE);
+        assertReadPermission(user, true, "f", EMPTY_BYTES);
         assertReadPermission(user, true, "f", bytes("f\0"));
         assertReadPermission(user, false, "f", bytes("f\0\0"));
         assertReadPermission(user, false, "a", new byte[1]);
         assertReadPermission(user, true, "x", new byte[1]);
         assertReadPermission(user, true, "zz", new byte[1]);
         assertReadPermission(user, false, "w", new byte[1]);
-        assertReadPermission(user, false, "0", NONE);
+        assertReadPermission(user, false, "0", EMPTY_BYTES);
     }
 
-    private void assertReadPermission(Caller caller, boolean expected, String key, byte[] end) {
+    private void assertReadPermission(
+            Caller caller, boolean expectAllowed, String key, byte[] end) {
         try {
             fixture.state.auth().requireRead(caller, bytes(key), end);
-            assertTrue(expected, key);
+            assertTrue(expectAllowed, key);
         } catch (EtcdException exception) {
             assertEquals(EtcdError.PERMISSION_DENIED, exception.error());
-            assertFalse(expected, key);
+            assertFalse(expectAllowed, key);
         }
     }
 
@@ -400,9 +411,9 @@ class AuthTest {
         Caller user =
                 enableAuthWithUser(
                         "u",
-                        grant("u", Permission.WRITE, "w", NONE),
-                        grant("u", Permission.READ, "r", NONE),
-                        grant("u", 7, "n", NONE));
+                        grantPermission("u", Permission.WRITE, "w", EMPTY_BYTES),
+                        grantPermission("u", Permission.READ, "r", EMPTY_BYTES),
+                        grantPermission("u", 7, "n", EMPTY_BYTES));
         applyAs(user, put("w"));
         assertRejected(EtcdError.PERMISSION_DENIED, put("r"), user);
         assertRejected(EtcdError.PERMISSION_DENIED, put("n"), user);
@@ -412,21 +423,25 @@ class AuthTest {
                 user);
         applyAs(user, Requests.delete("w"));
         assertRejected(
-                EtcdError.PERMISSION_DENIED, new Command.DeleteRange(bytes("w"), NONE, true), user);
+                EtcdError.PERMISSION_DENIED,
+                new Command.DeleteRange(bytes("w"), EMPTY_BYTES, true),
+                user);
         assertRejected(EtcdError.PERMISSION_DENIED, Requests.delete("w", "x"), user);
-        assertReadPermission(user, false, "w", NONE);
-        assertReadPermission(user, true, "r", NONE);
-        assertReadPermission(user, false, "n", NONE);
+        assertReadPermission(user, false, "w", EMPTY_BYTES);
+        assertReadPermission(user, true, "r", EMPTY_BYTES);
+        assertReadPermission(user, false, "n", EMPTY_BYTES);
     }
 
     @Test
     @Tag("SE-97")
     @Tag("TX-26")
     void txnRequiresPermissionForAllComparesAndBranches() {
-        Caller user = enableAuthWithUser("u", grant("u", Permission.READWRITE, "a", NONE));
+        Caller user =
+                enableAuthWithUser(
+                        "u", grantPermission("u", Permission.READWRITE, "a", EMPTY_BYTES));
         Command.Op allowedOp = new Command.PutOp(put("a"));
         Command.Op deniedOp = new Command.PutOp(put("b"));
-        Command.Txn inner = Requests.txn(List.of(), List.of(), List.of(deniedOp));
+        Command.Txn nestedTxn = Requests.txn(List.of(), List.of(), List.of(deniedOp));
         applyAs(user, Requests.txn(List.of(), List.of(allowedOp), List.of()));
         // The branch that is not taken is checked too.
         assertRejected(
@@ -435,30 +450,33 @@ class AuthTest {
                 user);
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
-                Requests.txn(List.of(), List.of(new Command.TxnOp(inner)), List.of()),
+                Requests.txn(List.of(), List.of(new Command.TxnOp(nestedTxn)), List.of()),
                 user);
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
                 Requests.txn(
                         List.of(
                                 Requests.compare(
-                                        "b", Command.Target.MOD, Command.Relation.EQUAL, 0)),
+                                        "b", Command.Target.MOD, Command.CompareResult.EQUAL, 0)),
                         List.of(allowedOp),
                         List.of()),
                 user);
-        Command.Txn read =
+        Command.Txn readOnlyTxn =
                 Requests.txn(
                         List.of(), List.of(Requests.op(RangeQuery.single(bytes("b")))), List.of());
         assertEquals(
                 EtcdError.PERMISSION_DENIED,
-                assertThrows(EtcdException.class, () -> fixture.state.requirePermission(user, read))
+                assertThrows(
+                                EtcdException.class,
+                                () -> fixture.state.requirePermission(user, readOnlyTxn))
                         .error());
     }
 
     @Test
     @Tag("SE-98")
     void leaseRequiresWritePermissionOnAllAttachedKeys() {
-        Caller user = enableAuthWithUser("u", grant("u", Permission.WRITE, "a", bytes("b")));
+        Caller user =
+                enableAuthWithUser("u", grantPermission("u", Permission.WRITE, "a", bytes("b")));
         Caller root = fixture.state.auth().root();
         applyAs(user, new Command.LeaseGrant(5, 60));
         applyAs(user, new Command.Put(bytes("a"), bytes("v"), 5, false, false, false));
@@ -470,17 +488,18 @@ class AuthTest {
         assertRejected(EtcdError.PERMISSION_DENIED, new Command.LeaseRevoke(5), user);
         assertRejected(EtcdError.USER_EMPTY, new Command.LeaseRevoke(5), Caller.ANONYMOUS);
         // The server expires leases as root, which must work even with a stale auth revision.
-        apply(userAdd("v"));
+        applyAsRoot(userAdd("v"));
         applyAs(root, new Command.LeaseRevoke(5));
         assertEquals("", fixture.content(0));
     }
 
     @Test
     void recheckAfterReadRejectsStaleAuthRevision() {
-        Caller user = enableAuthWithUser("u", grant("u", Permission.READ, "a", NONE));
+        Caller user =
+                enableAuthWithUser("u", grantPermission("u", Permission.READ, "a", EMPTY_BYTES));
         fixture.state.auth().requireCurrentRevision(user);
         fixture.state.auth().requireCurrentRevision(Caller.ANONYMOUS);
-        apply(userAdd("v"));
+        applyAsRoot(userAdd("v"));
         assertEquals(
                 EtcdError.AUTH_OLD_REVISION,
                 assertThrows(
@@ -497,8 +516,8 @@ class AuthTest {
     void authStateSurvivesRestartInEtcdFormat() {
         enableAuthWithUser(
                 "u",
-                grant("u", Permission.READWRITE, "a", bytes("c")),
-                grant("u", Permission.READ, "k", NONE),
+                grantPermission("u", Permission.READWRITE, "a", bytes("c")),
+                grantPermission("u", Permission.READ, "k", EMPTY_BYTES),
                 new AuthCommand.UserAdd("n", "", true));
         AuthState before = fixture.state.auth();
         fixture.restart();

@@ -20,7 +20,7 @@ import java.util.function.Function;
 class StoredRecordFormatTest {
     private static final HexFormat HEX = HexFormat.of();
     private static final byte[] EMPTY = {};
-    private static final String MINUS_ONE = "ffffffffffffffffff01";
+    private static final String MINUS_ONE_VARINT_HEX = "ffffffffffffffffff01";
 
     private static <T> void assertFormat(
             String hex, T value, Function<T, byte[]> encode, Function<byte[], T> decode) {
@@ -28,11 +28,11 @@ class StoredRecordFormatTest {
         assertEquals(hex, HEX.formatHex(encode.apply(decode.apply(HEX.parseHex(hex)))));
     }
 
-    private static void assertUser(String hex, User user) {
+    private static void assertUserFormat(String hex, User user) {
         assertFormat(hex, user, AuthRecordCodec::encode, AuthRecordCodec::decodeUser);
     }
 
-    private static void assertLease(String hex, Lease lease) {
+    private static void assertLeaseFormat(String hex, Lease lease) {
         byte[] key = LeaseCodec.key(lease.id());
         assertFormat(hex, lease, LeaseCodec::encode, record -> LeaseCodec.decode(key, record));
     }
@@ -44,9 +44,9 @@ class StoredRecordFormatTest {
 
     @Test
     void usersMatchGoldenBytes() {
-        assertUser("0a0175", new User("u", EMPTY, List.of(), false, false));
-        assertUser("0a017522020801", new User("u", EMPTY, List.of(), true, true));
-        assertUser(
+        assertUserFormat("0a0175", new User("u", EMPTY, List.of(), false, false));
+        assertUserFormat("0a017522020801", new User("u", EMPTY, List.of(), true, true));
+        assertUserFormat(
                 "0a02c3bc120200ff1a001a01722200",
                 new User("ü", new byte[] {0, -1}, List.of("", "r"), true, false));
     }
@@ -66,7 +66,7 @@ class StoredRecordFormatTest {
                         new Permission(2, new byte[] {'a'}, new byte[] {0}),
                         new Permission(-1, new byte[] {'b'}, EMPTY));
         assertFormat(
-                "0a01721200120808021201611a0100120e08" + MINUS_ONE + "120162",
+                "0a01721200120808021201611a0100120e08" + MINUS_ONE_VARINT_HEX + "120162",
                 new Role("r", permissions),
                 AuthRecordCodec::encode,
                 AuthRecordCodec::decodeRole);
@@ -75,15 +75,15 @@ class StoredRecordFormatTest {
     @Test
     void leasesMatchGoldenBytes() {
         assertEquals("0000000000000102", HEX.formatHex(LeaseCodec.key(258)));
-        assertLease("0801", new Lease(1, 0, 0));
-        assertLease("08" + MINUS_ONE + "10ac021805", new Lease(-1, 300, 5));
+        assertLeaseFormat("0801", new Lease(1, 0, 0));
+        assertLeaseFormat("08" + MINUS_ONE_VARINT_HEX + "10ac021805", new Lease(-1, 300, 5));
     }
 
     @Test
     void alarmsMatchGoldenBytes() {
         assertFormat("1001", new Alarm(0, 1), AlarmCodec::encode, AlarmCodec::decode);
         assertFormat(
-                "08" + MINUS_ONE + "1007",
+                "08" + MINUS_ONE_VARINT_HEX + "1007",
                 new Alarm(-1, 7),
                 AlarmCodec::encode,
                 AlarmCodec::decode);

@@ -65,7 +65,7 @@ class RequestValidatorTest {
         assertRejected(error, txnOf(op(put("", "1"))));
         assertRejected(error, txnOf(op(txnOf(op(delete(""))))));
         assertRejected(error, txn(List.of(), NO_OPS, List.of(op(get("").build()))));
-        var compare = compare("", Command.Target.MOD, Command.Relation.EQUAL, 0);
+        var compare = compare("", Command.Target.MOD, Command.CompareResult.EQUAL, 0);
         assertRejected(error, txn(List.of(compare), NO_OPS, NO_OPS));
     }
 
@@ -111,9 +111,9 @@ class RequestValidatorTest {
     @Tag("SE-43")
     void opLimitAppliesToComparesAndEachBranch() {
         List<Command.Op> ops = Collections.nCopies(3, op(get("a").build()));
-        var compare = compare("a", Command.Target.MOD, Command.Relation.EQUAL, 0);
+        var compare = compare("a", Command.Target.MOD, Command.CompareResult.EQUAL, 0);
         RequestValidator.check(txn(List.of(compare), ops, ops), 3);
-        for (Command.Txn tooLarge :
+        for (Command.Txn oversizedTxn :
                 List.of(
                         txn(List.of(), ops, NO_OPS),
                         txn(List.of(), NO_OPS, ops),
@@ -122,7 +122,7 @@ class RequestValidatorTest {
                     EtcdError.TOO_MANY_OPS,
                     3,
                     "etcdserver: too many operations in txn request",
-                    () -> RequestValidator.check(tooLarge, 2));
+                    () -> RequestValidator.check(oversizedTxn, 2));
         }
     }
 
@@ -130,10 +130,11 @@ class RequestValidatorTest {
     @Tag("TX-03")
     void nestedTxnsGetRemainingOpBudget() {
         Command.Op range = op(get("a").build());
-        Command.Txn inner = txnOf(range, range);
-        RequestValidator.check(txnOf(op(inner), op(inner)), 4);
+        Command.Txn nestedTxn = txnOf(range, range);
+        RequestValidator.check(txnOf(op(nestedTxn), op(nestedTxn)), 4);
         assertThrows(
-                EtcdException.class, () -> RequestValidator.check(txnOf(op(inner), op(inner)), 3));
+                EtcdException.class,
+                () -> RequestValidator.check(txnOf(op(nestedTxn), op(nestedTxn)), 3));
         RequestValidator.check(txnOf(op(txnOf(op(txnOf(range))))), 3);
         assertThrows(
                 EtcdException.class,
@@ -231,7 +232,7 @@ class RequestValidatorTest {
         for (int i = random.nextInt(4); i > 0; i--) {
             ops.add(
                     switch (random.nextInt(depth > 0 ? 5 : 3)) {
-                        case 0, 1 -> op(put(letter(random), "1"));
+                        case 0, 1 -> op(put(randomLetter(random), "1"));
                         case 2 -> op(randomDelete(random));
                         default -> op(randomTxn(random, depth - 1));
                     });
@@ -244,12 +245,12 @@ class RequestValidatorTest {
                 switch (random.nextInt(6)) {
                     case 0 -> "\0";
                     case 1, 2, 3 -> "";
-                    default -> letter(random);
+                    default -> randomLetter(random);
                 };
-        return delete(letter(random), end);
+        return delete(randomLetter(random), end);
     }
 
-    private static String letter(Random random) {
+    private static String randomLetter(Random random) {
         return String.valueOf((char) ('a' + random.nextInt(24)));
     }
 
@@ -261,15 +262,15 @@ class RequestValidatorTest {
 
     private static boolean isRejectedByReference(Command.Txn txn) {
         try {
-            referenceWrites(txn.success());
-            referenceWrites(txn.failure());
+            collectWrites(txn.success());
+            collectWrites(txn.failure());
             return false;
         } catch (DuplicateKeyException e) {
             return true;
         }
     }
 
-    private static Writes referenceWrites(List<Command.Op> ops) {
+    private static Writes collectWrites(List<Command.Op> ops) {
         Writes writes = new Writes(new TreeSet<>(), new ArrayList<>());
         for (Command.Op op : ops) {
             if (op instanceof Command.DeleteRangeOp(var delete)) {
@@ -283,23 +284,24 @@ class RequestValidatorTest {
             }
         }
         for (Command.Op op : ops) {
-            if (!(op instanceof Command.TxnOp(var inner))) continue;
-            Writes success = referenceWrites(inner.success());
-            Writes failure = referenceWrites(inner.failure());
-            for (String key : success.puts) referencePut(writes, key, Set.of());
-            for (String key : failure.puts) referencePut(writes, key, success.puts);
+            if (!(op instanceof Command.TxnOp(var nestedTxn))) continue;
+            Writes success = collectWrites(nestedTxn.success());
+            Writes failure = collectWrites(nestedTxn.failure());
+            for (String key : success.puts) addPutOrThrowOnDuplicate(writes, key, Set.of());
+            for (String key : failure.puts) addPutOrThrowOnDuplicate(writes, key, success.puts);
             writes.deletes.addAll(success.deletes);
             writes.deletes.addAll(failure.deletes);
         }
         for (Command.Op op : ops) {
             if (op instanceof Command.PutOp(var put)) {
-                referencePut(writes, Requests.text(put.key()), Set.of());
+                addPutOrThrowOnDuplicate(writes, Requests.text(put.key()), Set.of());
             }
         }
         return writes;
     }
 
-    private static void referencePut(Writes writes, String key, Set<String> allowedDuplicates) {
+    private static void addPutOrThrowOnDuplicate(
+            Writes writes, String key, Set<String> allowedDuplicates) {
         if (writes.puts.contains(key) && !allowedDuplicates.contains(key)) {
             throw new DuplicateKeyException();
         }
@@ -313,7 +315,7 @@ class RequestValidatorTest {
     }
 
     @Test
-    void onlyTxnOfRangesIsReadOnly() {
+    void txnIsReadOnlyIfAllOpsAreRanges() {
         Command.Put put = new Command.Put(bytes("a"), EMPTY, 0, false, false, false);
         assertEquals(true, RequestValidator.isReadOnly(txnOf()));
         assertEquals(true, RequestValidator.isReadOnly(txnOf(op(get("a").build()))));

@@ -38,14 +38,16 @@ import java.util.Optional;
 /** Fuzz target for the records of all keyspaces, as found in a snapshot or a data directory. */
 class StateFuzzTest {
     private static final byte[] KEY = {'k'};
-    private static final byte[] NONE = {};
-    private static final byte[] ZERO = {0};
+    private static final byte[] EMPTY_BYTES = {};
+    private static final byte[] ZERO_BYTE_KEY = {0};
 
     /**
      * Each part of the input is a record: the index of its keyspace, the key length, the key and
      * the value.
      */
-    @FuzzTarget(rejects = StorageException.CorruptionException.class, saveGenerated = false)
+    @FuzzTarget(
+            allowedExceptions = StorageException.CorruptionException.class,
+            saveGeneratedInputs = false)
     void records(byte[] input) {
         var batch = new WriteBatch();
         for (byte[] part : FuzzInputs.split(input)) {
@@ -59,7 +61,7 @@ class StateFuzzTest {
         var store = new FakeStateStore();
         store.commit(batch, new LogPosition(1, 1), StateStore.Durability.SYNC).join();
         try (StateMachine state = StateMachine.open(store)) {
-            state.range(RangeQuery.range(ZERO, ZERO));
+            state.range(RangeQuery.range(ZERO_BYTE_KEY, ZERO_BYTE_KEY));
             state.compactStep(100);
             state.etcdReleaseLine();
             state.hash();
@@ -75,34 +77,34 @@ class StateFuzzTest {
         var voter = new Member(1, "a", List.of("http://a:2380"), List.of("http://a:2379"), false);
         var learner = new Member(2, "", List.of("http://b:2380"), List.of(), true);
         return List.of(
-                recordsAfter(
+                seedFromCommands(
                         new Command.LeaseGrant(7, 60),
                         new Command.Put(KEY, new byte[140], 7, false, false, false),
                         new Command.Put(KEY, KEY, 0, false, false, false),
-                        new Command.DeleteRange(KEY, NONE, false),
+                        new Command.DeleteRange(KEY, EMPTY_BYTES, false),
                         new Command.Compact(3, false)),
-                recordsAfter(
+                seedFromCommands(
                         new Command.MemberAdd(voter),
                         new Command.MemberAdd(learner),
                         new Command.MemberRemove(2),
                         new Command.ClusterVersion("3.7.0"),
                         new Command.Downgrade(new DowngradeInfo(true, "3.6.0")),
                         new Command.RaiseAlarm(new Alarm(1, Alarm.NOSPACE))),
-                recordsAfter(
+                seedFromCommands(
                         new AuthCommand.UserAdd("alice", "", true),
                         new AuthCommand.RoleAdd("reader"),
                         new AuthCommand.UserGrantRole("alice", "reader"),
                         new AuthCommand.RoleGrantPermission(
-                                "reader", Optional.of(new Permission(0, KEY, NONE)))),
-                recordsAfter(
+                                "reader", Optional.of(new Permission(0, KEY, EMPTY_BYTES)))),
+                seedFromCommands(
                         new Command.V2Write(new V2Command.Set("/1/a/b", "c", false, 0, false, 1))));
     }
 
     @Test
     void fixedSizeRecordsWithTrailingByteAreCorruption() {
-        Map<String, Keyspace> records =
+        Map<String, Keyspace> keyspacesByKey =
                 Map.of(CompatibilityMode.META_KEY, Keyspaces.META, "authRevision", Keyspaces.AUTH);
-        records.forEach((key, keyspace) -> {
+        keyspacesByKey.forEach((key, keyspace) -> {
             var batch = new WriteBatch();
             batch.put(keyspace, MetaStore.key(key), new byte[Long.BYTES + 1]);
             var store = new FakeStateStore();
@@ -112,7 +114,7 @@ class StateFuzzTest {
         });
     }
 
-    private static byte[] recordsAfter(Command... commands) {
+    private static byte[] seedFromCommands(Command... commands) {
         try (StateMachine state = StateMachine.open(new FakeStateStore())) {
             for (int i = 0; i < commands.length; i++) {
                 state.apply(commands[i], new LogPosition(i + 1, 1));

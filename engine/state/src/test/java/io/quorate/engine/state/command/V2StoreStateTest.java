@@ -66,8 +66,8 @@ class V2StoreStateTest {
         fixture.apply(set("/1/a", "lost"));
         fixture.crash();
         assertEquals("y @2", valueWithIndex(fixture.state, "/1/a"));
-        var watch = (V2Watcher) fixture.state.v2Store().watch("/1/a", false, false, 1, () -> {});
-        assertEquals(1, watch.poll().map(V2StoreEvent::index).orElseThrow());
+        var watcher = (V2Watcher) fixture.state.v2Store().watch("/1/a", false, false, 1, () -> {});
+        assertEquals(1, watcher.poll().map(V2StoreEvent::index).orElseThrow());
     }
 
     @Test
@@ -77,7 +77,7 @@ class V2StoreStateTest {
         try (StateStore store = TestBackend.MEMORY.open(directory, Runnable::run);
                 StateMachine follower = StateMachine.open(store);
                 ReadView view = fixture.store.view()) {
-            var watch = (V2Watcher) follower.v2Store().watch("/1/a", false, false, 0, () -> {});
+            var watcher = (V2Watcher) follower.v2Store().watch("/1/a", false, false, 0, () -> {});
             SnapshotInstaller installer = follower.beginInstall(view.applied());
             for (var keyspace : Keyspaces.ALL) {
                 try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
@@ -87,7 +87,7 @@ class V2StoreStateTest {
             follower.installSnapshot(installer);
             assertEquals("x @1", valueWithIndex(follower, "/1/a"));
             assertEquals(fixture.state.v2Store().hash(), follower.v2Store().hash());
-            assertEquals("/1/a", watch.poll().orElseThrow().path());
+            assertEquals("/1/a", watcher.poll().orElseThrow().path());
         }
     }
 
@@ -95,9 +95,9 @@ class V2StoreStateTest {
     void openRejectsCorruptV2Records() {
         fixture.apply(set("/1/a", "x"));
         fixture.commit();
-        WriteBatch corruption = new WriteBatch();
-        corruption.delete(Keyspaces.V2_NODES, Requests.bytes("/1/a"));
-        fixture.store.commit(corruption, fixture.nextPosition(), StateStore.Durability.LAZY);
+        WriteBatch corruptingBatch = new WriteBatch();
+        corruptingBatch.delete(Keyspaces.V2_NODES, Requests.bytes("/1/a"));
+        fixture.store.commit(corruptingBatch, fixture.nextPosition(), StateStore.Durability.LAZY);
         assertThrows(
                 StorageException.CorruptionException.class, () -> StateMachine.open(fixture.store));
     }

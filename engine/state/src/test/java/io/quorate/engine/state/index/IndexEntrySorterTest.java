@@ -12,17 +12,19 @@ import java.util.function.Function;
 
 /** Compares the sorter with {@link Arrays#sort}. */
 class IndexEntrySorterTest {
-    private static IndexEntry[] entries(long seed, int count, Function<Random, byte[]> key) {
+    private static IndexEntry[] randomEntries(
+            long seed, int count, Function<Random, byte[]> keyGenerator) {
         Random random = new Random(seed);
         IndexEntry[] entries = new IndexEntry[count];
         for (int i = 0; i < count; i++) {
-            entries[i] = IndexEntry.put(key.apply(random), i, 0, i, 1, 0, null, null);
+            entries[i] = IndexEntry.put(keyGenerator.apply(random), i, 0, i, 1, 0, null, null);
         }
         return entries;
     }
 
-    private static void assertSorted(long seed, int count, Function<Random, byte[]> key) {
-        IndexEntry[] sorted = entries(seed, count, key);
+    private static void assertSortMatchesJdk(
+            long seed, int count, Function<Random, byte[]> keyGenerator) {
+        IndexEntry[] sorted = randomEntries(seed, count, keyGenerator);
         IndexEntry[] expected = sorted.clone();
         Arrays.sort(expected, (a, b) -> Arrays.compareUnsigned(a.key, b.key));
         IndexEntrySorter.sort(sorted, count);
@@ -32,7 +34,7 @@ class IndexEntrySorterTest {
     @Test
     void sortsPathLikeKeys() {
         for (int count : new int[] {0, 1, 2, 33, 20_000}) {
-            assertSorted(
+            assertSortMatchesJdk(
                     count,
                     count,
                     random ->
@@ -46,8 +48,8 @@ class IndexEntrySorterTest {
 
     @Test
     void sortIsStableForEqualKeys() {
-        assertSorted(1, 10_000, random -> Requests.bytes("same key"));
-        assertSorted(2, 10_000, random -> Requests.bytes("key " + random.nextInt(20)));
+        assertSortMatchesJdk(1, 10_000, random -> Requests.bytes("same key"));
+        assertSortMatchesJdk(2, 10_000, random -> Requests.bytes("key " + random.nextInt(20)));
     }
 
     /**
@@ -56,7 +58,7 @@ class IndexEntrySorterTest {
     @Test
     void sortsShortKeysFromSmallAlphabet() {
         for (long seed = 0; seed < 20; seed++) {
-            assertSorted(
+            assertSortMatchesJdk(
                     seed,
                     3000,
                     random -> {
@@ -71,6 +73,6 @@ class IndexEntrySorterTest {
 
     @Test
     void sortsKeysWithLongCommonPrefixes() {
-        assertSorted(3, 5000, random -> Requests.bytes("a".repeat(random.nextInt(600))));
+        assertSortMatchesJdk(3, 5000, random -> Requests.bytes("a".repeat(random.nextInt(600))));
     }
 }

@@ -19,9 +19,9 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Verifies the heap usage of the index that the README states; tens of millions of keys must fit in
- * a few GiB. Sizes are computed for HotSpot's layout with compressed oops: a 12-byte header, 4-byte
- * references and 8-byte alignment.
+ * Verifies that the index uses no more heap than the README states, because tens of millions of
+ * keys must fit in a few GiB. Sizes are computed for HotSpot's layout with compressed oops: a
+ * 12-byte header, 4-byte references and 8-byte alignment.
  */
 class IndexMemoryTest {
     private static final int KEY_COUNT = 50_000;
@@ -43,7 +43,7 @@ class IndexMemoryTest {
             byte[] key = Requests.bytes("/registry/pods/%08d".formatted(i));
             entries.add(IndexEntry.put(key, i, 0, i, 1, 0, null, null));
         }
-        KeyIndex bulkLoadedIndex = KeyIndex.of(entries.toArray(IndexEntry[]::new), KEY_COUNT);
+        KeyIndex bulkLoadedIndex = KeyIndex.bulkLoad(entries.toArray(IndexEntry[]::new), KEY_COUNT);
         assertBytesPerKeyBelow(55, bulkLoadedIndex);
 
         KeyIndex incrementalIndex = new KeyIndex();
@@ -59,19 +59,19 @@ class IndexMemoryTest {
 
     /** Returns the size of all objects reachable from {@code root}, excluding the keys. */
     private static long retainedSize(Object root) {
-        Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-        ArrayDeque<Object> pending = new ArrayDeque<>(List.of(root));
+        Set<Object> visitedObjects = Collections.newSetFromMap(new IdentityHashMap<>());
+        ArrayDeque<Object> pendingObjects = new ArrayDeque<>(List.of(root));
         long bytes = 0;
-        while (!pending.isEmpty()) {
-            Object object = pending.pop();
-            if (object instanceof byte[] || !seen.add(object)) continue;
+        while (!pendingObjects.isEmpty()) {
+            Object object = pendingObjects.pop();
+            if (object instanceof byte[] || !visitedObjects.add(object)) continue;
             bytes += shallowSize(object);
             if (object instanceof Object[] array) {
-                for (Object element : array) if (element != null) pending.push(element);
+                for (Object element : array) if (element != null) pendingObjects.push(element);
             } else if (!object.getClass().isArray()) {
-                for (Field field : fields(object.getClass())) {
-                    Object next = field.getType().isPrimitive() ? null : value(field, object);
-                    if (next != null) pending.push(next);
+                for (Field field : instanceFields(object.getClass())) {
+                    Object next = field.getType().isPrimitive() ? null : readField(field, object);
+                    if (next != null) pendingObjects.push(next);
                 }
             }
         }
@@ -84,7 +84,9 @@ class IndexMemoryTest {
             int length = Array.getLength(object);
             bytes += 4 + (long) length * fieldSize(object.getClass().componentType());
         } else {
-            for (Field field : fields(object.getClass())) bytes += fieldSize(field.getType());
+            for (Field field : instanceFields(object.getClass())) {
+                bytes += fieldSize(field.getType());
+            }
         }
         return bytes + 7 & ~7;
     }
@@ -95,7 +97,7 @@ class IndexMemoryTest {
         throw new IllegalArgumentException("unsupported field type: " + type);
     }
 
-    private static List<Field> fields(Class<?> type) {
+    private static List<Field> instanceFields(Class<?> type) {
         List<Field> fields = new ArrayList<>();
         for (Class<?> current = type; current != Object.class; current = current.getSuperclass()) {
             for (Field field : current.getDeclaredFields()) {
@@ -105,7 +107,7 @@ class IndexMemoryTest {
         return fields;
     }
 
-    private static Object value(Field field, Object object) {
+    private static Object readField(Field field, Object object) {
         try {
             field.setAccessible(true);
             return field.get(object);

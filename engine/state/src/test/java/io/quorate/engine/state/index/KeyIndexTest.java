@@ -36,28 +36,28 @@ class KeyIndexTest {
     }
 
     private void runRandomOperations(Random random) {
-        List<FrozenTree> frozen = new ArrayList<>();
+        List<FrozenTree> frozenTrees = new ArrayList<>();
         for (int phase = 0; phase < 12; phase++) {
             if (phase % 5 == 4) index = bulkLoad();
             // Alternate between growing and shrinking, so that nodes are split, merged and removed.
             int putPercent = phase % 3 == 2 ? 15 : 70;
             for (int i = 0; i < 6000; i++) {
                 if (random.nextInt(100) < putPercent) {
-                    put(key(random, phase), i, random.nextInt(4) == 0);
-                } else removeOne(random);
+                    put(randomKey(random, phase), i, random.nextInt(4) == 0);
+                } else removeRandomKey(random);
                 if (random.nextInt(5) == 0) index.freeze();
             }
-            frozen.add(freeze());
-            assertMatches(frozen.getLast(), random);
+            frozenTrees.add(freeze());
+            assertMatchesModel(frozenTrees.getLast(), random);
         }
-        while (!model.isEmpty()) removeOne(random);
-        frozen.add(freeze());
-        for (FrozenTree snapshot : frozen) assertMatches(snapshot, random);
+        while (!model.isEmpty()) removeRandomKey(random);
+        frozenTrees.add(freeze());
+        for (FrozenTree snapshot : frozenTrees) assertMatchesModel(snapshot, random);
     }
 
     /** Returns a bulk-loaded index with the same keys, as after a restart. */
     private KeyIndex bulkLoad() {
-        return KeyIndex.of(model.values().toArray(IndexEntry[]::new), model.size());
+        return KeyIndex.bulkLoad(model.values().toArray(IndexEntry[]::new), model.size());
     }
 
     private FrozenTree freeze() {
@@ -67,10 +67,11 @@ class KeyIndexTest {
     }
 
     /**
-     * Returns numeric keys under two prefixes, or keys that have long common prefixes, are short,
-     * or contain zeros.
+     * Returns a random key. Depending on the phase, it is a number under one of two prefixes, or
+     * comes from a small alphabet, so that keys are short, share long prefixes or contain zero
+     * bytes.
      */
-    private static byte[] key(Random random, int phase) {
+    private static byte[] randomKey(Random random, int phase) {
         if (phase % 4 == 3) {
             byte[] key = new byte[random.nextInt(14)];
             for (int i = 0; i < key.length; i++) key[i] = (byte) (random.nextInt(5) / 2 - 1);
@@ -89,25 +90,27 @@ class KeyIndexTest {
         model.put(key, entry);
     }
 
-    private void removeOne(Random random) {
-        byte[] ceiling = model.ceilingKey(key(random, random.nextInt(4)));
+    private void removeRandomKey(Random random) {
+        byte[] ceiling = model.ceilingKey(randomKey(random, random.nextInt(4)));
         if (ceiling == null && model.isEmpty()) return;
         byte[] key = ceiling == null ? model.firstKey() : ceiling;
         model.remove(key);
         index.remove(key);
     }
 
-    private static void assertMatches(FrozenTree frozen, Random random) {
-        assertSameEntries(frozen.model, scan(frozen.root, null, null, false));
+    private static void assertMatchesModel(FrozenTree frozenTree, Random random) {
+        assertSameEntries(frozenTree.model, scan(frozenTree.root, null, null, false));
         for (int i = 0; i < 200; i++) {
-            byte[] from = random.nextInt(10) == 0 ? null : key(random, i);
-            byte[] to = random.nextInt(10) == 0 ? null : key(random, i / 3);
-            NavigableMap<byte[], IndexEntry> subMap = subMap(frozen.model, from, to);
-            assertSameEntries(subMap, scan(frozen.root, from, to, false));
-            assertSameEntries(subMap.descendingMap(), scan(frozen.root, from, to, true));
+            byte[] from = random.nextInt(10) == 0 ? null : randomKey(random, i);
+            byte[] to = random.nextInt(10) == 0 ? null : randomKey(random, i / 3);
+            NavigableMap<byte[], IndexEntry> subMap = subMap(frozenTree.model, from, to);
+            assertSameEntries(subMap, scan(frozenTree.root, from, to, false));
+            assertSameEntries(subMap.descendingMap(), scan(frozenTree.root, from, to, true));
             long liveCount = subMap.values().stream().filter(entry -> !entry.tombstone()).count();
-            assertEquals(liveCount, KeyIndex.count(frozen.root, from, to));
-            if (from != null) assertSame(frozen.model.get(from), KeyIndex.get(frozen.root, from));
+            assertEquals(liveCount, KeyIndex.count(frozenTree.root, from, to));
+            if (from != null) {
+                assertSame(frozenTree.model.get(from), KeyIndex.get(frozenTree.root, from));
+            }
         }
     }
 
@@ -122,10 +125,10 @@ class KeyIndexTest {
 
     private static List<IndexEntry> scan(
             KeyIndex.Node root, byte[] from, byte[] to, boolean descending) {
-        List<IndexEntry> seen = new ArrayList<>();
-        if (descending) KeyIndex.descend(root, from, to, seen::add);
-        else KeyIndex.ascend(root, from, to, seen::add);
-        return seen;
+        List<IndexEntry> visitedEntries = new ArrayList<>();
+        if (descending) KeyIndex.descend(root, from, to, visitedEntries::add);
+        else KeyIndex.ascend(root, from, to, visitedEntries::add);
+        return visitedEntries;
     }
 
     private static void assertSameEntries(
@@ -137,10 +140,10 @@ class KeyIndexTest {
     void scanStopsWhenVisitorReturnsFalse() {
         for (int i = 0; i < 1000; i++) put(Requests.bytes("%04d".formatted(i)), i, false);
         KeyIndex.Node root = index.freeze();
-        int[] seen = {0};
-        KeyIndex.ascend(root, null, null, entry -> ++seen[0] < 130);
-        assertEquals(130, seen[0]);
-        KeyIndex.descend(root, Requests.bytes("0500"), null, entry -> ++seen[0] < 260);
-        assertEquals(260, seen[0]);
+        int[] visitCount = {0};
+        KeyIndex.ascend(root, null, null, entry -> ++visitCount[0] < 130);
+        assertEquals(130, visitCount[0]);
+        KeyIndex.descend(root, Requests.bytes("0500"), null, entry -> ++visitCount[0] < 260);
+        assertEquals(260, visitCount[0]);
     }
 }

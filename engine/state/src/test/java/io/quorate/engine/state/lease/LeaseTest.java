@@ -79,10 +79,11 @@ class LeaseTest {
         fixture.commit();
         // Sub revisions are assigned in key order.
         try (ReadView view = fixture.store.view()) {
-            for (int sub = 0; sub < 3; sub++) {
-                byte[] record = view.get(Keyspaces.KEY, RevisionKey.of(6, sub, true));
+            for (int subRevision = 0; subRevision < 3; subRevision++) {
+                byte[] record = view.get(Keyspaces.KEY, RevisionKey.of(6, subRevision, true));
                 assertEquals(
-                        "" + (char) ('a' + sub), Requests.text(KeyValueCodec.decode(record).key()));
+                        "" + (char) ('a' + subRevision),
+                        Requests.text(KeyValueCodec.decode(record).key()));
             }
         }
         fixture.assertRejected(EtcdError.LEASE_NOT_FOUND, new Command.LeaseRevoke(7));
@@ -121,11 +122,12 @@ class LeaseTest {
     @Tag("TX-20")
     void txnComparesLeasesAndFailsAtomicallyOnUnknownLease() {
         fixture.apply(new Command.LeaseGrant(7, 60));
-        var hasLease7 = compare("a", Command.Target.LEASE, Command.Relation.EQUAL, 7);
-        var attach = op(putWithLease("a", 7));
+        var hasLease7 = compare("a", Command.Target.LEASE, Command.CompareResult.EQUAL, 7);
+        var putWithLeaseOp = op(putWithLease("a", 7));
         assertEquals(
                 false,
-                fixture.txn(txn(List.of(hasLease7), List.of(), List.of(attach))).succeeded());
+                fixture.txn(txn(List.of(hasLease7), List.of(), List.of(putWithLeaseOp)))
+                        .succeeded());
         assertEquals(true, fixture.txn(txn(List.of(hasLease7), List.of(), List.of())).succeeded());
         fixture.assertRejected(
                 EtcdError.LEASE_NOT_FOUND,
@@ -187,14 +189,14 @@ class LeaseTest {
 
     @Test
     void rejectsMalformedRecord() {
-        byte[] truncated = {8, (byte) 0x80};
+        byte[] truncatedRecord = {8, (byte) 0x80};
         assertThrows(
                 StorageException.CorruptionException.class,
-                () -> LeaseCodec.decode(LeaseCodec.key(1), truncated));
-        byte[] otherLease = LeaseCodec.encode(new Lease(2, 5, 0));
+                () -> LeaseCodec.decode(LeaseCodec.key(1), truncatedRecord));
+        byte[] otherLeaseRecord = LeaseCodec.encode(new Lease(2, 5, 0));
         assertThrows(
                 StorageException.CorruptionException.class,
-                () -> LeaseCodec.decode(LeaseCodec.key(1), otherLease));
+                () -> LeaseCodec.decode(LeaseCodec.key(1), otherLeaseRecord));
     }
 
     /** The duration is only logged; the test asserts that a single revision is used. */
@@ -205,15 +207,15 @@ class LeaseTest {
         fixture.apply(new Command.LeaseGrant(7, 60));
         for (int i = 0; i < keyCount; i++) fixture.apply(putWithLease("key-%08d".formatted(i), 7));
         fixture.commit();
-        long start = System.nanoTime();
+        long startNanos = System.nanoTime();
         fixture.apply(new Command.LeaseRevoke(7));
-        long appliedNanos = System.nanoTime();
+        long applyEndNanos = System.nanoTime();
         fixture.commit();
         System.out.printf(
                 "revoke of %d keys: apply %d ms, commit %d ms%n",
                 keyCount,
-                (appliedNanos - start) / 1_000_000,
-                (System.nanoTime() - appliedNanos) / 1_000_000);
+                (applyEndNanos - startNanos) / 1_000_000,
+                (System.nanoTime() - applyEndNanos) / 1_000_000);
         assertEquals(keyCount + 2, fixture.state.revision());
         assertEquals(0, fixture.range(all().countOnly()).count());
     }
@@ -228,7 +230,7 @@ class LeaseTest {
         return new Command.Put(bytes(key), bytes("v"), lease, false, false, false);
     }
 
-    private static Command.LeaseCheckpoint checkpoint(long id, long remaining) {
-        return new Command.LeaseCheckpoint(List.of(new Command.Checkpoint(id, remaining)));
+    private static Command.LeaseCheckpoint checkpoint(long id, long remainingTtl) {
+        return new Command.LeaseCheckpoint(List.of(new Command.Checkpoint(id, remainingTtl)));
     }
 }

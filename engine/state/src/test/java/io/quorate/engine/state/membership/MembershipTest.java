@@ -26,10 +26,10 @@ import java.util.Optional;
 
 /** Tests membership changes, the cluster version and their stored formats. */
 class MembershipTest {
-    private static final Member FIRST =
+    private static final Member FIRST_MEMBER =
             new Member(0x8e9e05c52164694dL, "", List.of("http://a:2380"), List.of(), false);
 
-    private static final Member SECOND =
+    private static final Member SECOND_MEMBER =
             new Member(7, "", List.of("http://c:2380"), List.of(), false);
 
     private final StateMachineFixture fixture = new StateMachineFixture();
@@ -44,17 +44,18 @@ class MembershipTest {
     @Tag("ER-16")
     @Tag("ER-17")
     void membersSurviveRestartWithoutChangingRevision() {
-        assertEquals(new Result.Done(1), fixture.apply(new Command.MemberAdd(FIRST)));
-        List<String> urls = List.of("http://a:2379");
-        fixture.apply(new Command.MemberAttributes(FIRST.id(), "one", urls));
-        fixture.assertRejected(EtcdError.MEMBER_EXISTS, new Command.MemberAdd(FIRST));
-        Member memberWithSameUrl = new Member(5, "", FIRST.peerUrls(), List.of(), true);
+        assertEquals(new Result.Done(1), fixture.apply(new Command.MemberAdd(FIRST_MEMBER)));
+        List<String> clientUrls = List.of("http://a:2379");
+        fixture.apply(new Command.MemberAttributes(FIRST_MEMBER.id(), "one", clientUrls));
+        fixture.assertRejected(EtcdError.MEMBER_EXISTS, new Command.MemberAdd(FIRST_MEMBER));
+        Member memberWithSameUrl = new Member(5, "", FIRST_MEMBER.peerUrls(), List.of(), true);
         fixture.assertRejected(EtcdError.PEER_URL_EXISTS, new Command.MemberAdd(memberWithSameUrl));
         Member learner = new Member(5, "", List.of("http://b:2380"), List.of(), true);
         fixture.apply(new Command.MemberAdd(learner));
         fixture.restart();
-        Member first = new Member(FIRST.id(), "one", FIRST.peerUrls(), urls, false);
-        assertEquals(List.of(learner, first), fixture.state.members());
+        Member startedMember =
+                new Member(FIRST_MEMBER.id(), "one", FIRST_MEMBER.peerUrls(), clientUrls, false);
+        assertEquals(List.of(learner, startedMember), fixture.state.members());
         assertEquals(1, fixture.state.revision());
         try (var view = fixture.store.view()) {
             assertEquals(
@@ -71,27 +72,31 @@ class MembershipTest {
     @Tag("CL-07")
     @Tag("RC-10")
     void removedMemberIdCannotBeReusedButItsUrlsCan() {
-        fixture.apply(new Command.MemberAdd(FIRST));
-        fixture.apply(new Command.MemberAdd(SECOND));
-        fixture.apply(new Command.MemberRemove(FIRST.id()));
-        fixture.assertRejected(EtcdError.MEMBER_NOT_FOUND, new Command.MemberRemove(FIRST.id()));
+        fixture.apply(new Command.MemberAdd(FIRST_MEMBER));
+        fixture.apply(new Command.MemberAdd(SECOND_MEMBER));
+        fixture.apply(new Command.MemberRemove(FIRST_MEMBER.id()));
+        fixture.assertRejected(
+                EtcdError.MEMBER_NOT_FOUND, new Command.MemberRemove(FIRST_MEMBER.id()));
         fixture.restart();
-        assertEquals(List.of(SECOND), fixture.state.members());
-        assertTrue(fixture.state.isRemovedMember(FIRST.id()));
-        fixture.assertRejected(EtcdError.MEMBER_NOT_FOUND, new Command.MemberAdd(FIRST));
-        Member replacement = new Member(6, "", FIRST.peerUrls(), List.of(), false);
+        assertEquals(List.of(SECOND_MEMBER), fixture.state.members());
+        assertTrue(fixture.state.isRemovedMember(FIRST_MEMBER.id()));
+        fixture.assertRejected(EtcdError.MEMBER_NOT_FOUND, new Command.MemberAdd(FIRST_MEMBER));
+        Member replacement = new Member(6, "", FIRST_MEMBER.peerUrls(), List.of(), false);
         fixture.apply(new Command.MemberAdd(replacement));
-        assertEquals(List.of(replacement, SECOND), fixture.state.members());
+        assertEquals(List.of(replacement, SECOND_MEMBER), fixture.state.members());
     }
 
     @Test
     @Tag("CL-07")
     void lastVoterCannotBeRemoved() {
-        fixture.apply(new Command.MemberAdd(FIRST));
-        fixture.apply(new Command.MemberAdd(new Member(5, "", SECOND.peerUrls(), List.of(), true)));
-        fixture.assertRejected(EtcdError.NOT_ENOUGH_STARTED, new Command.MemberRemove(FIRST.id()));
+        fixture.apply(new Command.MemberAdd(FIRST_MEMBER));
+        fixture.apply(
+                new Command.MemberAdd(
+                        new Member(5, "", SECOND_MEMBER.peerUrls(), List.of(), true)));
+        fixture.assertRejected(
+                EtcdError.NOT_ENOUGH_STARTED, new Command.MemberRemove(FIRST_MEMBER.id()));
         fixture.apply(new Command.MemberRemove(5));
-        assertEquals(List.of(FIRST), fixture.state.members());
+        assertEquals(List.of(FIRST_MEMBER), fixture.state.members());
     }
 
     @Test
@@ -99,7 +104,7 @@ class MembershipTest {
     @Tag("RC-08")
     @Tag("T15")
     void updatingPeerUrlsKeepsLearnerStatus() {
-        fixture.apply(new Command.MemberAdd(FIRST));
+        fixture.apply(new Command.MemberAdd(FIRST_MEMBER));
         fixture.apply(
                 new Command.MemberAdd(
                         new Member(5, "", List.of("http://b:2380"), List.of(), true)));
@@ -117,7 +122,7 @@ class MembershipTest {
     @Test
     @Tag("CL-10")
     @Tag("CL-11")
-    void learnerIsPromotedOnce() {
+    void learnerCanBePromotedOnlyOnce() {
         Member learner =
                 new Member(5, "b", List.of("http://b:2380"), List.of("http://b:2379"), true);
         fixture.apply(new Command.MemberAdd(learner));
@@ -134,13 +139,13 @@ class MembershipTest {
     @Tag("PE-01")
     void memberListRoundTripsAsJson() {
         Member learner = new Member(5, "b\"", List.of("http://b:2380"), List.of(), true);
-        List<Member> members = List.of(FIRST, learner);
+        List<Member> members = List.of(FIRST_MEMBER, learner);
         assertEquals(members, MemberJson.readList(MemberJson.writeList(members)));
         assertEquals(List.of(), MemberJson.readList(bytes("[]")));
         assertThrows(
                 StorageException.CorruptionException.class, () -> MemberJson.readList(bytes("[{")));
         assertTrue(MemberJson.isPromotion(MemberJson.writePromotion(5)));
-        assertFalse(MemberJson.isPromotion(MemberJson.write(FIRST)));
+        assertFalse(MemberJson.isPromotion(MemberJson.write(FIRST_MEMBER)));
     }
 
     @Test

@@ -54,13 +54,13 @@ class ConcurrentReadTest {
     @Tag("KV-28")
     @Tag("SE-31")
     void readersNeverSeePartialTransaction() throws Exception {
-        try (ExecutorService threads = Executors.newFixedThreadPool(READERS + 1)) {
+        try (ExecutorService executor = Executors.newFixedThreadPool(READERS + 1)) {
             List<Future<?>> readers = new ArrayList<>();
             for (int i = 0; i < READERS; i++) {
                 Random random = new Random(i);
-                readers.add(threads.submit((Callable<Void>) () -> readUntilFinished(random)));
+                readers.add(executor.submit((Callable<Void>) () -> readUntilFinished(random)));
             }
-            Future<?> writer = threads.submit((Callable<Void>) () -> write(new Random(99)));
+            Future<?> writer = executor.submit((Callable<Void>) () -> runWriter(new Random(99)));
             try {
                 writer.get(2, TimeUnit.MINUTES);
             } finally {
@@ -71,7 +71,7 @@ class ConcurrentReadTest {
         assertEquals(0, store.openViews());
     }
 
-    private Void write(Random random) {
+    private Void runWriter(Random random) {
         for (int i = 1; i <= WRITES; i++) {
             LogPosition position = new LogPosition(i, 1);
             if (random.nextInt(5) == 0) state.apply(Requests.delete("k", "l"), position);
@@ -84,8 +84,10 @@ class ConcurrentReadTest {
     }
 
     private void compact(LogPosition position, Random random) {
-        long target = state.revision() - random.nextInt(8);
-        if (target > state.compactRevision()) state.apply(Requests.compact(target), position);
+        long compactRevision = state.revision() - random.nextInt(8);
+        if (compactRevision > state.compactRevision()) {
+            state.apply(Requests.compact(compactRevision), position);
+        }
     }
 
     private static Command.Txn putAll(String value) {
@@ -104,10 +106,10 @@ class ConcurrentReadTest {
                     random.nextBoolean() ? 0 : Math.max(1, currentRevision - random.nextInt(10));
             try {
                 switch (random.nextInt(5)) {
-                    case 0 -> readInTxn(requestedRevision);
-                    case 1 -> checkCounts(requestedRevision);
-                    case 2 -> checkHashIsStable(requestedRevision);
-                    default -> readAll(requestedRevision, currentRevision);
+                    case 0 -> assertTxnReadsOneRevision(requestedRevision);
+                    case 1 -> assertCountsAreAtomic(requestedRevision);
+                    case 2 -> assertHashIsStable(requestedRevision);
+                    default -> assertRangeIsAtomic(requestedRevision, currentRevision);
                 }
             } catch (EtcdException e) {
                 assertEquals(EtcdError.COMPACTED, e.error());
@@ -120,7 +122,7 @@ class ConcurrentReadTest {
         return null;
     }
 
-    private void readAll(long requestedRevision, long minRevision) {
+    private void assertRangeIsAtomic(long requestedRevision, long minRevision) {
         RangeResult result = state.range(range("k", "l").atRevision(requestedRevision).build());
         assertTrue(result.revision() >= minRevision);
         assertAtomic(result, requestedRevision > 0 ? requestedRevision : result.revision());
@@ -140,7 +142,7 @@ class ConcurrentReadTest {
     }
 
     /** Verifies that both ranges of a transaction see the same revision. */
-    private void readInTxn(long requestedRevision) {
+    private void assertTxnReadsOneRevision(long requestedRevision) {
         Command.Op rangeOp = op(range("k", "l").atRevision(requestedRevision).build());
         Command.Op getOp = op(get("k3").atRevision(requestedRevision).build());
         Result.Txn result = state.txn(txn(List.of(), List.of(rangeOp, getOp), List.of()));
@@ -154,7 +156,7 @@ class ConcurrentReadTest {
         }
     }
 
-    private void checkCounts(long requestedRevision) {
+    private void assertCountsAreAtomic(long requestedRevision) {
         long count =
                 state.range(range("k", "l").atRevision(requestedRevision).countOnly().build())
                         .count();
@@ -172,7 +174,7 @@ class ConcurrentReadTest {
     }
 
     /** Verifies that the same hash revision and compact revision give the same hash. */
-    private void checkHashIsStable(long requestedRevision) {
+    private void assertHashIsStable(long requestedRevision) {
         KvHash first = state.hashKv(requestedRevision);
         if (requestedRevision == 0) return;
         KvHash second = state.hashKv(requestedRevision);

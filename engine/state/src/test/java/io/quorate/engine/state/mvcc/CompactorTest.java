@@ -104,7 +104,7 @@ class CompactorTest {
 
     @Test
     @Tag("SE-10")
-    void recreatedKeyKeepsItsNewGeneration() {
+    void recreatedKeyKeepsCreateRevisionAndVersion() {
         fixture.put("a", "1");
         fixture.delete("a");
         fixture.put("a", "2");
@@ -221,13 +221,13 @@ class CompactorTest {
         for (int i = 0; i < 30; i++) fixture.put("k" + i % 10, "" + i);
         fixture.compact(10);
         fixture.state.compactStep(2);
-        CompletableFuture<Void> first = fixture.state.whenCompacted(10);
+        CompletableFuture<Void> firstCompaction = fixture.state.whenCompacted(10);
         fixture.compact(20);
         fixture.compact(31);
-        CompletableFuture<Void> last = fixture.state.whenCompacted(31);
+        CompletableFuture<Void> lastCompaction = fixture.state.whenCompacted(31);
         fixture.finishCompaction();
-        first.join();
-        last.join();
+        firstCompaction.join();
+        lastCompaction.join();
         assertEquals(10, recordCount());
     }
 
@@ -248,10 +248,10 @@ class CompactorTest {
         fixture.commit();
         fixture.compact(101);
         while (fixture.state.isCompactionPending()) {
-            int before = recordCount();
+            int recordCountBefore = recordCount();
             fixture.state.compactStep(7);
             fixture.commit();
-            assertTrue(before - recordCount() <= 7);
+            assertTrue(recordCountBefore - recordCount() <= 7);
         }
         assertEquals(1, recordCount());
     }

@@ -170,11 +170,11 @@ class HashKvTest {
         fixture.put("a", "1");
         fixture.put("a", "2");
         fixture.compact(3);
-        assertError(EtcdError.COMPACTED, 2);
-        assertError(EtcdError.FUTURE_REVISION, 4);
+        assertHashKvFails(EtcdError.COMPACTED, 2);
+        assertHashKvFails(EtcdError.FUTURE_REVISION, 4);
     }
 
-    private void assertError(EtcdError error, long revision) {
+    private void assertHashKvFails(EtcdError error, long revision) {
         var exception = assertThrows(EtcdException.class, () -> fixture.state.hashKv(revision));
         assertEquals(error, exception.error());
     }

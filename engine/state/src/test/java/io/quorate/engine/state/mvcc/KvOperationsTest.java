@@ -176,8 +176,9 @@ class KvOperationsTest {
         assertEquals(2, kv.createRevision());
         assertEquals(3, kv.modRevision());
         assertEquals(2, kv.version());
-        Requests.QueryBuilder byValue = all().keysOnly().sort(SortTarget.VALUE, Order.DESCEND);
-        assertEquals(0, fixture.range(byValue).kvs().getFirst().value().length);
+        Requests.QueryBuilder sortedByValueQuery =
+                all().keysOnly().sort(SortTarget.VALUE, Order.DESCEND);
+        assertEquals(0, fixture.range(sortedByValueQuery).kvs().getFirst().value().length);
     }
 
     @Test

@@ -10,10 +10,10 @@ import static io.quorate.engine.state.Requests.get;
 import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.txn;
-import static io.quorate.engine.state.command.Command.Relation.EQUAL;
-import static io.quorate.engine.state.command.Command.Relation.GREATER;
-import static io.quorate.engine.state.command.Command.Relation.LESS;
-import static io.quorate.engine.state.command.Command.Relation.NOT_EQUAL;
+import static io.quorate.engine.state.command.Command.CompareResult.EQUAL;
+import static io.quorate.engine.state.command.Command.CompareResult.GREATER;
+import static io.quorate.engine.state.command.Command.CompareResult.LESS;
+import static io.quorate.engine.state.command.Command.CompareResult.NOT_EQUAL;
 import static io.quorate.engine.state.command.Command.Target.CREATE;
 import static io.quorate.engine.state.command.Command.Target.LEASE;
 import static io.quorate.engine.state.command.Command.Target.MOD;
@@ -56,7 +56,7 @@ class TransactionTest {
         fixture.close();
     }
 
-    private boolean succeeds(Command.Compare... compares) {
+    private boolean comparesSucceed(Command.Compare... compares) {
         return fixture.txn(txn(List.of(compares), NO_OPS, NO_OPS)).succeeded();
     }
 
@@ -66,25 +66,26 @@ class TransactionTest {
     void comparesSupportAllTargets() {
         fixture.put("a", "1");
         fixture.put("a", "5");
-        assertTrue(succeeds(compare("a", VERSION, EQUAL, 2)));
-        assertTrue(succeeds(compare("a", CREATE, LESS, 3)));
-        assertTrue(succeeds(compare("a", MOD, GREATER, 2)));
-        assertTrue(succeeds(compare("a", LEASE, EQUAL, 0)));
-        assertTrue(succeeds(compareValue("a", GREATER, "4")));
-        assertTrue(succeeds(compareValue("a", NOT_EQUAL, "")));
-        assertFalse(succeeds(compare("a", MOD, EQUAL, 2)));
-        assertFalse(succeeds(compare("a", VERSION, EQUAL, 2), compareValue("a", EQUAL, "1")));
+        assertTrue(comparesSucceed(compare("a", VERSION, EQUAL, 2)));
+        assertTrue(comparesSucceed(compare("a", CREATE, LESS, 3)));
+        assertTrue(comparesSucceed(compare("a", MOD, GREATER, 2)));
+        assertTrue(comparesSucceed(compare("a", LEASE, EQUAL, 0)));
+        assertTrue(comparesSucceed(compareValue("a", GREATER, "4")));
+        assertTrue(comparesSucceed(compareValue("a", NOT_EQUAL, "")));
+        assertFalse(comparesSucceed(compare("a", MOD, EQUAL, 2)));
+        assertFalse(
+                comparesSucceed(compare("a", VERSION, EQUAL, 2), compareValue("a", EQUAL, "1")));
     }
 
     @Test
     @Tag("TX-11")
     void missingKeyComparesAsZeroAndFailsValueCompares() {
-        assertTrue(succeeds(compare("a", VERSION, EQUAL, 0)));
-        assertTrue(succeeds(compare("a", CREATE, LESS, 1)));
-        assertFalse(succeeds(compare("a", MOD, GREATER, 0)));
-        assertTrue(succeeds(compare("a", LEASE, EQUAL, 0)));
-        for (Command.Relation relation : Command.Relation.values()) {
-            assertFalse(succeeds(compareValue("a", relation, "")));
+        assertTrue(comparesSucceed(compare("a", VERSION, EQUAL, 0)));
+        assertTrue(comparesSucceed(compare("a", CREATE, LESS, 1)));
+        assertFalse(comparesSucceed(compare("a", MOD, GREATER, 0)));
+        assertTrue(comparesSucceed(compare("a", LEASE, EQUAL, 0)));
+        for (Command.CompareResult relation : Command.CompareResult.values()) {
+            assertFalse(comparesSucceed(compareValue("a", relation, "")));
         }
     }
 
@@ -93,10 +94,16 @@ class TransactionTest {
     void rangeCompareMustHoldForAllKeys() {
         fixture.put("a", "1");
         fixture.put("b", "1");
-        assertTrue(succeeds(new Command.Compare(bytes("a"), bytes("c"), VERSION, EQUAL, 1, EMPTY)));
-        assertFalse(succeeds(new Command.Compare(bytes("a"), bytes("c"), MOD, LESS, 3, EMPTY)));
-        assertTrue(succeeds(new Command.Compare(bytes("x"), bytes("z"), MOD, LESS, 3, EMPTY)));
-        assertFalse(succeeds(new Command.Compare(bytes("x"), bytes("z"), VALUE, EQUAL, 0, EMPTY)));
+        assertTrue(
+                comparesSucceed(
+                        new Command.Compare(bytes("a"), bytes("c"), VERSION, EQUAL, 1, EMPTY)));
+        assertFalse(
+                comparesSucceed(new Command.Compare(bytes("a"), bytes("c"), MOD, LESS, 3, EMPTY)));
+        assertTrue(
+                comparesSucceed(new Command.Compare(bytes("x"), bytes("z"), MOD, LESS, 3, EMPTY)));
+        assertFalse(
+                comparesSucceed(
+                        new Command.Compare(bytes("x"), bytes("z"), VALUE, EQUAL, 0, EMPTY)));
     }
 
     @Test
@@ -126,7 +133,8 @@ class TransactionTest {
     @Tag("TX-16")
     @Tag("TX-19")
     void rangeSeesEarlierWritesOfSameTxn() {
-        Command.Txn inner = txn(List.of(), List.of(op(put("b", "2")), op(all().build())), NO_OPS);
+        Command.Txn innerTxn =
+                txn(List.of(), List.of(op(put("b", "2")), op(all().build())), NO_OPS);
         Result.Txn result =
                 fixture.txn(
                         txn(
@@ -135,7 +143,7 @@ class TransactionTest {
                                         op(all().build()),
                                         op(put("a", "1")),
                                         op(all().build()),
-                                        op(inner),
+                                        op(innerTxn),
                                         op(all().countOnly().build())),
                                 NO_OPS));
         RangeResult before = ((Result.RangeOpResult) result.results().get(0)).range();
@@ -153,12 +161,12 @@ class TransactionTest {
     @Test
     @Tag("TX-15")
     void nestedComparesUseStateBeforeOuterTxn() {
-        Command.Txn inner =
+        Command.Txn innerTxn =
                 txn(
                         List.of(compare("a", VERSION, EQUAL, 0)),
                         List.of(op(put("b", "a was missing"))),
                         List.of(op(put("b", "a was there"))));
-        fixture.txn(txn(List.of(), List.of(op(put("a", "1")), op(inner)), NO_OPS));
+        fixture.txn(txn(List.of(), List.of(op(put("a", "1")), op(innerTxn)), NO_OPS));
         assertEquals("a=1 b=a was missing", fixture.content(0));
     }
 
@@ -168,13 +176,14 @@ class TransactionTest {
         fixture.put("a", "1");
         var ignoreValuePut = new Command.Put(bytes("missing"), EMPTY, 0, false, true, false);
         var unknownLeasePut = new Command.Put(bytes("b"), EMPTY, 9, false, false, false);
-        Command.Txn inner = txn(List.of(), List.of(op(put("c", "1")), op(unknownLeasePut)), NO_OPS);
+        Command.Txn innerTxn =
+                txn(List.of(), List.of(op(put("c", "1")), op(unknownLeasePut)), NO_OPS);
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
                 txn(List.of(), List.of(op(put("a", "2")), op(ignoreValuePut)), NO_OPS));
         fixture.assertRejected(
                 EtcdError.LEASE_NOT_FOUND,
-                txn(List.of(), List.of(op(put("a", "2")), op(inner)), NO_OPS));
+                txn(List.of(), List.of(op(put("a", "2")), op(innerTxn)), NO_OPS));
         fixture.restart();
         assertEquals("a=1", fixture.content(0));
         assertEquals(1, fixture.store.recordCount(Keyspaces.KEY));
@@ -206,7 +215,7 @@ class TransactionTest {
     @Test
     @Tag("TX-25")
     void emptyTxnSucceedsWithoutNewRevision() {
-        assertTrue(succeeds());
+        assertTrue(comparesSucceed());
         assertEquals(1, fixture.state.revision());
     }
 
@@ -215,22 +224,22 @@ class TransactionTest {
     @Tag("TX-22")
     void txnOfRangesIsServedAsRead() {
         fixture.put("a", "1");
-        Command.Txn read =
+        Command.Txn readOnlyTxn =
                 txn(
                         List.of(compareValue("a", EQUAL, "2")),
                         NO_OPS,
                         List.of(op(get("a").build()), op(get("b").build())));
-        assertTrue(RequestValidator.isReadOnly(read));
-        Result.Txn result = fixture.state.txn(read);
+        assertTrue(RequestValidator.isReadOnly(readOnlyTxn));
+        Result.Txn result = fixture.state.txn(readOnlyTxn);
         assertFalse(result.succeeded());
         assertEquals(2, result.revision());
         assertEquals(2, result.results().size());
-        assertEquals(DeepToString.of(result), DeepToString.of(fixture.txn(read)));
+        assertEquals(DeepToString.of(result), DeepToString.of(fixture.txn(readOnlyTxn)));
 
         Command.Txn futureRevisionTxn =
                 txn(List.of(), List.of(op(get("a").atRevision(9).build())), NO_OPS);
         assertThrows(EtcdException.class, () -> fixture.state.txn(futureRevisionTxn));
-        Command.Txn nested = txn(List.of(), List.of(op(read)), NO_OPS);
+        Command.Txn nested = txn(List.of(), List.of(op(readOnlyTxn)), NO_OPS);
         assertFalse(RequestValidator.isReadOnly(nested));
         assertFalse(RequestValidator.isReadOnly(txn(List.of(), NO_OPS, List.of(op(delete("a"))))));
         assertThrows(IllegalArgumentException.class, () -> fixture.state.txn(nested));
@@ -267,9 +276,9 @@ class TransactionTest {
         fixture.txn(txn(List.of(), List.of(op(deleteFromA), op(put("a", "2"))), NO_OPS));
         assertEquals("a=2", fixture.content(0));
         assertEquals("a=2", fixture.content(4));
-        KeyValue recreated = fixture.range(get("a")).kvs().getFirst();
-        assertEquals(1, recreated.version());
-        assertEquals(4, recreated.createRevision());
+        KeyValue recreatedKv = fixture.range(get("a")).kvs().getFirst();
+        assertEquals(1, recreatedKv.version());
+        assertEquals(4, recreatedKv.createRevision());
         var ignoreValuePut = new Command.Put(bytes("a"), EMPTY, 0, false, true, false);
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
@@ -283,9 +292,9 @@ class TransactionTest {
     @Test
     @Tag("TX-05")
     void allowsDeleteOfKeyPutByEarlierNestedTxn() {
-        Command.Txn puts = txn(List.of(), List.of(op(put("a", "1"))), NO_OPS);
-        Command.Txn deletes = txn(List.of(), List.of(op(delete("a"))), NO_OPS);
-        fixture.txn(txn(List.of(), List.of(op(puts), op(deletes)), NO_OPS));
+        Command.Txn putTxn = txn(List.of(), List.of(op(put("a", "1"))), NO_OPS);
+        Command.Txn deleteTxn = txn(List.of(), List.of(op(delete("a"))), NO_OPS);
+        fixture.txn(txn(List.of(), List.of(op(putTxn), op(deleteTxn)), NO_OPS));
         assertEquals("", fixture.content(2));
         assertEquals(2, fixture.state.revision());
         fixture.restart();

@@ -64,7 +64,7 @@ class KeyValueCodecTest {
                     Arrays.fill(value, (byte) 0x30);
                     long lease = number == 1 ? 0 : -number;
                     byte[] record = KeyValueCodec.encode(key, number, number, number, value, lease);
-                    boolean parsed = assertSameFields(record);
+                    boolean parsed = assertFieldsMatchIfPartiallyParsed(record);
                     if (keyLength <= 60 && valueLength >= 100) {
                         assertTrue(parsed, "the whole record was needed");
                     }
@@ -73,7 +73,7 @@ class KeyValueCodecTest {
         }
     }
 
-    private static boolean assertSameFields(byte[] record) {
+    private static boolean assertFieldsMatchIfPartiallyParsed(byte[] record) {
         byte[] prefix = Arrays.copyOf(record, 128);
         byte[] suffix = new byte[16];
         int suffixLength = Math.min(record.length, suffix.length);
@@ -83,13 +83,13 @@ class KeyValueCodecTest {
                 suffix,
                 suffix.length - suffixLength,
                 suffixLength);
-        KeyValueCodec partial = new KeyValueCodec();
-        if (!partial.readPrefixAndSuffix(prefix, suffix, record.length)) return false;
-        KeyValueCodec full = new KeyValueCodec().read(record);
-        assertArrayEquals(full.key(), partial.key());
-        assertEquals(full.createRevision(), partial.createRevision());
-        assertEquals(full.version(), partial.version());
-        assertEquals(full.lease(), partial.lease());
+        KeyValueCodec partialCodec = new KeyValueCodec();
+        if (!partialCodec.readPrefixAndSuffix(prefix, suffix, record.length)) return false;
+        KeyValueCodec fullCodec = new KeyValueCodec().read(record);
+        assertArrayEquals(fullCodec.key(), partialCodec.key());
+        assertEquals(fullCodec.createRevision(), partialCodec.createRevision());
+        assertEquals(fullCodec.version(), partialCodec.version());
+        assertEquals(fullCodec.lease(), partialCodec.lease());
         return true;
     }
 

@@ -13,7 +13,7 @@ class EventHistoryTest {
     private final EventHistory history = new EventHistory(0, 0);
     private final List<EventHistory.Node> nodes = new ArrayList<>();
 
-    private void append(long from, long to) {
+    private void appendRevisions(long from, long to) {
         if (nodes.isEmpty()) nodes.add(history.oldest());
         for (long revision = from; revision <= to; revision++) {
             history.append(revision, List.of());
@@ -23,17 +23,17 @@ class EventHistoryTest {
 
     @Test
     void evictedNodesAreUnlinked() {
-        append(1, 5);
+        appendRevisions(1, 5);
         history.onCommitted();
         assertEquals(5, history.oldest().revision);
         for (EventHistory.Node node : nodes) assertNull(node.next);
-        append(6, 6);
+        appendRevisions(6, 6);
         assertSame(history.newest(), nodes.get(5).next);
     }
 
     @Test
     void retainedRevisionsStayLinkedUntilReleased() {
-        append(1, 5);
+        appendRevisions(1, 5);
         history.retainAfter(3);
         history.onCommitted();
         assertEquals(3, history.oldest().revision);

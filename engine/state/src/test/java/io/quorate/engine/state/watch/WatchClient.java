@@ -44,7 +44,7 @@ final class WatchClient implements AutoCloseable {
     /**
      * Drains and formats all available messages, such as {@code created 0 @1 | 0 @2: put a=1 2}.
      */
-    String read() {
+    String drainAsText() {
         return drain().stream().map(WatchClient::format).collect(Collectors.joining(" | "));
     }
 
@@ -69,7 +69,7 @@ final class WatchClient implements AutoCloseable {
         };
     }
 
-    private static String format(WatchEvent event, boolean withPrevious) {
+    private static String format(WatchEvent event, boolean includePrevKv) {
         KeyValue kv = event.decodedKeyValue();
         String change =
                 event.isDelete()
@@ -79,7 +79,7 @@ final class WatchClient implements AutoCloseable {
                                 + "="
                                 + Requests.text(kv.value());
         String previousSuffix = "";
-        if (withPrevious) {
+        if (includePrevKv) {
             byte[] record = event.previousKeyValue();
             previousSuffix =
                     " was "

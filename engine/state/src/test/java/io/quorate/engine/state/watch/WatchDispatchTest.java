@@ -16,9 +16,9 @@ import java.util.Queue;
 
 /** Tests which thread dispatches watch events. Dispatcher tasks run only when a test runs them. */
 class WatchDispatchTest {
-    private final Queue<Runnable> dispatcher = new ArrayDeque<>();
+    private final Queue<Runnable> dispatcherTasks = new ArrayDeque<>();
     private final StateMachine state =
-            StateMachine.open(new FakeStateStore(), StateOptions.DEFAULT, dispatcher::add);
+            StateMachine.open(new FakeStateStore(), StateOptions.DEFAULT, dispatcherTasks::add);
 
     @AfterEach
     void close() {
@@ -41,21 +41,21 @@ class WatchDispatchTest {
     void applyThreadDispatchesInlineToSingleStream() {
         WatchClient singleWatchClient = openIdleStream(1);
         put("1");
-        assertEquals(0, dispatcher.size());
+        assertEquals(0, dispatcherTasks.size());
         assertEquals(1, singleWatchClient.takeWakeupCount());
-        assertEquals("0 @2: new a=1 2", singleWatchClient.read());
+        assertEquals("0 @2: new a=1 2", singleWatchClient.drainAsText());
     }
 
     @Test
     void dispatcherWakesMultipleStreams() {
-        WatchClient first = openIdleStream(1);
-        WatchClient second = openIdleStream(1);
+        WatchClient firstClient = openIdleStream(1);
+        WatchClient secondClient = openIdleStream(1);
         put("1");
-        assertEquals(0, first.takeWakeupCount() + second.takeWakeupCount());
+        assertEquals(0, firstClient.takeWakeupCount() + secondClient.takeWakeupCount());
 
-        dispatcher.remove().run();
-        assertEquals(1, first.takeWakeupCount());
-        assertEquals(1, second.takeWakeupCount());
+        dispatcherTasks.remove().run();
+        assertEquals(1, firstClient.takeWakeupCount());
+        assertEquals(1, secondClient.takeWakeupCount());
     }
 
     @Test
@@ -65,12 +65,13 @@ class WatchDispatchTest {
         put("1");
         manyWatchesClient.close();
         put("2");
-        assertEquals("", singleWatchClient.read());
+        assertEquals("", singleWatchClient.drainAsText());
 
-        dispatcher.remove().run();
+        dispatcherTasks.remove().run();
         put("3");
         assertEquals(
-                "0 @2: new a=1 2 | 0 @3: put a=2 3 | 0 @4: put a=3 4", singleWatchClient.read());
-        assertEquals(0, dispatcher.size());
+                "0 @2: new a=1 2 | 0 @3: put a=2 3 | 0 @4: put a=3 4",
+                singleWatchClient.drainAsText());
+        assertEquals(0, dispatcherTasks.size());
     }
 }

@@ -79,7 +79,7 @@ class WatchLoadTest {
     private long writtenRevision = 1;
 
     /** Whether the writer has finished. Guarded by this. */
-    private boolean finished;
+    private boolean writerFinished;
 
     @AfterEach
     void stop() {
@@ -108,35 +108,35 @@ class WatchLoadTest {
 
     private void runScenario(Random random) throws Exception {
         store = backend.open(directory, backgroundExecutor);
-        setState(open(random));
+        setState(openStateMachine(random));
         List<Reader> readers = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<?>> tasks = new ArrayList<>();
             for (int i = 0; i < READERS; i++) {
                 Reader reader = new Reader(new Random(random.nextLong()), i % 3 == 0);
                 readers.add(reader);
-                tasks.add(threads.submit((Callable<Void>) reader::readAll));
+                tasks.add(threads.submit((Callable<Void>) reader::readUntilLastWrite));
             }
             try {
-                write(random);
+                runWriter(random);
             } finally {
-                finish();
-                for (Reader reader : readers) reader.available.release();
+                markWriterFinished();
+                for (Reader reader : readers) reader.messageAvailable.release();
             }
             for (Future<?> reader : tasks) reader.get(TIMEOUT_MINUTES, TimeUnit.MINUTES);
         }
-        int watches = 0;
+        int sessionCount = 0;
         for (Reader reader : readers) {
-            watches += reader.sessions.size();
+            sessionCount += reader.sessions.size();
             assertEquals(List.of(), validator.check(reader.sessions, writtenRevision));
         }
-        assertTrue(watches >= 2 * READERS, "too few watches were re-created");
+        assertTrue(sessionCount >= 2 * READERS, "too few watches were re-created");
         assertEquals(0, state.watches().pendingEventCount());
         state.close();
         store.close();
     }
 
-    private StateMachine open(Random random) {
+    private StateMachine openStateMachine(Random random) {
         StateOptions options = new StateOptions(random.nextInt(5000), random.nextInt(5000));
         return StateMachine.open(
                 store, options, task -> Thread.ofVirtual().name("dispatch").start(task));
@@ -152,13 +152,13 @@ class WatchLoadTest {
         notifyAll();
     }
 
-    private synchronized void finish() {
-        finished = true;
+    private synchronized void markWriterFinished() {
+        writerFinished = true;
         notifyAll();
     }
 
-    private synchronized boolean isFinished() {
-        return finished;
+    private synchronized boolean isWriterFinished() {
+        return writerFinished;
     }
 
     /** Waits until a state machine other than the given closed one is running. */
@@ -169,23 +169,23 @@ class WatchLoadTest {
     }
 
     private synchronized void awaitWritten(long revision) throws InterruptedException {
-        while (writtenRevision < revision && !finished) wait();
+        while (writtenRevision < revision && !writerFinished) wait();
     }
 
     // ---- writer ----
 
-    private void write(Random random) {
+    private void runWriter(Random random) {
         StateMachine machine = state;
         for (int i = 0; i < WRITES; i++) {
-            long before = machine.revision();
-            apply(machine, randomCommand(random, before, machine.compactRevision()));
+            long currentRevision = machine.revision();
+            apply(machine, randomCommand(random, currentRevision, machine.compactRevision()));
             recordWritten(machine.revision());
             if (random.nextInt(8) == 0) machine.commit(Durability.LAZY).join();
             if (machine.isCompactionPending() && random.nextInt(4) == 0) {
                 machine.compactStep(1 + random.nextInt(200));
             }
             if (random.nextInt(100) == 0) machine.commit(Durability.SYNC).join();
-            if (random.nextInt(WRITES / 4) == 0) machine = crash(machine, random);
+            if (random.nextInt(WRITES / 4) == 0) machine = crashAndRecover(machine, random);
         }
     }
 
@@ -199,20 +199,20 @@ class WatchLoadTest {
         if (!changes.isEmpty()) validator.recordWrite(machine.revision(), changes);
     }
 
-    private StateMachine crash(StateMachine machine, Random random) {
-        switchState(null, machine);
+    private StateMachine crashAndRecover(StateMachine machine, Random random) {
+        replaceAndCloseState(null, machine);
         store = backend.crash(store, directory, backgroundExecutor);
-        StateMachine next = open(random);
-        setState(next);
+        StateMachine recoveredMachine = openStateMachine(random);
+        setState(recoveredMachine);
         // Replay while the readers are already reconnecting, so their start revisions may be in the
         // future.
-        for (int index = (int) next.applied().index(); index < log.size(); index++) {
-            next.apply(log.get(index), new LogPosition(index + 1, 1));
+        for (int index = (int) recoveredMachine.applied().index(); index < log.size(); index++) {
+            recoveredMachine.apply(log.get(index), new LogPosition(index + 1, 1));
         }
-        return next;
+        return recoveredMachine;
     }
 
-    private void switchState(StateMachine next, StateMachine oldMachine) {
+    private void replaceAndCloseState(StateMachine next, StateMachine oldMachine) {
         setState(next);
         oldMachine.close();
     }
@@ -247,8 +247,8 @@ class WatchLoadTest {
         return keyName(random.nextInt(KEYS));
     }
 
-    private static String keyName(int key) {
-        return "k%02d".formatted(key);
+    private static String keyName(int keyIndex) {
+        return "k%02d".formatted(keyIndex);
     }
 
     /** Computes the changes that a command will make, using ordinary reads. */
@@ -281,16 +281,16 @@ class WatchLoadTest {
     private final class Reader {
         private final Random random;
         private final boolean slow;
-        private final byte[] from;
-        private final byte[] to;
+        private final byte[] startKey;
+        private final byte[] rangeEnd;
         private final boolean noPuts;
         private final boolean noDeletes;
         private final boolean prevKv;
-        private final Semaphore available = new Semaphore(0);
+        private final Semaphore messageAvailable = new Semaphore(0);
         final List<Session> sessions = new ArrayList<>();
-        private List<Response> received;
+        private List<Response> responses;
         private long nextRevision;
-        private boolean ended;
+        private boolean sessionEnded;
         private boolean hubClosed;
         private long progressRevision;
 
@@ -298,26 +298,26 @@ class WatchLoadTest {
             this.random = random;
             this.slow = slow;
             boolean singleKey = random.nextInt(4) == 0;
-            from = bytes(singleKey ? randomKey(random) : "k0");
-            to = singleKey ? Requests.EMPTY : bytes("k" + (1 + random.nextInt(2)));
+            startKey = bytes(singleKey ? randomKey(random) : "k0");
+            rangeEnd = singleKey ? Requests.EMPTY : bytes("k" + (1 + random.nextInt(2)));
             noPuts = random.nextInt(6) == 0;
             noDeletes = random.nextInt(6) == 0;
             prevKv = random.nextBoolean();
             nextRevision = 1 + random.nextInt(400);
         }
 
-        Void readAll() throws InterruptedException {
+        Void readUntilLastWrite() throws InterruptedException {
             StateMachine machine = null;
-            while (!hasSeenAll()) {
+            while (!hasSeenLastWrite()) {
                 machine = awaitState(hubClosed ? machine : null);
-                read(machine);
+                runWatchSession(machine);
             }
             return null;
         }
 
-        private void read(StateMachine machine) throws InterruptedException {
-            KeyRange range = KeyRange.of(from, to);
-            received = new ArrayList<>();
+        private void runWatchSession(StateMachine machine) throws InterruptedException {
+            KeyRange range = KeyRange.of(startKey, rangeEnd);
+            responses = new ArrayList<>();
             sessions.add(
                     new Session(
                             new Request(
@@ -326,23 +326,30 @@ class WatchLoadTest {
                                     !noPuts,
                                     !noDeletes,
                                     prevKv),
-                            received));
-            ended = false;
+                            responses));
+            sessionEnded = false;
             hubClosed = false;
-            try (WatchStream stream = machine.watches().open(available::release)) {
+            try (WatchStream stream = machine.watches().open(messageAvailable::release)) {
                 // A second watch on the same stream, whose events are ignored but must not
                 // interfere.
-                stream.create(0, WatchQuery.key(from, 0));
+                stream.create(0, WatchQuery.key(startKey, 0));
                 stream.create(
                         7,
                         new WatchQuery(
-                                from, to, nextRevision, noPuts, noDeletes, prevKv, false, false));
-                while (!ended) {
+                                startKey,
+                                rangeEnd,
+                                nextRevision,
+                                noPuts,
+                                noDeletes,
+                                prevKv,
+                                false,
+                                false));
+                while (!sessionEnded) {
                     WatchMessage message = stream.next();
                     if (message != null) onMessage(message);
-                    else if (hasSeenAll()) ended = true;
-                    else if (isFinished()) stream.requestProgress(7);
-                    else available.acquire();
+                    else if (hasSeenLastWrite()) sessionEnded = true;
+                    else if (isWriterFinished()) stream.requestProgress(7);
+                    else messageAvailable.acquire();
                     injectRandomActions(stream, machine);
                 }
             }
@@ -352,15 +359,15 @@ class WatchLoadTest {
          * Returns whether an event or a progress notification has covered the last write. A watch
          * that starts after the last write receives neither.
          */
-        private boolean hasSeenAll() {
-            return isFinished()
+        private boolean hasSeenLastWrite() {
+            return isWriterFinished()
                     && Math.max(progressRevision, nextRevision - 1) >= writtenRevision();
         }
 
         private void injectRandomActions(WatchStream stream, StateMachine machine)
                 throws InterruptedException {
             if (random.nextInt(20) == 0) stream.requestProgress();
-            if (random.nextInt(500) == 0) ended = true;
+            if (random.nextInt(500) == 0) sessionEnded = true;
             if (slow && random.nextInt(50) == 0) {
                 awaitWritten(machine.revision() + random.nextInt(800));
             }
@@ -370,22 +377,22 @@ class WatchLoadTest {
             switch (message) {
                 case WatchMessage.Events events when events.watchId() == 7 -> {
                     List<ObservedEvent> observed =
-                            events.events().stream().map(this::toObserved).toList();
-                    received.add(new Events(events.revision(), observed));
+                            events.events().stream().map(this::toObservedEvent).toList();
+                    responses.add(new Events(events.revision(), observed));
                     nextRevision = observed.getLast().revision() + 1;
                 }
                 case WatchMessage.Progress(var id, var revision) -> {
-                    received.add(new Progress(revision));
+                    responses.add(new Progress(revision));
                     nextRevision = Math.max(nextRevision, revision + 1);
                     progressRevision = revision;
                 }
                 case WatchMessage.Compacted(var id, var revision) when id == 7 -> {
-                    received.add(new Compacted(revision));
+                    responses.add(new Compacted(revision));
                     nextRevision = revision;
-                    ended = true;
+                    sessionEnded = true;
                 }
                 case WatchMessage.Closed closedMessage -> {
-                    ended = true;
+                    sessionEnded = true;
                     hubClosed = true;
                 }
                 case WatchMessage.Created created -> {}
@@ -396,9 +403,9 @@ class WatchLoadTest {
             }
         }
 
-        private ObservedEvent toObserved(WatchEvent event) {
+        private ObservedEvent toObservedEvent(WatchEvent event) {
             KeyValue kv = event.decodedKeyValue();
-            byte[] before = prevKv ? event.previousKeyValue() : null;
+            byte[] previousRecord = prevKv ? event.previousKeyValue() : null;
             assertEquals(event.isCreate(), !event.isDelete() && kv.version() == 1);
             return new ObservedEvent(
                     text(kv.key()),
@@ -406,7 +413,9 @@ class WatchLoadTest {
                     kv.modRevision(),
                     kv.createRevision(),
                     kv.version(),
-                    before == null ? null : text(KeyValueCodec.decode(before).value()));
+                    previousRecord == null
+                            ? null
+                            : text(KeyValueCodec.decode(previousRecord).value()));
         }
     }
 

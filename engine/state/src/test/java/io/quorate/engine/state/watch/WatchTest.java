@@ -53,8 +53,9 @@ class WatchTest {
         fixture.delete("a");
         fixture.put("a", "2");
         assertEquals(
-                "created 0 @2 | 0 @3: put a=1 3 | 0 @5: del a 5 | 0 @6: new a=2 6", client.read());
-        assertEquals("", client.read());
+                "created 0 @2 | 0 @3: put a=1 3 | 0 @5: del a 5 | 0 @6: new a=2 6",
+                client.drainAsText());
+        assertEquals("", client.drainAsText());
     }
 
     @Test
@@ -100,7 +101,7 @@ class WatchTest {
                 "created 0 @4 | created 1 @4"
                         + " | 0 @5: new c=1 5, del d0 5, del d1 5, del d2 5, new a=2 5, new e=5 5,"
                         + " new b=6 5 | 1 @5: new b=6 5",
-                sortEventMessages(client.read()));
+                sortEventMessages(client.drainAsText()));
     }
 
     /**
@@ -132,7 +133,7 @@ class WatchTest {
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
                 new Command.Put(bytes("a"), bytes(""), 0, false, true, false));
-        assertEquals("created 0 @1", client.read());
+        assertEquals("created 0 @1", client.drainAsText());
     }
 
     @Test
@@ -144,11 +145,11 @@ class WatchTest {
         fixture.commit();
         fixture.put("a", "2");
         client.watch("a", 1);
-        assertEquals("created 0 @4 | 0 @4: new a=1 2, put a=2 4", client.read());
+        assertEquals("created 0 @4 | 0 @4: new a=1 2, put a=2 4", client.drainAsText());
         fixture.put("a", "3");
-        assertEquals("0 @5: put a=3 5", client.read());
+        assertEquals("0 @5: put a=3 5", client.drainAsText());
         client.watch("a", 4);
-        assertEquals("created 1 @5 | 1 @5: put a=2 4, put a=3 5", client.read());
+        assertEquals("created 1 @5 | 1 @5: put a=2 4, put a=3 5", client.drainAsText());
     }
 
     @Test
@@ -185,9 +186,9 @@ class WatchTest {
         assertFalse(client.stream.requestProgress(0));
         fixture.put("a", "2");
         fixture.put("a", "3");
-        assertEquals("created 0 @1 | 0 @4: put a=3 4", client.read());
+        assertEquals("created 0 @1 | 0 @4: put a=3 4", client.drainAsText());
         assertTrue(client.stream.requestProgress());
-        assertEquals("progress -1 @4", client.read());
+        assertEquals("progress -1 @4", client.drainAsText());
     }
 
     @Test
@@ -197,13 +198,13 @@ class WatchTest {
         long emptyKeyWatchId = client.watch("", 0);
         long allKeysWatchId = client.watch("", "\0", 0);
         long fromBWatchId = client.watch("b", "\0", 0);
-        client.read();
+        client.drainAsText();
         fixture.put("\0", "1");
         assertEquals(
                 emptyKeyWatchId + " @2: new \0=1 2 | " + allKeysWatchId + " @2: new \0=1 2",
-                client.read());
+                client.drainAsText());
         fixture.put("b", "1");
-        String output = client.read();
+        String output = client.drainAsText();
         assertTrue(output.contains(allKeysWatchId + " @3: new b=1 3"), output);
         assertTrue(output.contains(fromBWatchId + " @3: new b=1 3"), output);
     }
@@ -217,7 +218,7 @@ class WatchTest {
         assertEquals(
                 "rejected @1 mvcc: watcher range is empty"
                         + " | rejected @1 etcdserver: mvcc: required revision has been compacted",
-                client.read());
+                client.drainAsText());
         assertEquals(0, fixture.state.watches().watcherCount());
     }
 
@@ -237,7 +238,7 @@ class WatchTest {
                 "created 1 @1 | created 0 @1 | created 2 @1 | rejected @1 mvcc: duplicate watch ID"
                         + " provided on the WatchStream | canceled 2 @1 | created 2 @1"
                         + " | created 3 @1",
-                client.read());
+                client.drainAsText());
     }
 
     @Test
@@ -249,7 +250,7 @@ class WatchTest {
         fixture.put("a", "2");
         assertFalse(client.stream.cancel(id));
         assertFalse(client.stream.cancel(77));
-        assertEquals("created 0 @1 | 0 @2: new a=1 2 | canceled 0 @2", client.read());
+        assertEquals("created 0 @1 | 0 @2: new a=1 2 | canceled 0 @2", client.drainAsText());
     }
 
     @Test
@@ -262,12 +263,13 @@ class WatchTest {
         fixture.put("a", "1");
         fixture.delete("a");
         assertEquals(
-                "created 1 @1 | created 2 @1 | 2 @2: new a=1 2 | 1 @3: del a 3", client.read());
+                "created 1 @1 | created 2 @1 | 2 @2: new a=1 2 | 1 @3: del a 3",
+                client.drainAsText());
         client.stream.create(
                 3, new WatchQuery(bytes("a"), Requests.EMPTY, 1, true, false, true, false, false));
         client.stream.create(
                 4, new WatchQuery(bytes("a"), Requests.EMPTY, 1, true, true, false, false, false));
-        assertEquals("created 3 @3 | created 4 @3 | 3 @3: del a 3 was 1", client.read());
+        assertEquals("created 3 @3 | created 4 @3 | 3 @3: del a 3 was 1", client.drainAsText());
     }
 
     @Test
@@ -291,9 +293,9 @@ class WatchTest {
                 "new a=0 2 was nothing, put a=1 3 was 0, del a 4 was 1, new a=2 5 was nothing";
         assertEquals(
                 "created 9 @5 | created 8 @5 | 9 @5: " + history + " | 8 @5: " + history,
-                client.read());
+                client.drainAsText());
         fixture.put("a", "3");
-        String liveOutput = client.read();
+        String liveOutput = client.drainAsText();
         assertTrue(liveOutput.contains("0 @6: put a=3 6 was 2"), liveOutput);
         assertTrue(
                 liveOutput.contains("1 @6: put a=3 6 |") || liveOutput.endsWith("1 @6: put a=3 6"),
@@ -311,7 +313,9 @@ class WatchTest {
         fixture.finishCompaction();
         client.stream.create(
                 0, new WatchQuery(bytes("a"), Requests.EMPTY, 3, false, false, true, false, false));
-        assertEquals("created 0 @4 | 0 @4: put a=1 3 was nothing, put a=2 4 was 1", client.read());
+        assertEquals(
+                "created 0 @4 | 0 @4: put a=1 3 was nothing, put a=2 4 was 1",
+                client.drainAsText());
     }
 
     @Test
@@ -327,15 +331,15 @@ class WatchTest {
         fixture.commit();
         fixture.finishCompaction();
         client.watch("a", 3);
-        assertEquals("created 0 @5 | compacted 0 4", client.read());
+        assertEquals("created 0 @5 | compacted 0 4", client.drainAsText());
         assertFalse(client.stream.cancel(0));
         client.watch("a", 4);
-        assertEquals("created 1 @5 | 1 @5: del a 4", client.read());
+        assertEquals("created 1 @5 | 1 @5: del a 4", client.drainAsText());
         fixture.put("c", "1");
         fixture.compact(5);
         fixture.finishCompaction();
         client.watch("a", 4);
-        assertEquals("created 2 @6 | compacted 2 5", client.read());
+        assertEquals("created 2 @6 | compacted 2 5", client.drainAsText());
     }
 
     @Test
@@ -350,7 +354,7 @@ class WatchTest {
         fixture.put("a", "3");
         assertEquals(
                 "created 0 @1 | 0 @2: new a=1 2 | 0 @3: put a=2 3 | 0 @4: put a=3 4",
-                client.read());
+                client.drainAsText());
     }
 
     @Test
@@ -368,7 +372,7 @@ class WatchTest {
         fixture.put("a", "2");
         assertEquals(
                 "created 0 @1 | 0 @2: new a=1 2 | progress -1 @3 | progress 0 @3 | 0 @4: put a=2 4",
-                client.read());
+                client.drainAsText());
     }
 
     @Test
@@ -382,9 +386,10 @@ class WatchTest {
         assertTrue(client.stream.requestProgress(0));
         assertFalse(client.stream.requestProgress(1));
         assertEquals(
-                "created 0 @2 | created 1 @2 | progress 0 @2 | 1 @2: new a=1 2", client.read());
+                "created 0 @2 | created 1 @2 | progress 0 @2 | 1 @2: new a=1 2",
+                client.drainAsText());
         assertTrue(client.stream.requestProgress());
-        assertEquals("progress -1 @2", client.read());
+        assertEquals("progress -1 @2", client.drainAsText());
     }
 
     /**
@@ -403,7 +408,7 @@ class WatchTest {
         assertTrue(client.stream.requestProgress());
         assertEquals(
                 "created 0 @2 | created 1 @2 | canceled 0 @2 | 1 @3: new b=2 3 | progress -1 @3",
-                client.read());
+                client.drainAsText());
     }
 
     @Test
@@ -414,8 +419,8 @@ class WatchTest {
         client.watch("k", 0);
         otherClient.watch("k", 0);
         String value = "v".repeat(10_000);
-        int writes = 1000;
-        for (int i = 0; i < writes; i++) {
+        int writeCount = 1000;
+        for (int i = 0; i < writeCount; i++) {
             fixture.put("k", value + i);
             if (i % 10 == 0) fixture.commit();
             assertEquals(
@@ -432,7 +437,7 @@ class WatchTest {
                 assertEquals(++lastRevision, event.revision());
             }
         }
-        assertEquals(writes + 1, lastRevision);
+        assertEquals(writeCount + 1, lastRevision);
         assertEquals(0, fixture.state.watches().slowWatcherCount());
         fixture.put("k", "end");
         assertEquals(1, client.drain().size());
@@ -463,10 +468,10 @@ class WatchTest {
     @Tag("T28")
     @Tag("WA-36")
     void tenThousandWatchesOnOneKeyReceiveEveryRevision() {
-        int watches = 10_000;
-        for (int i = 0; i < watches; i++) client.watch("k", 0);
+        int watchCount = 10_000;
+        for (int i = 0; i < watchCount; i++) client.watch("k", 0);
         client.drain();
-        long[] lastRevisionByWatch = new long[watches];
+        long[] lastRevisionByWatch = new long[watchCount];
         Arrays.fill(lastRevisionByWatch, 1);
         for (int i = 0; i < 20; i++) fixture.put("k", "" + i);
         for (WatchMessage message : client.drain()) {
@@ -483,10 +488,10 @@ class WatchTest {
     @Tag("T28")
     @Tag("WA-36")
     void putReachesOnlyMatchingWatchAmongHundredThousand() {
-        int watches = 100_000;
-        for (int i = 0; i < watches; i++) client.watch("k" + i, 0);
+        int watchCount = 100_000;
+        for (int i = 0; i < watchCount; i++) client.watch("k" + i, 0);
         client.drain();
-        for (int i = 0; i < watches; i += 997) {
+        for (int i = 0; i < watchCount; i += 997) {
             fixture.put("k" + i, "v");
             List<WatchMessage> messages = client.drain();
             assertEquals(1, messages.size());
@@ -500,15 +505,15 @@ class WatchTest {
     void consumerIsWokenOncePerDrain() {
         client.watch("a", 0);
         assertEquals(1, client.takeWakeupCount());
-        client.read();
+        client.drainAsText();
         for (int i = 0; i < 5; i++) fixture.put("a", "" + i);
         assertEquals(1, client.takeWakeupCount());
-        client.read();
+        client.drainAsText();
         fixture.put("b", "1");
         assertEquals(0, client.takeWakeupCount());
         fixture.put("a", "1");
         assertEquals(1, client.takeWakeupCount());
-        client.read();
+        client.drainAsText();
     }
 
     @Test
@@ -517,11 +522,11 @@ class WatchTest {
         client.watch("a", 1);
         assertEquals("created 0 @2", WatchClient.format(client.stream.next()));
         fixture.put("a", "2");
-        assertEquals("0 @3: new a=1 2, put a=2 3", client.read());
+        assertEquals("0 @3: new a=1 2, put a=2 3", client.drainAsText());
         client.takeWakeupCount();
         fixture.put("a", "3");
         assertEquals(1, client.takeWakeupCount());
-        client.read();
+        client.drainAsText();
     }
 
     @Test
@@ -533,10 +538,10 @@ class WatchTest {
         fixture.put("a", "1");
         assertNull(closedClient.stream.next());
         client.watch("a", 0);
-        client.read();
+        client.drainAsText();
         fixture.state.watches().close();
-        assertEquals("closed", client.read());
-        assertEquals("closed", new WatchClient(fixture.state).read());
+        assertEquals("closed", client.drainAsText());
+        assertEquals("closed", new WatchClient(fixture.state).drainAsText());
         assertEquals(0, fixture.state.watches().openStreamCount());
     }
 
@@ -551,7 +556,7 @@ class WatchTest {
                 List.of(hub.openStreamCount(), hub.watcherCount(), hub.slowWatcherCount()));
         fixture.put("b", "1");
         assertEquals(1, hub.pendingEventCount());
-        client.read();
+        client.drainAsText();
         assertEquals(
                 List.of(0L, 2L, 0L),
                 List.of(
@@ -570,10 +575,10 @@ class WatchTest {
         }
         for (int start = 1; start <= 6; start++) {
             long id = client.watch("a", start);
-            List<String> rest = expected.subList(Math.max(0, start - 2), 5);
+            List<String> remainingEvents = expected.subList(Math.max(0, start - 2), 5);
             assertEquals(
-                    "created " + id + " @6 | " + id + " @6: " + String.join(", ", rest),
-                    client.read());
+                    "created " + id + " @6 | " + id + " @6: " + String.join(", ", remainingEvents),
+                    client.drainAsText());
         }
     }
 }

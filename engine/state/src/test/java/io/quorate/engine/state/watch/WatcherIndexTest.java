@@ -50,7 +50,7 @@ class WatcherIndexTest {
     private void addRandomWatcher() {
         byte[] end =
                 switch (random.nextInt(4)) {
-                    case 0 -> Requests.TO_END;
+                    case 0 -> Requests.UNBOUNDED_RANGE_END;
                     case 1 -> Requests.EMPTY;
                     default -> randomKey();
                 };

@@ -20,8 +20,8 @@ import java.util.Set;
  * Checks whether a history is linearizable, that is, whether the model allows a total order of its
  * operations in which each takes effect between its call and its return (Herlihy and Wing 1990).
  * Uses the backtracking search of Wing and Gong 1993 with the memoization of Lowe 2017: an
- * operation is a candidate if it was called before any remaining operation returned, and each pair
- * of linearized operations and state is visited once.
+ * operation is a candidate if it was called before any remaining operation returned, and each
+ * combination of a set of linearized operations and a model state is visited only once.
  *
  * <p>An operation with an unknown outcome may take effect at any time after its call, or never.
  *
@@ -59,7 +59,7 @@ public final class LinearizabilityChecker {
      */
     public static <S, I, O> Optional<Failure> check(
             Model<S, I, O> model, List<Operation<I, O>> history) {
-        return new Search<>(model, history).run();
+        return new Search<>(model, history).findFailure();
     }
 
     /**
@@ -70,7 +70,8 @@ public final class LinearizabilityChecker {
         private final int id;
         private final boolean isCall;
         private @Nullable Entry<I, O> returnEntry;
-        // The previous operation with an unknown outcome and the same input.
+        // The previous operation with an unknown outcome and the same input. Such operations are
+        // interchangeable, so the search tries them in call order only.
         private @Nullable Entry<I, O> previousDuplicate;
 
         @SuppressWarnings("NullAway.Init") // Set by link; list heads have no predecessor.
@@ -102,7 +103,7 @@ public final class LinearizabilityChecker {
         // effect to explain the history.
         private final Entry<I, O> unknownHead = Entry.listHead();
         private final Deque<Choice<S, I, O>> stack = new ArrayDeque<>();
-        private final Set<CacheKey<S>> cache = new HashSet<>();
+        private final Set<SearchState<S>> visited = new HashSet<>();
         private final BitSet linearized = new BitSet();
         private int remainingCount;
         private S state;
@@ -111,22 +112,22 @@ public final class LinearizabilityChecker {
 
         private record Choice<S, I, O>(Entry<I, O> call, S previousState) {}
 
-        private record CacheKey<S>(BitSet linearized, S state) {}
+        private record SearchState<S>(BitSet linearized, S state) {}
 
         private Search(Model<S, I, O> model, List<Operation<I, O>> history) {
             this.model = model;
             this.state = model.initial();
-            List<Entry<I, O>> calls = new ArrayList<>();
+            List<Entry<I, O>> knownEntries = new ArrayList<>();
             List<Entry<I, O>> unknownCalls = new ArrayList<>();
             Map<I, Entry<I, O>> lastByInput = new HashMap<>();
             int id = 0;
             for (Operation<I, O> operation : sortedByCallTime(history)) {
                 Entry<I, O> call = new Entry<>(operation, id++, true);
                 if (operation.hasKnownOutcome()) {
-                    Entry<I, O> end = new Entry<>(operation, call.id, false);
-                    call.returnEntry = end;
-                    calls.add(call);
-                    calls.add(end);
+                    Entry<I, O> returnEntry = new Entry<>(operation, call.id, false);
+                    call.returnEntry = returnEntry;
+                    knownEntries.add(call);
+                    knownEntries.add(returnEntry);
                     remainingCount++;
                 } else {
                     call.previousDuplicate = lastByInput.put(operation.input(), call);
@@ -134,10 +135,10 @@ public final class LinearizabilityChecker {
                 }
             }
             // On equal timestamps calls sort first, so that such operations count as concurrent.
-            calls.sort(
+            knownEntries.sort(
                     Comparator.<Entry<I, O>>comparingLong(Entry::time)
                             .thenComparing(entry -> !entry.isCall));
-            link(knownHead, calls);
+            link(knownHead, knownEntries);
             link(unknownHead, unknownCalls);
         }
 
@@ -155,15 +156,15 @@ public final class LinearizabilityChecker {
             }
         }
 
-        private Optional<Failure> run() {
+        private Optional<Failure> findFailure() {
             Entry<I, O> cursor = knownHead.next;
             while (remainingCount > 0) {
                 Entry<I, O> next = nextCandidate(cursor);
                 if (next != null) {
                     S nextState =
                             model.step(state, next.operation.input(), next.operation.output());
-                    if (nextState != null && addToCache(next, nextState)) {
-                        choose(next, nextState);
+                    if (nextState != null && markVisitedIfNew(next, nextState)) {
+                        linearize(next, nextState);
                         cursor = knownHead.next;
                     } else {
                         cursor = next.next;
@@ -210,18 +211,18 @@ public final class LinearizabilityChecker {
             return entry.time();
         }
 
-        private boolean addToCache(Entry<I, O> call, S nextState) {
+        private boolean markVisitedIfNew(Entry<I, O> call, S nextState) {
             // An operation with an unknown outcome and no effect can be treated as never executed.
             if (call.returnEntry == null && nextState.equals(state)) {
                 return false;
             }
             linearized.set(call.id);
-            boolean isNew = cache.add(new CacheKey<>((BitSet) linearized.clone(), nextState));
+            boolean isNew = visited.add(new SearchState<>((BitSet) linearized.clone(), nextState));
             linearized.clear(call.id);
             return isNew;
         }
 
-        private void choose(Entry<I, O> call, S nextState) {
+        private void linearize(Entry<I, O> call, S nextState) {
             stack.push(new Choice<>(call, state));
             state = nextState;
             linearized.set(call.id);
@@ -250,14 +251,14 @@ public final class LinearizabilityChecker {
             }
             List<Operation<?, ?>> order = new ArrayList<>();
             stack.descendingIterator().forEachRemaining(c -> order.add(c.call.operation));
-            List<Operation<?, ?>> next = new ArrayList<>();
+            List<Operation<?, ?>> nextOperations = new ArrayList<>();
             for (Entry<I, O> entry = requireNonNull(knownHead.next);
                     entry.isCall;
                     entry = requireNonNull(entry.next)) {
-                next.add(entry.operation);
+                nextOperations.add(entry.operation);
             }
             longestPrefix = order;
-            candidates = next;
+            candidates = nextOperations;
         }
 
         private static <I, O> void unlink(Entry<I, O> entry) {

@@ -59,12 +59,12 @@ public final class ListAppendModel
             return lists.getOrDefault(key, List.of());
         }
 
-        private State with(String key, String element) {
-            Map<String, List<String>> changed = new TreeMap<>(lists);
+        private State withAppended(String key, String element) {
+            Map<String, List<String>> newLists = new TreeMap<>(lists);
             List<String> list = new ArrayList<>(get(key));
             list.add(element);
-            changed.put(key, list);
-            return new State(changed);
+            newLists.put(key, list);
+            return new State(newLists);
         }
 
         @Override
@@ -133,7 +133,7 @@ public final class ListAppendModel
                     if (!isConsistentAppend(current.get(key), key, element)) {
                         return null;
                     }
-                    current = current.with(key, element);
+                    current = current.withAppended(key, element);
                 }
             }
         }

@@ -76,7 +76,7 @@ public final class RegisterModel
      * are kept. Each value must be written at most once.
      */
     public static List<Operation<Input, Output>> prune(List<Operation<Input, Output>> history) {
-        Set<String> observed = observedValues(history);
+        Set<String> observedValues = observedValues(history);
         List<Operation<Input, Output>> result = new ArrayList<>();
         for (Operation<Input, Output> operation : history) {
             boolean affectsResult =
@@ -84,9 +84,9 @@ public final class RegisterModel
                             || switch (operation.input()) {
                                 case Read read -> false;
                                 case Write(String value) ->
-                                        value == null || observed.contains(value);
+                                        value == null || observedValues.contains(value);
                                 case CompareAndSwap(String expected, String value) ->
-                                        value == null || observed.contains(value);
+                                        value == null || observedValues.contains(value);
                             };
             if (affectsResult) {
                 result.add(operation);
@@ -100,29 +100,29 @@ public final class RegisterModel
      * value.
      */
     private static Set<String> observedValues(List<Operation<Input, Output>> history) {
-        Set<String> observed = new HashSet<>();
+        Set<String> observedValues = new HashSet<>();
         for (Operation<Input, Output> operation : history) {
             Output output = operation.output();
             if (output != null) {
-                observed.add(output.value());
+                observedValues.add(output.value());
                 if (operation.input() instanceof CompareAndSwap(String expected, String value)
                         && output.written()) {
-                    observed.add(expected);
+                    observedValues.add(expected);
                 }
             }
         }
         int previousSize;
         do {
-            previousSize = observed.size();
+            previousSize = observedValues.size();
             for (Operation<Input, Output> operation : history) {
                 if (!operation.hasKnownOutcome()
                         && operation.input()
                                 instanceof CompareAndSwap(String expected, String value)
-                        && observed.contains(value)) {
-                    observed.add(expected);
+                        && observedValues.contains(value)) {
+                    observedValues.add(expected);
                 }
             }
-        } while (observed.size() > previousSize);
-        return observed;
+        } while (observedValues.size() > previousSize);
+        return observedValues;
     }
 }

@@ -40,10 +40,10 @@ public final class WatchValidator {
      * @param startRevision the first revision to deliver
      */
     public record Request(
-            Predicate<String> range,
+            Predicate<String> keyFilter,
             long startRevision,
-            boolean puts,
-            boolean deletes,
+            boolean includePuts,
+            boolean includeDeletes,
             boolean prevKv) {}
 
     /** A watch response. */
@@ -121,38 +121,38 @@ public final class WatchValidator {
     /**
      * Checks a sequence of watches, each of which resumed its predecessor.
      *
-     * @param upTo the revision up to which all events must have been delivered
+     * @param lastRevision the revision up to which all events must have been delivered
      * @return the violations; empty if there are none
      */
-    public List<String> check(List<Session> watches, long upTo) {
+    public List<String> check(List<Session> sessions, long lastRevision) {
         List<String> violations = new ArrayList<>();
-        long nextRevision = watches.getFirst().request.startRevision;
-        for (Session watch : watches) {
-            if (watch.request.startRevision != nextRevision) {
+        long nextRevision = sessions.getFirst().request.startRevision;
+        for (Session session : sessions) {
+            if (session.request.startRevision != nextRevision) {
                 violations.add(
                         "resumed from "
-                                + watch.request.startRevision
+                                + session.request.startRevision
                                 + " instead of "
                                 + nextRevision);
             }
-            nextRevision = check(watch, violations);
+            nextRevision = check(session, violations);
         }
-        if (nextRevision <= upTo) {
-            checkNoneMissing(watches.getLast().request, nextRevision, upTo, violations);
+        if (nextRevision <= lastRevision) {
+            checkNoneMissing(sessions.getLast().request, nextRevision, lastRevision, violations);
         }
         return violations;
     }
 
-    /** Checks one watch and returns the revision to resume from. */
-    private long check(Session watch, List<String> violations) {
-        long nextRevision = watch.request.startRevision;
-        for (Response response : watch.responses) {
+    /** Checks one watch session and returns the revision to resume from. */
+    private long check(Session session, List<String> violations) {
+        long nextRevision = session.request.startRevision;
+        for (Response response : session.responses) {
             switch (response) {
                 case Events message ->
-                        nextRevision = check(watch.request, message, nextRevision, violations);
+                        nextRevision = check(session.request, message, nextRevision, violations);
                 case Progress(long revision) -> {
-                    checkNoneMissing(watch.request, nextRevision, revision, violations);
-                    if (revision < watch.request.startRevision) {
+                    checkNoneMissing(session.request, nextRevision, revision, violations);
+                    if (revision < session.request.startRevision) {
                         violations.add(
                                 "progress notification "
                                         + revision
@@ -237,8 +237,8 @@ public final class WatchValidator {
         if (from > to) return events;
         for (List<ExpectedEvent> revision : history.subMap(from, true, to, true).values()) {
             for (ExpectedEvent event : revision) {
-                if (request.range.test(event.key)
-                        && (event.isDelete() ? request.deletes : request.puts)) {
+                if (request.keyFilter.test(event.key)
+                        && (event.isDelete() ? request.includeDeletes : request.includePuts)) {
                     events.add(event);
                 }
             }

@@ -32,66 +32,66 @@ class LinearizabilityCheckerTest {
 
     @Test
     void acceptsConcurrentWritesInEitherOrder() {
-        write("a", 1, 4);
-        write("b", 2, 3);
-        read("a", 5, 6);
+        addWrite("a", 1, 4);
+        addWrite("b", 2, 3);
+        addRead("a", 5, 6);
         assertTrue(isLinearizable());
         history.removeLast();
-        read("b", 5, 6);
+        addRead("b", 5, 6);
         assertTrue(isLinearizable());
     }
 
     @Test
     void detectsStaleRead() {
-        write("a", 1, 2);
-        write("b", 3, 4);
-        read("a", 5, 6);
+        addWrite("a", 1, 2);
+        addWrite("b", 3, 4);
+        addRead("a", 5, 6);
         assertFalse(isLinearizable());
     }
 
     @Test
     void detectsNonMonotonicRead() {
-        write("a", 1, 2);
-        write("b", 3, 10);
-        read("b", 4, 5);
-        read("a", 6, 7);
+        addWrite("a", 1, 2);
+        addWrite("b", 3, 10);
+        addRead("b", 4, 5);
+        addRead("a", 6, 7);
         assertFalse(isLinearizable());
     }
 
     @Test
     void detectsLostUpdate() {
-        write("a", 1, 2);
-        compareAndSwap("a", "b", 3, 8);
-        compareAndSwap("a", "c", 4, 7);
+        addWrite("a", 1, 2);
+        addCompareAndSwap("a", "b", 3, 8);
+        addCompareAndSwap("a", "c", 4, 7);
         assertFalse(isLinearizable());
     }
 
     @Test
     void detectsLostAcknowledgedWrite() {
-        write("a", 1, 2);
-        read(null, 3, 4);
+        addWrite("a", 1, 2);
+        addRead(null, 3, 4);
         assertFalse(isLinearizable());
     }
 
     @Test
     void detectsWriteAppliedTwice() {
-        write("a", 1, 2);
-        write("b", 3, 4);
-        read("b", 5, 6);
-        read("a", 7, 8);
+        addWrite("a", 1, 2);
+        addWrite("b", 3, 4);
+        addRead("b", 5, 6);
+        addRead("a", 7, 8);
         assertFalse(isLinearizable());
     }
 
     @Test
     @Tag("T20")
     void unknownWriteMayTakeEffectLateOrNever() {
-        write("a", 1, 2);
+        addWrite("a", 1, 2);
         addWithUnknownOutcome(new Write("b"), 3);
-        read("a", 4, 5);
+        addRead("a", 4, 5);
         assertTrue(isLinearizable());
-        read("b", 6, 7);
+        addRead("b", 6, 7);
         assertTrue(isLinearizable());
-        read("a", 8, 9);
+        addRead("a", 8, 9);
         assertFalse(isLinearizable());
     }
 
@@ -99,9 +99,9 @@ class LinearizabilityCheckerTest {
     @Tag("T20")
     void unknownWriteTakesEffectAtMostOnce() {
         addWithUnknownOutcome(new Write("b"), 1);
-        read("b", 2, 3);
-        write("a", 4, 5);
-        read("b", 6, 7);
+        addRead("b", 2, 3);
+        addWrite("a", 4, 5);
+        addRead("b", 6, 7);
         assertFalse(isLinearizable());
     }
 
@@ -109,7 +109,7 @@ class LinearizabilityCheckerTest {
     void observedUnknownSwapRequiresItsExpectedValue() {
         addWithUnknownOutcome(new Write("a"), 1);
         addWithUnknownOutcome(new CompareAndSwap("a", "b"), 2);
-        read("b", 3, 4);
+        addRead("b", 3, 4);
         assertTrue(isLinearizable());
         history.removeFirst();
         assertFalse(isLinearizable());
@@ -117,8 +117,8 @@ class LinearizabilityCheckerTest {
 
     @Test
     void failureReportsOffendingOperation() {
-        write("a", 1, 2);
-        read("z", 3, 4);
+        addWrite("a", 1, 2);
+        addRead("z", 3, 4);
         String text =
                 LinearizabilityChecker.check(new RegisterModel(), history).orElseThrow().toString();
         assertTrue(text.contains("Read[] -> Output[written=false, value=z]"), text);
@@ -132,7 +132,7 @@ class LinearizabilityCheckerTest {
             addWithUnknownOutcome(new Write(null), i);
         }
         for (int i = 0; i < 300; i += 3) {
-            read("w" + i, 1000 + 2 * i, 1001 + 2 * i);
+            addRead("w" + i, 1000 + 2 * i, 1001 + 2 * i);
         }
         assertTrue(isLinearizable());
     }
@@ -163,11 +163,11 @@ class LinearizabilityCheckerTest {
     private void addRandomOperation(Random random, String value) {
         long callTime = random.nextInt(20);
         long returnTime = callTime + 1 + random.nextInt(10);
-        String other = random.nextInt(4) == 0 ? null : "v" + random.nextInt(6);
+        String otherValue = random.nextInt(4) == 0 ? null : "v" + random.nextInt(6);
         Input input =
                 switch (random.nextInt(5)) {
                     case 0, 1 -> new Read();
-                    case 2 -> new CompareAndSwap(other, value);
+                    case 2 -> new CompareAndSwap(otherValue, value);
                     case 3 -> new Write(null);
                     default -> new Write(value);
                 };
@@ -177,7 +177,7 @@ class LinearizabilityCheckerTest {
         }
         boolean wrote =
                 input instanceof Write || input instanceof CompareAndSwap && random.nextBoolean();
-        Output output = wrote ? Output.WRITTEN : Output.observed(other);
+        Output output = wrote ? Output.WRITTEN : Output.observed(otherValue);
         history.add(new Operation<>(0, input, output, callTime, returnTime));
     }
 
@@ -190,14 +190,14 @@ class LinearizabilityCheckerTest {
             boolean violatesRealTimeOrder =
                     remaining.stream()
                             .anyMatch(o -> o.hasKnownOutcome() && o.returnTime() < next.callTime());
-            Optional<String> after =
+            Optional<String> nextState =
                     violatesRealTimeOrder
                             ? null
                             : new RegisterModel().step(state, next.input(), next.output());
-            if (after != null) {
+            if (nextState != null) {
                 List<Operation<Input, Output>> rest = new ArrayList<>(remaining);
                 rest.remove(next);
-                if (hasValidOrder(rest, after)) {
+                if (hasValidOrder(rest, nextState)) {
                     return true;
                 }
             }
@@ -210,11 +210,11 @@ class LinearizabilityCheckerTest {
                 .isEmpty();
     }
 
-    private void write(String value, long callTime, long returnTime) {
+    private void addWrite(String value, long callTime, long returnTime) {
         history.add(new Operation<>(0, new Write(value), Output.WRITTEN, callTime, returnTime));
     }
 
-    private void compareAndSwap(String expected, String value, long callTime, long returnTime) {
+    private void addCompareAndSwap(String expected, String value, long callTime, long returnTime) {
         history.add(
                 new Operation<>(
                         0,
@@ -224,7 +224,7 @@ class LinearizabilityCheckerTest {
                         returnTime));
     }
 
-    private void read(String value, long callTime, long returnTime) {
+    private void addRead(String value, long callTime, long returnTime) {
         history.add(new Operation<>(0, new Read(), Output.observed(value), callTime, returnTime));
     }
 

@@ -82,9 +82,9 @@ class ListAppendModelTest {
             if (i % 2 == 0) order.add("" + i);
         }
         Collections.shuffle(order, new Random(SEED));
-        for (int seen = 0; seen <= order.size(); seen++) {
-            List<String> list = order.subList(0, seen);
-            addTxn(2L * seen + 2, 2L * seen + 3, List.of(new Read("x")), list);
+        for (int visibleCount = 0; visibleCount <= order.size(); visibleCount++) {
+            List<String> list = order.subList(0, visibleCount);
+            addTxn(2L * visibleCount + 2, 2L * visibleCount + 3, List.of(new Read("x")), list);
         }
         assertTrue(isLinearizable());
         List<String> staleList = order.subList(0, 7);
@@ -102,26 +102,26 @@ class ListAppendModelTest {
         for (int i = 0; i < 3_000; i++) {
             String key = "k" + i / 100 + "/" + random.nextInt(3);
             List<String> list = lists.computeIfAbsent(key, k -> new ArrayList<>());
-            List<String> seen = List.copyOf(list);
+            List<String> observedList = List.copyOf(list);
             list.add(String.valueOf(i));
             // Each transaction takes effect at 10 * i and overlaps about ten others.
             addTxn(
                     10L * i - random.nextInt(50),
                     10L * i + random.nextInt(50),
                     List.of(new Read(key), new Append(key, String.valueOf(i))),
-                    seen);
+                    observedList);
         }
         Collections.shuffle(history, random);
         assertTrue(isLinearizable(), () -> "seed " + SEED);
-        int victimIndex = random.nextInt(history.size());
-        while (history.get(victimIndex).output().reads().getFirst().isEmpty()) {
-            victimIndex = (victimIndex + 1) % history.size();
+        int corruptedIndex = random.nextInt(history.size());
+        while (history.get(corruptedIndex).output().reads().getFirst().isEmpty()) {
+            corruptedIndex = (corruptedIndex + 1) % history.size();
         }
-        Operation<Txn, Output> validOperation = history.get(victimIndex);
+        Operation<Txn, Output> validOperation = history.get(corruptedIndex);
         List<String> truncatedList = new ArrayList<>(validOperation.output().reads().getFirst());
         truncatedList.removeFirst();
         history.set(
-                victimIndex,
+                corruptedIndex,
                 new Operation<>(
                         0,
                         validOperation.input(),

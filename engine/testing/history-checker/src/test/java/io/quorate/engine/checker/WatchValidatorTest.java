@@ -22,7 +22,7 @@ import java.util.List;
 /** Injects each kind of violation once to show that the validator detects it. */
 @Tag("T23")
 class WatchValidatorTest {
-    private static final Request ALL = new Request(key -> true, 2, true, true, true);
+    private static final Request WATCH_ALL_KEYS = new Request(key -> true, 2, true, true, true);
     private static final ObservedEvent A2 = new ObservedEvent("a", "1", 2, 2, 1, null);
     private static final ObservedEvent A3 = new ObservedEvent("a", "2", 3, 2, 2, "1");
     private static final ObservedEvent B3 = new ObservedEvent("b", "2", 3, 3, 1, null);
@@ -39,62 +39,103 @@ class WatchValidatorTest {
         validator.recordWrite(5, List.of(new Change("a", "3")));
     }
 
-    private static Events message(ObservedEvent... events) {
+    private static Events eventsResponse(ObservedEvent... events) {
         return new Events(5, List.of(events));
     }
 
-    private List<String> check(Request request, Response... responses) {
+    private List<String> findViolations(Request request, Response... responses) {
         return validator.check(List.of(new Session(request, List.of(responses))), 5);
     }
 
     private void assertValid(Request request, Response... responses) {
-        assertEquals(List.of(), check(request, responses));
+        assertEquals(List.of(), findViolations(request, responses));
     }
 
     private void assertInvalid(Response... responses) {
-        assertFalse(check(ALL, responses).isEmpty());
+        assertFalse(findViolations(WATCH_ALL_KEYS, responses).isEmpty());
     }
 
     @Test
     void acceptsValidResponses() {
-        assertValid(ALL, message(A2), message(A3, B3), message(A4), message(A5));
-        assertValid(ALL, message(A2, A3, B3), new Progress(3), message(A4, A5), new Progress(5));
-        assertValid(new Request("b"::equals, 2, true, true, true), message(B3), new Progress(5));
-        assertValid(new Request(key -> true, 2, false, true, true), message(A4));
-        assertValid(new Request(key -> true, 5, true, true, true), message(A5));
+        assertValid(
+                WATCH_ALL_KEYS,
+                eventsResponse(A2),
+                eventsResponse(A3, B3),
+                eventsResponse(A4),
+                eventsResponse(A5));
+        assertValid(
+                WATCH_ALL_KEYS,
+                eventsResponse(A2, A3, B3),
+                new Progress(3),
+                eventsResponse(A4, A5),
+                new Progress(5));
+        assertValid(
+                new Request("b"::equals, 2, true, true, true), eventsResponse(B3), new Progress(5));
+        assertValid(new Request(key -> true, 2, false, true, true), eventsResponse(A4));
+        assertValid(new Request(key -> true, 5, true, true, true), eventsResponse(A5));
     }
 
     @Test
     void detectsDroppedEvent() {
-        assertInvalid(message(A2), message(A3, B3), message(A5));
-        assertInvalid(message(A2), message(A3), message(A4), message(A5));
-        assertInvalid(message(A2), message(A3, B3), message(A4));
-        assertInvalid(message(A3, B3), message(A4), message(A5));
+        assertInvalid(eventsResponse(A2), eventsResponse(A3, B3), eventsResponse(A5));
+        assertInvalid(
+                eventsResponse(A2), eventsResponse(A3), eventsResponse(A4), eventsResponse(A5));
+        assertInvalid(eventsResponse(A2), eventsResponse(A3, B3), eventsResponse(A4));
+        assertInvalid(eventsResponse(A3, B3), eventsResponse(A4), eventsResponse(A5));
     }
 
     @Test
     void detectsDuplicateEvent() {
-        assertInvalid(message(A2), message(A2), message(A3, B3), message(A4), message(A5));
-        assertInvalid(message(A2, A2), message(A3, B3), message(A4), message(A5));
-        assertInvalid(message(A2), message(A3, B3), message(A3, B3), message(A4), message(A5));
+        assertInvalid(
+                eventsResponse(A2),
+                eventsResponse(A2),
+                eventsResponse(A3, B3),
+                eventsResponse(A4),
+                eventsResponse(A5));
+        assertInvalid(
+                eventsResponse(A2, A2),
+                eventsResponse(A3, B3),
+                eventsResponse(A4),
+                eventsResponse(A5));
+        assertInvalid(
+                eventsResponse(A2),
+                eventsResponse(A3, B3),
+                eventsResponse(A3, B3),
+                eventsResponse(A4),
+                eventsResponse(A5));
     }
 
     @Test
     void detectsReorderedEvents() {
-        assertInvalid(message(A3, B3), message(A2), message(A4), message(A5));
-        assertInvalid(message(A2), message(B3, A3), message(A4), message(A5));
+        assertInvalid(
+                eventsResponse(A3, B3), eventsResponse(A2), eventsResponse(A4), eventsResponse(A5));
+        assertInvalid(
+                eventsResponse(A2), eventsResponse(B3, A3), eventsResponse(A4), eventsResponse(A5));
     }
 
     @Test
     void detectsRevisionSplitAcrossResponses() {
-        assertInvalid(message(A2), message(A3), message(B3), message(A4), message(A5));
+        assertInvalid(
+                eventsResponse(A2),
+                eventsResponse(A3),
+                eventsResponse(B3),
+                eventsResponse(A4),
+                eventsResponse(A5));
     }
 
     @Test
     void detectsMisplacedProgressNotification() {
-        assertInvalid(message(A2), new Progress(3), message(A3, B3), message(A4), message(A5));
+        assertInvalid(
+                eventsResponse(A2),
+                new Progress(3),
+                eventsResponse(A3, B3),
+                eventsResponse(A4),
+                eventsResponse(A5));
         assertFalse(
-                check(new Request(key -> true, 5, true, true, true), new Progress(4), message(A5))
+                findViolations(
+                                new Request(key -> true, 5, true, true, true),
+                                new Progress(4),
+                                eventsResponse(A5))
                         .isEmpty());
     }
 
@@ -104,11 +145,31 @@ class WatchValidatorTest {
         ObservedEvent wrongCreateRevision = new ObservedEvent("a", "3", 5, 2, 1, null);
         ObservedEvent wrongPrevValue = new ObservedEvent("a", null, 4, 0, 0, "1");
         ObservedEvent missingPrevValue = new ObservedEvent("a", null, 4, 0, 0, null);
-        assertInvalid(message(wrongValue), message(A3, B3), message(A4), message(A5));
-        assertInvalid(message(A2), message(A3, B3), message(A4), message(wrongCreateRevision));
-        assertInvalid(message(A2), message(A3, B3), message(wrongPrevValue), message(A5));
-        assertInvalid(message(A2), message(A3, B3), message(missingPrevValue), message(A5));
-        assertInvalid(new Events(1, List.of(A2)), message(A3, B3), message(A4), message(A5));
+        assertInvalid(
+                eventsResponse(wrongValue),
+                eventsResponse(A3, B3),
+                eventsResponse(A4),
+                eventsResponse(A5));
+        assertInvalid(
+                eventsResponse(A2),
+                eventsResponse(A3, B3),
+                eventsResponse(A4),
+                eventsResponse(wrongCreateRevision));
+        assertInvalid(
+                eventsResponse(A2),
+                eventsResponse(A3, B3),
+                eventsResponse(wrongPrevValue),
+                eventsResponse(A5));
+        assertInvalid(
+                eventsResponse(A2),
+                eventsResponse(A3, B3),
+                eventsResponse(missingPrevValue),
+                eventsResponse(A5));
+        assertInvalid(
+                new Events(1, List.of(A2)),
+                eventsResponse(A3, B3),
+                eventsResponse(A4),
+                eventsResponse(A5));
     }
 
     @Test
@@ -118,28 +179,35 @@ class WatchValidatorTest {
         List<Session> sessions =
                 new ArrayList<>(
                         List.of(
-                                new Session(ALL, List.of(message(A2), new Compacted(4))),
-                                new Session(resumedRequest, List.of(message(A4), message(A5)))));
+                                new Session(
+                                        WATCH_ALL_KEYS,
+                                        List.of(eventsResponse(A2), new Compacted(4))),
+                                new Session(
+                                        resumedRequest,
+                                        List.of(eventsResponse(A4), eventsResponse(A5)))));
         assertEquals(List.of(), validator.check(sessions, 5));
         sessions.set(
-                1, new Session(new Request(k -> true, 5, true, true, true), List.of(message(A5))));
+                1,
+                new Session(
+                        new Request(k -> true, 5, true, true, true), List.of(eventsResponse(A5))));
         assertFalse(validator.check(sessions, 5).isEmpty());
     }
 
     @Test
     void detectsSpuriousCompactionError() {
-        assertInvalid(message(A2), message(A3, B3), new Compacted(4));
+        assertInvalid(eventsResponse(A2), eventsResponse(A3, B3), new Compacted(4));
         validator.recordCompaction(4);
-        assertInvalid(message(A2), message(A3, B3), new Compacted(4));
+        assertInvalid(eventsResponse(A2), eventsResponse(A3, B3), new Compacted(4));
     }
 
     @Test
     void detectsGapOnResume() {
         Request resumedRequest = new Request(key -> true, 4, true, true, true);
-        List<Session> watches =
+        List<Session> sessions =
                 List.of(
-                        new Session(ALL, List.of(message(A2))),
-                        new Session(resumedRequest, List.of(message(A4), message(A5))));
-        assertFalse(validator.check(watches, 5).isEmpty());
+                        new Session(WATCH_ALL_KEYS, List.of(eventsResponse(A2))),
+                        new Session(
+                                resumedRequest, List.of(eventsResponse(A4), eventsResponse(A5))));
+        assertFalse(validator.check(sessions, 5).isEmpty());
     }
 }

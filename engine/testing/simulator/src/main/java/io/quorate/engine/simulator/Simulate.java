@@ -14,7 +14,7 @@ import java.util.logging.Logger;
  * invariant is violated.
  */
 public final class Simulate {
-    private static final long EVENTS = 20_000;
+    private static final long DEFAULT_EVENTS = 20_000;
     private static final int TRACE_LINES = 150;
     // Keep a strong reference, or the logger and its level could be garbage-collected.
     private static final Logger LOGGER = Logger.getLogger("io.quorate");
@@ -29,37 +29,38 @@ public final class Simulate {
         }
         LOGGER.setLevel(Level.OFF);
         String[] seeds = args[0].split("\\.\\.");
-        long first = Long.parseLong(seeds[0]);
-        long last = Long.parseLong(seeds[seeds.length - 1]);
-        long events = args.length > 1 ? Long.parseLong(args[1]) : EVENTS;
+        long firstSeed = Long.parseLong(seeds[0]);
+        long lastSeed = Long.parseLong(seeds[seeds.length - 1]);
+        long events = args.length > 1 ? Long.parseLong(args[1]) : DEFAULT_EVENTS;
         Scenario scenario = args.length > 2 ? Scenario.valueOf(args[2]) : Scenario.GENERAL;
-        System.exit(run(scenario, first, last, events));
+        System.exit(runSeeds(scenario, firstSeed, lastSeed, events));
     }
 
-    private static int run(Scenario scenario, long first, long last, long events) {
-        long start = System.nanoTime();
+    private static int runSeeds(Scenario scenario, long firstSeed, long lastSeed, long events) {
+        long startNanos = System.nanoTime();
         long totalEvents = 0;
-        for (long seed = first; seed <= last; seed++) {
+        for (long seed = firstSeed; seed <= lastSeed; seed++) {
             SimulatedCluster cluster = new SimulatedCluster(scenario, seed);
             try {
                 SimulationResult result = cluster.run(events);
                 totalEvents += result.events();
-                if (last - first < 100 || (seed - first) % 100 == 99) {
+                if (lastSeed - firstSeed < 100 || (seed - firstSeed) % 100 == 99) {
                     System.out.println(result);
                 }
             } catch (InvariantViolationError violation) {
                 System.out.println(cluster.settings());
-                System.out.println(cluster.trace().text(first == last ? 4000 : TRACE_LINES));
+                System.out.println(
+                        cluster.trace().formatRecent(firstSeed == lastSeed ? 4000 : TRACE_LINES));
                 violation.printStackTrace(System.out);
                 System.out.printf("seed %d: %s%n", seed, violation.getMessage());
                 System.out.printf("replay it with: simulate %d %d %s%n", seed, events, scenario);
                 return 1;
             }
         }
-        double minutes = (System.nanoTime() - start) / 60e9;
+        double minutes = (System.nanoTime() - startNanos) / 60e9;
         System.out.printf(
                 "%d seeds, %,d events, %,.0f events per minute%n",
-                last - first + 1, totalEvents, totalEvents / minutes);
+                lastSeed - firstSeed + 1, totalEvents, totalEvents / minutes);
         return 0;
     }
 }

@@ -40,7 +40,9 @@ class CrashPointTest {
         int seeds = 0;
         for (long seed = FIRST_SEED; seed < FIRST_SEED + MAX_SEEDS; seed++) {
             // Beyond the minimum, run only the seeds that target a point not reached yet.
-            if (seeds >= MIN_SEEDS && crashes.containsKey(CrashInjector.target(seed))) continue;
+            if (seeds >= MIN_SEEDS && crashes.containsKey(CrashInjector.targetPointForSeed(seed))) {
+                continue;
+            }
             seeds++;
             try {
                 Simulation.run(Scenario.MEMBERSHIP, seed, EVENTS)

@@ -176,7 +176,7 @@ enum InjectedBug {
         this.edits = List.of(new Mutant.Edit(source, original, mutated));
     }
 
-    Mutant inject(Path scratch) throws IOException {
-        return new Mutant(edits, scenario, scratch);
+    Mutant inject(Path tempDir) throws IOException {
+        return new Mutant(edits, scenario, tempDir);
     }
 }

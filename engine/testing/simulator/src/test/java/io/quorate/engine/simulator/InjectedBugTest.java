@@ -71,12 +71,12 @@ class InjectedBugTest {
 
     private static void printDetectionRate(InjectedBug bug, Mutant mutant) {
         Map<String, Integer> countByViolation = new TreeMap<>();
-        int total = 0;
+        int detectionCount = 0;
         long firstDetectingSeed = 0;
         for (long seed = 1; seed <= SEEDS; seed++) {
             Optional<String> violation = mutant.run(seed, EVENTS);
             if (violation.isPresent()) {
-                total++;
+                detectionCount++;
                 firstDetectingSeed = firstDetectingSeed == 0 ? seed : firstDetectingSeed;
                 countByViolation.merge(
                         violation
@@ -89,6 +89,6 @@ class InjectedBugTest {
         }
         System.out.printf(
                 "%s: %d of %d seeds, first %d: %s%n",
-                bug, total, SEEDS, firstDetectingSeed, countByViolation);
+                bug, detectionCount, SEEDS, firstDetectingSeed, countByViolation);
     }
 }

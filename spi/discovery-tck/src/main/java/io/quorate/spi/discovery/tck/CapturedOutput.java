@@ -25,13 +25,13 @@ import java.util.logging.Logger;
 record CapturedOutput(List<Definition> settings, List<String> messages) {
     static CapturedOutput capture(DiscoveryProvider plugin, TestDiscoveryEnv env) {
         List<String> messages = new CopyOnWriteArrayList<>();
-        Logger root = Logger.getLogger("");
-        Level originalLevel = root.getLevel();
-        List<Handler> originalHandlers = List.of(root.getHandlers());
+        Logger rootLogger = Logger.getLogger("");
+        Level originalLevel = rootLogger.getLevel();
+        List<Handler> originalHandlers = List.of(rootLogger.getHandlers());
         Handler capturingHandler = new CapturingHandler(messages);
-        originalHandlers.forEach(root::removeHandler);
-        root.addHandler(capturingHandler);
-        root.setLevel(Level.ALL);
+        originalHandlers.forEach(rootLogger::removeHandler);
+        rootLogger.addHandler(capturingHandler);
+        rootLogger.setLevel(Level.ALL);
         try {
             plugin.discover(env);
         } catch (DiscoveryException | IllegalArgumentException e) {
@@ -39,9 +39,9 @@ record CapturedOutput(List<Definition> settings, List<String> messages) {
                 messages.add(cause.toString());
             }
         } finally {
-            root.setLevel(originalLevel);
-            root.removeHandler(capturingHandler);
-            originalHandlers.forEach(root::addHandler);
+            rootLogger.setLevel(originalLevel);
+            rootLogger.removeHandler(capturingHandler);
+            originalHandlers.forEach(rootLogger::addHandler);
         }
         return new CapturedOutput(env.settings().definitions(), messages);
     }

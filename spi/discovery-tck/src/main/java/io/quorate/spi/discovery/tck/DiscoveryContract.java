@@ -40,8 +40,8 @@ public abstract class DiscoveryContract {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /**
-     * How long to wait for a premature result. A correct result that takes longer is awaited
-     * separately.
+     * How long a test waits before it assumes that discovery is blocked. A correct result that
+     * takes longer is still awaited afterwards.
      */
     private static final Duration SHORT_WAIT = Duration.ofMillis(300);
 
@@ -103,8 +103,8 @@ public abstract class DiscoveryContract {
     @Test
     final void discoveryIsIdempotent() throws Exception {
         Map<String, String> settings = prepareCluster(members());
-        Map<String, InitialCluster> first = discoverAll(members(), settings);
-        assertEquals(first, discoverAll(members(), settings));
+        Map<String, InitialCluster> firstResults = discoverAll(members(), settings);
+        assertEquals(firstResults, discoverAll(members(), settings));
     }
 
     /**
@@ -152,11 +152,11 @@ public abstract class DiscoveryContract {
     final void unknownSettingIsRejectedByName() {
         Map<String, String> settings = new HashMap<>(prepareCluster(SINGLE_MEMBER));
         settings.put("no-such-setting", "1");
-        IllegalArgumentException rejection =
+        IllegalArgumentException exception =
                 assertThrows(
                         IllegalArgumentException.class,
                         () -> provider().discover(env("one", SINGLE_MEMBER, settings)));
-        String message = String.valueOf(rejection.getMessage());
+        String message = String.valueOf(exception.getMessage());
         assertTrue(message.contains("no-such-setting"), message);
     }
 
@@ -167,22 +167,24 @@ public abstract class DiscoveryContract {
     @Test
     final void secretsDoNotLeakIntoErrorsOrLogs() {
         Map<String, String> settings = new HashMap<>(prepareCluster(SINGLE_MEMBER));
-        CapturedOutput first =
+        CapturedOutput firstOutput =
                 CapturedOutput.capture(provider(), env("one", SINGLE_MEMBER, settings));
-        for (Definition definition : first.settings()) {
+        for (Definition definition : firstOutput.settings()) {
             boolean looksSecret = definition.key().matches(".*(password|passphrase|secret).*");
             assertTrue(
                     definition.isSecret() || !looksSecret,
                     definition.key() + " must be read with Settings.getSecret");
         }
-        List<Definition> secrets = first.settings().stream().filter(Definition::isSecret).toList();
-        secrets.forEach(definition -> first.assertDoesNotContain(settings.get(definition.key())));
+        List<Definition> secrets =
+                firstOutput.settings().stream().filter(Definition::isSecret).toList();
+        secrets.forEach(
+                definition -> firstOutput.assertDoesNotContain(settings.get(definition.key())));
         for (Definition definition : secrets) {
             Map<String, String> invalidSettings = new HashMap<>(settings);
             invalidSettings.put(definition.key(), "invalid-secret-value");
-            CapturedOutput second =
+            CapturedOutput invalidSecretOutput =
                     CapturedOutput.capture(provider(), env("one", SINGLE_MEMBER, invalidSettings));
-            second.assertDoesNotContain("invalid-secret-value");
+            invalidSecretOutput.assertDoesNotContain("invalid-secret-value");
         }
     }
 
@@ -202,12 +204,12 @@ public abstract class DiscoveryContract {
             assertComplete(name, members, result);
             results.put(name, result);
         }
-        long distinctResults =
+        long distinctResultCount =
                 results.values().stream()
                         .map(result -> new InitialCluster(result.peerUrls(), result.token()))
                         .distinct()
                         .count();
-        assertEquals(1, distinctResults, results::toString);
+        assertEquals(1, distinctResultCount, results::toString);
         return results;
     }
 
@@ -219,7 +221,7 @@ public abstract class DiscoveryContract {
     private CompletableFuture<InitialCluster> discoverAsync(TestDiscoveryEnv env) {
         return CompletableFuture.supplyAsync(
                 () -> provider().discover(env),
-                task -> Thread.ofPlatform().daemon().name("ask-" + env.name()).start(task));
+                task -> Thread.ofPlatform().daemon().name("discover-" + env.name()).start(task));
     }
 
     /** Asserts that the result contains all members and identifies the local one. */
@@ -228,8 +230,8 @@ public abstract class DiscoveryContract {
         if (resolvesMemberNames()) assertEquals(members, result.peerUrls());
         assertEquals(members.size(), result.peerUrls().size(), result::toString);
         assertEquals(new HashSet<>(members.values()), new HashSet<>(result.peerUrls().values()));
-        String self = result.localName().isEmpty() ? name : result.localName();
-        assertEquals(members.get(name), result.peerUrls().get(self), result::toString);
+        String localName = result.localName().isEmpty() ? name : result.localName();
+        assertEquals(members.get(name), result.peerUrls().get(localName), result::toString);
     }
 
     private TestDiscoveryEnv env(

@@ -32,7 +32,7 @@ class DiscoveryContractMutationTest {
     enum Defect {
         RETURNS_PARTIAL_CLUSTER("earlyMemberNeverGetsPartialCluster") {
             @Override
-            DiscoveryProvider plugin() {
+            DiscoveryProvider createProvider() {
                 return new InMemoryDiscoveryProvider() {
                     @Override
                     boolean waitsForAllMembers() {
@@ -43,10 +43,11 @@ class DiscoveryContractMutationTest {
         },
         USES_TOKEN_PER_MEMBER("allMembersDiscoverSameCompleteCluster") {
             @Override
-            DiscoveryProvider plugin() {
+            DiscoveryProvider createProvider() {
                 return new InMemoryDiscoveryProvider() {
                     @Override
-                    InitialCluster result(Cluster cluster, DiscoveryEnv env, String token) {
+                    InitialCluster buildInitialCluster(
+                            Cluster cluster, DiscoveryEnv env, String token) {
                         return new InitialCluster(cluster.members(), token + env.name());
                     }
                 };
@@ -54,7 +55,7 @@ class DiscoveryContractMutationTest {
         },
         DROPS_URL("allMembersDiscoverSameCompleteCluster") {
             @Override
-            DiscoveryProvider plugin() {
+            DiscoveryProvider createProvider() {
                 return new InMemoryDiscoveryProvider() {
                     @Override
                     void register(Cluster cluster, DiscoveryEnv env) {
@@ -65,10 +66,11 @@ class DiscoveryContractMutationTest {
         },
         REPORTS_WRONG_LOCAL_NAME("allMembersDiscoverSameCompleteCluster") {
             @Override
-            DiscoveryProvider plugin() {
+            DiscoveryProvider createProvider() {
                 return new InMemoryDiscoveryProvider() {
                     @Override
-                    InitialCluster result(Cluster cluster, DiscoveryEnv env, String token) {
+                    InitialCluster buildInitialCluster(
+                            Cluster cluster, DiscoveryEnv env, String token) {
                         TreeMap<String, List<String>> members = cluster.members();
                         return new InitialCluster(members, token, members.firstKey());
                     }
@@ -77,7 +79,7 @@ class DiscoveryContractMutationTest {
         },
         IS_NOT_IDEMPOTENT("discoveryIsIdempotent") {
             @Override
-            DiscoveryProvider plugin() {
+            DiscoveryProvider createProvider() {
                 return new InMemoryDiscoveryProvider() {
                     @Override
                     void register(Cluster cluster, DiscoveryEnv env) {
@@ -91,10 +93,10 @@ class DiscoveryContractMutationTest {
         },
         THROWS_WRONG_EXCEPTION_ON_INTERRUPT("interruptAbortsDiscovery") {
             @Override
-            DiscoveryProvider plugin() {
+            DiscoveryProvider createProvider() {
                 return new InMemoryDiscoveryProvider() {
                     @Override
-                    void await(Cluster cluster) {
+                    void awaitRegistration(Cluster cluster) {
                         try {
                             cluster.wait();
                         } catch (InterruptedException e) {
@@ -106,7 +108,7 @@ class DiscoveryContractMutationTest {
         },
         ACCEPTS_UNKNOWN_SETTINGS("unknownSettingIsRejectedByName") {
             @Override
-            DiscoveryProvider plugin() {
+            DiscoveryProvider createProvider() {
                 return new InMemoryDiscoveryProvider() {
                     @Override
                     void rejectUnknownSettings(DiscoveryEnv env) {}
@@ -115,10 +117,10 @@ class DiscoveryContractMutationTest {
         },
         READS_PASSWORD_AS_STRING("secretsDoNotLeakIntoErrorsOrLogs") {
             @Override
-            DiscoveryProvider plugin() {
+            DiscoveryProvider createProvider() {
                 return new InMemoryDiscoveryProvider() {
                     @Override
-                    String password(DiscoveryEnv env) {
+                    String readPassword(DiscoveryEnv env) {
                         return env.settings().getString("password", "");
                     }
                 };
@@ -126,11 +128,11 @@ class DiscoveryContractMutationTest {
         },
         LOGS_PASSWORD("secretsDoNotLeakIntoErrorsOrLogs") {
             @Override
-            DiscoveryProvider plugin() {
+            DiscoveryProvider createProvider() {
                 return new InMemoryDiscoveryProvider() {
                     @Override
-                    String password(DiscoveryEnv env) {
-                        String password = super.password(env);
+                    String readPassword(DiscoveryEnv env) {
+                        String password = super.readPassword(env);
                         System.getLogger("heap")
                                 .log(System.Logger.Level.DEBUG, "login", Map.of("as", password));
                         return password;
@@ -140,7 +142,7 @@ class DiscoveryContractMutationTest {
         },
         LEAKS_PASSWORD_IN_ERROR("secretsDoNotLeakIntoErrorsOrLogs") {
             @Override
-            DiscoveryProvider plugin() {
+            DiscoveryProvider createProvider() {
                 return new InMemoryDiscoveryProvider() {
                     @Override
                     DiscoveryException authenticationFailure(String password) {
@@ -156,7 +158,7 @@ class DiscoveryContractMutationTest {
             this.detectingTest = detectingTest;
         }
 
-        abstract DiscoveryProvider plugin();
+        abstract DiscoveryProvider createProvider();
     }
 
     @ParameterizedTest
@@ -189,7 +191,7 @@ class DiscoveryContractMutationTest {
     static final class DefectivePluginContract extends InMemoryDiscoveryProviderTest {
         @Override
         protected DiscoveryProvider provider() {
-            return activeDefect.plugin();
+            return activeDefect.createProvider();
         }
     }
 }

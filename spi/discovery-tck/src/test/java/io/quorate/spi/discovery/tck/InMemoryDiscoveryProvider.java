@@ -43,19 +43,21 @@ class InMemoryDiscoveryProvider implements DiscoveryProvider {
     @Override
     public InitialCluster discover(DiscoveryEnv env) {
         String token = env.settings().getString("token", "");
-        String password = password(env);
+        String password = readPassword(env);
         rejectUnknownSettings(env);
         if (!password.equals("open-sesame")) throw authenticationFailure(password);
         Cluster cluster = CLUSTERS.get(token);
         synchronized (cluster) {
             register(cluster, env);
             cluster.notifyAll();
-            while (cluster.members.size() < cluster.size && waitsForAllMembers()) await(cluster);
-            return result(cluster, env, token);
+            while (cluster.members.size() < cluster.size && waitsForAllMembers()) {
+                awaitRegistration(cluster);
+            }
+            return buildInitialCluster(cluster, env, token);
         }
     }
 
-    void await(Cluster cluster) {
+    void awaitRegistration(Cluster cluster) {
         try {
             cluster.wait();
         } catch (InterruptedException e) {
@@ -63,7 +65,7 @@ class InMemoryDiscoveryProvider implements DiscoveryProvider {
         }
     }
 
-    String password(DiscoveryEnv env) {
+    String readPassword(DiscoveryEnv env) {
         return env.settings().getSecret("password");
     }
 
@@ -83,7 +85,7 @@ class InMemoryDiscoveryProvider implements DiscoveryProvider {
         return true;
     }
 
-    InitialCluster result(Cluster cluster, DiscoveryEnv env, String token) {
+    InitialCluster buildInitialCluster(Cluster cluster, DiscoveryEnv env, String token) {
         return new InitialCluster(cluster.members, token);
     }
 }

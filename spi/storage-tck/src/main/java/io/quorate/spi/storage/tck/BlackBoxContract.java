@@ -77,9 +77,9 @@ public abstract class BlackBoxContract {
         String name = names.get(random.nextInt(names.size()));
         byte[] bytes = Objects.requireNonNull(image.get(name)).clone();
         bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
-        TreeMap<String, byte[]> corrupted = new TreeMap<>(image);
-        corrupted.put(name, bytes);
-        return corrupted;
+        TreeMap<String, byte[]> corruptedImage = new TreeMap<>(image);
+        corruptedImage.put(name, bytes);
+        return corruptedImage;
     }
 
     @Test
@@ -89,9 +89,9 @@ public abstract class BlackBoxContract {
                 provider().parts().contains(Part.STATE), "the provider has no state store");
         Path storeDirectory = Files.createDirectory(directory.resolve("home"));
         StateStore store = openState(storeDirectory);
-        Random workload = new Random(21);
+        Random workloadRandom = new Random(21);
         StateModel model = StateModel.of(store);
-        for (int i = 0; i < 120; i++) model = model.randomStep(workload, store);
+        for (int i = 0; i < 120; i++) model = model.randomStep(workloadRandom, store);
         LogPosition position = new LogPosition(model.applied().index() + 1, model.applied().term());
         store.commit(new WriteBatch(), position, Durability.SYNC).join();
         StateModel expected = new StateModel(position, model.keyspaces());
@@ -165,13 +165,15 @@ public abstract class BlackBoxContract {
      * two images.
      */
     private static TreeMap<String, byte[]> mixImages(
-            TreeMap<String, byte[]> before, TreeMap<String, byte[]> after, Random random) {
+            TreeMap<String, byte[]> imageBefore,
+            TreeMap<String, byte[]> imageAfter,
+            Random random) {
         TreeMap<String, byte[]> mixed = new TreeMap<>();
-        TreeMap<String, byte[]> allFiles = new TreeMap<>(before);
-        allFiles.putAll(after);
+        TreeMap<String, byte[]> allFiles = new TreeMap<>(imageBefore);
+        allFiles.putAll(imageAfter);
         for (String name : allFiles.keySet()) {
-            byte[] oldBytes = before.get(name);
-            byte[] newBytes = after.get(name);
+            byte[] oldBytes = imageBefore.get(name);
+            byte[] newBytes = imageAfter.get(name);
             if (oldBytes == null && random.nextBoolean()) continue;
             if (newBytes == null && random.nextBoolean()) continue;
             mixed.put(
@@ -196,7 +198,10 @@ public abstract class BlackBoxContract {
         return mixed;
     }
 
-    /** For example, Xodus with its default file I/O fails this test by returning zeros. */
+    /**
+     * Unsynced commits must survive a power loss completely or not at all. Xodus with its default
+     * file I/O, for example, fails this test because it returns zeros.
+     */
     @Test
     @Tag("T1")
     void unsyncedCommitsAreAtomicAfterPowerLoss() throws IOException {
@@ -212,23 +217,23 @@ public abstract class BlackBoxContract {
         store.commit(new WriteBatch(), position, Durability.SYNC).join();
         model = new StateModel(position, model.keyspaces());
         commits.add(model);
-        TreeMap<String, byte[]> before = capture(storeDirectory);
+        TreeMap<String, byte[]> imageBefore = capture(storeDirectory);
         for (int i = 0; i < 3; i++) {
             WriteBatch batch = new WriteBatch();
             byte[] value = new byte[9000];
             random.nextBytes(value);
             byte[] key = {(byte) i, 1};
             batch.put(StateStoreContract.KEYS, key, value);
-            model = model.with(StateStoreContract.KEYS, key, value);
+            model = model.withPut(StateStoreContract.KEYS, key, value);
             store.commit(batch, model.applied(), Durability.LAZY).join();
             commits.add(model);
         }
-        TreeMap<String, byte[]> after = capture(storeDirectory);
+        TreeMap<String, byte[]> imageAfter = capture(storeDirectory);
         store.close();
         Seeds.forEachSeed(
                 TRIALS,
                 seed -> {
-                    Path path = writeImage(mixImages(before, after, new Random(seed)));
+                    Path path = writeImage(mixImages(imageBefore, imageAfter, new Random(seed)));
                     StateStore reopened = openState(path);
                     try {
                         boolean matchesCommit = false;

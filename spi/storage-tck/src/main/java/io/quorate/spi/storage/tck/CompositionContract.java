@@ -110,7 +110,7 @@ public abstract class CompositionContract {
     private static final class Oracle {
         private final TreeMap<Long, byte[]> entries = new TreeMap<>();
         private long acknowledgedIndex;
-        private long snapshotIndex; // of the latest install, which may be incomplete
+        private long snapshotIndex; // index of the latest snapshot install, which may be incomplete
 
         /** Returns the state that results from applying the entries up to {@code index}. */
         TreeMap<byte[], byte[]> stateAt(long index) {
@@ -157,8 +157,8 @@ public abstract class CompositionContract {
                             TestStorageEnv.forDirectory(STATE_DIRECTORY)
                                     .withFileIo(stateDisk)
                                     .with(smallFileSettings(stateProvider, Part.STATE)));
-            recover(log, state, oracle);
-            for (int step = 0; step < STEPS; step++) step(log, state, oracle, random);
+            recoverAndVerify(log, state, oracle);
+            for (int step = 0; step < STEPS; step++) runRandomStep(log, state, oracle, random);
             assertStateMatches(state, oracle);
         } catch (StorageException.CorruptionException e) {
             throw new AssertionError("corruption after a power loss", e);
@@ -185,20 +185,20 @@ public abstract class CompositionContract {
         }
     }
 
-    private static void recover(RaftLog log, StateStore state, Oracle oracle) {
-        long applied = state.applied().index();
+    private static void recoverAndVerify(RaftLog log, StateStore state, Oracle oracle) {
+        long appliedIndex = state.applied().index();
         long baseIndex = log.baseIndex();
         assertTrue(
-                applied >= baseIndex,
+                appliedIndex >= baseIndex,
                 "I4: the state is at index "
-                        + applied
+                        + appliedIndex
                         + ", but the log's base index is "
                         + baseIndex);
         assertStateMatches(state, oracle);
-        if (applied > log.lastIndex()) {
+        if (appliedIndex > log.lastIndex()) {
             // I5: the crash occurred between the snapshot install and the log reset.
-            assertEquals(oracle.snapshotIndex, applied, "I3: the state is ahead of the log");
-            log.reset(applied, 1);
+            assertEquals(oracle.snapshotIndex, appliedIndex, "I3: the state is ahead of the log");
+            log.reset(appliedIndex, 1);
         }
         oracle.acknowledgedIndex = Math.max(oracle.acknowledgedIndex, log.baseIndex());
         assertTrue(
@@ -209,17 +209,17 @@ public abstract class CompositionContract {
             assertArrayEquals(oracle.entries.get(entry.index()), entry.data());
         }
         oracle.acknowledgedIndex = log.lastIndex();
-        apply(log, state, log.lastIndex(), Durability.LAZY);
+        applyUpTo(log, state, log.lastIndex(), Durability.LAZY);
         assertStateMatches(state, oracle);
     }
 
-    private static void step(RaftLog log, StateStore state, Oracle oracle, Random random) {
+    private static void runRandomStep(RaftLog log, StateStore state, Oracle oracle, Random random) {
         int roll = random.nextInt(100);
         if (roll < 55) append(log, oracle, random);
-        else if (roll < 80) apply(log, state, log.durableIndex(), Durability.LAZY);
+        else if (roll < 80) applyUpTo(log, state, log.durableIndex(), Durability.LAZY);
         else if (roll < 90) {
             CompletableFuture<Void> syncFuture =
-                    apply(log, state, log.durableIndex(), Durability.SYNC);
+                    applyUpTo(log, state, log.durableIndex(), Durability.SYNC);
             if (random.nextBoolean()) awaitUnwrapped(syncFuture);
         } else if (roll < 97) {
             log.compact(Math.min(state.durableApplied().index(), durableIndex(log)));
@@ -258,7 +258,7 @@ public abstract class CompositionContract {
     }
 
     /** Applies the entries up to index {@code to} in one batch. */
-    private static CompletableFuture<Void> apply(
+    private static CompletableFuture<Void> applyUpTo(
             RaftLog log, StateStore state, long to, Durability durability) {
         long from = state.applied().index() + 1;
         WriteBatch batch = new WriteBatch();

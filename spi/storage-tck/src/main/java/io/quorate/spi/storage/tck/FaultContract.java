@@ -125,10 +125,10 @@ public abstract class FaultContract extends SimulatedDiskContract {
         LogModel after = before.randomStep(random, log, history.states::add, futures::add);
         if (after == before) return;
         // A reset is durable on return, whereas a compaction is never acknowledged.
-        boolean reset = futures.isEmpty() && after.base() != before.base();
+        boolean isReset = futures.isEmpty() && after.base() != before.base();
         CompletableFuture<Void> future =
                 futures.isEmpty()
-                        ? reset
+                        ? isReset
                                 ? CompletableFuture.completedFuture(null)
                                 : CompletableFuture.failedFuture(
                                         new IOException("never acknowledged"))
@@ -183,12 +183,12 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     SimulatedDisk disk = new SimulatedDisk();
                     if (random.nextBoolean()) disk.enableShortReads(seed);
                     StateHistory history = null;
-                    StateModel start = null;
+                    StateModel expected = null;
                     for (int incarnation = 0; incarnation < 4; incarnation++) {
-                        StateHistory latestHistory = runStateUntilPowerLoss(disk, random, start);
+                        StateHistory latestHistory = runStateUntilPowerLoss(disk, random, expected);
                         if (latestHistory != null) history = latestHistory;
                         disk = random.nextInt(4) == 0 ? disk.afterKill() : disk.crash(random);
-                        if (history != null) start = assertRecovers(disk, history);
+                        if (history != null) expected = assertRecovers(disk, history);
                     }
                 });
     }
@@ -281,18 +281,18 @@ public abstract class FaultContract extends SimulatedDiskContract {
             SimulatedDisk disk = new SimulatedDisk();
             RaftLog log = openLog(disk);
             fillLog(log, 3);
-            LogModel before = LogModel.of(log);
+            LogModel model = LogModel.of(log);
             failNthSync(disk, k);
-            LogModel durableState = before;
-            StorageException fatal = null;
-            while (fatal == null) {
-                durableState = before;
-                LogEntry last = RaftLogContract.entry(before.lastIndex() + 1, 1, 700);
-                before = before.append(List.of(last), new HardState(1, 0, before.lastIndex()));
-                fatal = tryAppend(log, 700);
+            LogModel durableState = model;
+            StorageException fatalFailure = null;
+            while (fatalFailure == null) {
+                durableState = model;
+                LogEntry last = RaftLogContract.entry(model.lastIndex() + 1, 1, 700);
+                model = model.append(List.of(last), new HardState(1, 0, model.lastIndex()));
+                fatalFailure = tryAppend(log, 700);
             }
             disk.injectFaults((operation, path) -> {});
-            LogModel withTornBatch = before;
+            LogModel stateWithTornBatch = model;
             closeIgnoringFailure(log);
             int unsyncedBytes = disk.unsyncedBytes();
             for (int tornOffset = 0;
@@ -301,7 +301,9 @@ public abstract class FaultContract extends SimulatedDiskContract {
                 RaftLog reopened = openLog(disk.crashWithTornWrite(tornOffset));
                 try {
                     String difference = durableState.difference(reopened);
-                    if (!difference.isEmpty()) assertEquals("", withTornBatch.difference(reopened));
+                    if (!difference.isEmpty()) {
+                        assertEquals("", stateWithTornBatch.difference(reopened));
+                    }
                 } finally {
                     reopened.close();
                 }
@@ -394,16 +396,16 @@ public abstract class FaultContract extends SimulatedDiskContract {
             fillLog(log, 2);
             LogModel durableState = LogModel.of(log);
             failNthSync(disk, k);
-            StorageException fatal = null;
-            for (int i = 0; i < 400 && fatal == null; i++) {
+            StorageException fatalFailure = null;
+            for (int i = 0; i < 400 && fatalFailure == null; i++) {
                 try {
                     durableState = LogModel.of(log);
-                    fatal = tryAppend(log, 1000);
+                    fatalFailure = tryAppend(log, 1000);
                 } catch (StorageException.FatalException e) {
-                    fatal = e; // a background thread failed between two appends
+                    fatalFailure = e; // a background thread failed between two appends
                 }
             }
-            assertTrue(fatal != null, "the failure of fsync " + k + " was not reported");
+            assertTrue(fatalFailure != null, "the failure of fsync " + k + " was not reported");
             disk.injectFaults((operation, path) -> {});
             assertPermanentlyFailed(log);
             closeIgnoringFailure(log);
@@ -417,8 +419,8 @@ public abstract class FaultContract extends SimulatedDiskContract {
         }
     }
 
-    private static void failNthSync(SimulatedDisk disk, int k) {
-        AtomicInteger countdown = new AtomicInteger(k);
+    private static void failNthSync(SimulatedDisk disk, int skippedSyncs) {
+        AtomicInteger countdown = new AtomicInteger(skippedSyncs);
         disk.injectFaults((operation, path) -> {
             if (operation.isSync() && countdown.getAndDecrement() == 0) {
                 throw new IOException("Input/output error (simulated)");
@@ -434,8 +436,8 @@ public abstract class FaultContract extends SimulatedDiskContract {
             Random random = new Random(k);
             StateModel model = StateModel.of(store);
             failNthSync(disk, k);
-            boolean fatal = false;
-            for (int i = 0; i < 40 && !fatal; i++) {
+            boolean failed = false;
+            for (int i = 0; i < 40 && !failed; i++) {
                 WriteBatch batch = new WriteBatch();
                 byte[] key = {(byte) i};
                 batch.put(StateStoreContract.KEYS, key, key);
@@ -443,16 +445,16 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     CompletableFuture<Void> future =
                             store.commit(batch, new LogPosition(i + 1, 1), Durability.SYNC);
                     awaitCompletion(future);
-                    fatal = future.isCompletedExceptionally();
-                    if (fatal) {
+                    failed = future.isCompletedExceptionally();
+                    if (failed) {
                         assertTrue(
                                 future.exceptionNow() instanceof StorageException.FatalException);
                     }
                 } catch (StorageException.FatalException e) {
-                    fatal = true;
+                    failed = true;
                 }
             }
-            assertTrue(fatal, "the failure of fsync " + k + " was not reported");
+            assertTrue(failed, "the failure of fsync " + k + " was not reported");
             disk.injectFaults((operation, path) -> {});
             assertPermanentlyFailed(store);
             closeIgnoringFailure(store);
@@ -475,23 +477,27 @@ public abstract class FaultContract extends SimulatedDiskContract {
     }
 
     private static void assertPermanentlyFailed(StateStore store) {
-        LogPosition futurePosition = new LogPosition(1 << 20, 9);
+        LogPosition laterPosition = new LogPosition(1 << 20, 9);
         assertThrows(StorageException.FatalException.class, store::view);
         assertThrows(StorageException.FatalException.class, store::applied);
         assertThrows(StorageException.FatalException.class, store::durableApplied);
         assertThrows(
                 StorageException.FatalException.class,
-                () -> store.commit(new WriteBatch(), futurePosition, Durability.LAZY));
+                () -> store.commit(new WriteBatch(), laterPosition, Durability.LAZY));
         assertThrows(
                 StorageException.FatalException.class,
-                () -> store.beginInstall(futurePosition).commit());
+                () -> store.beginInstall(laterPosition).commit());
         assertThrows(StorageException.FatalException.class, store::defragment);
         assertThrows(StorageException.FatalException.class, store::verify);
     }
 
-    /** Makes the k-th following operation of the given kind fail once. Returns the countdown. */
-    private static AtomicInteger failOnce(SimulatedDisk disk, Operation kind, int k) {
-        AtomicInteger countdown = new AtomicInteger(k);
+    /**
+     * Makes one operation of the given kind fail, after {@code skippedOperations} of them have
+     * succeeded. Returns a countdown that becomes negative once the failure has been injected.
+     */
+    private static AtomicInteger failOnce(
+            SimulatedDisk disk, Operation kind, int skippedOperations) {
+        AtomicInteger countdown = new AtomicInteger(skippedOperations);
         disk.injectFaults((operation, path) -> {
             if (operation == kind && countdown.getAndDecrement() == 0) {
                 throw new IOException("Input/output error (simulated)");
@@ -507,10 +513,10 @@ public abstract class FaultContract extends SimulatedDiskContract {
     }
 
     /** Returns false if no error was injected because the run had too few such operations. */
-    private boolean runLogWithErrorAt(Operation operation, int k) {
+    private boolean runLogWithErrorAt(Operation operation, int faultPoint) {
         SimulatedDisk disk = new SimulatedDisk();
-        AtomicInteger countdown = failOnce(disk, operation, k);
-        Random random = new Random(k);
+        AtomicInteger countdown = failOnce(disk, operation, faultPoint);
+        Random random = new Random(faultPoint);
         TestStorageEnv env = logEnv(disk);
         LogHistory history = null;
         RaftLog log = null;
@@ -539,10 +545,10 @@ public abstract class FaultContract extends SimulatedDiskContract {
         Seeds.forEachFaultPoint(k -> runStateWithErrorAt(operation, k));
     }
 
-    private boolean runStateWithErrorAt(Operation operation, int k) {
+    private boolean runStateWithErrorAt(Operation operation, int faultPoint) {
         SimulatedDisk disk = new SimulatedDisk();
-        AtomicInteger countdown = failOnce(disk, operation, k);
-        Random random = new Random(k);
+        AtomicInteger countdown = failOnce(disk, operation, faultPoint);
+        Random random = new Random(faultPoint);
         TestStorageEnv env = stateEnv(disk);
         StateHistory history = new StateHistory();
         StateStore store = null;
@@ -578,11 +584,11 @@ public abstract class FaultContract extends SimulatedDiskContract {
     void logNeverReturnsDataWithFlippedBits() {
         SimulatedDisk disk = new SimulatedDisk();
         RaftLog log = openLog(disk);
-        Random workload = new Random(11);
+        Random workloadRandom = new Random(11);
         for (int i = 1; i <= 120; i++) {
             RaftLogContract.await(
                     log.append(
-                            List.of(RaftLogContract.entry(i, 1, workload.nextInt(2000))),
+                            List.of(RaftLogContract.entry(i, 1, workloadRandom.nextInt(2000))),
                             new HardState(1, 1, i - 1)));
         }
         LogModel model = LogModel.of(log);
@@ -629,7 +635,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
         for (int i = 0; i < 150; i++) model = model.randomStep(random, store);
         LogPosition position = new LogPosition(model.applied().index() + 1, model.applied().term());
         store.commit(new WriteBatch(), position, Durability.SYNC).join();
-        StateModel last = new StateModel(position, model.keyspaces());
+        StateModel expected = new StateModel(position, model.keyspaces());
         store.close();
         AtomicInteger detectedCount = new AtomicInteger();
         Seeds.forEachSeed(
@@ -640,7 +646,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     try {
                         StateStore reopened = openState(corruptedDisk);
                         try {
-                            assertEquals("", last.difference(reopened));
+                            assertEquals("", expected.difference(reopened));
                             reopened.verify();
                         } finally {
                             reopened.close();

@@ -22,13 +22,13 @@ import java.util.function.Consumer;
 
 /**
  * Truncates and deletes the files of a store, as an interrupted copy, a file system repair or an
- * operator does. Each result must either hold all acknowledged data, or be rejected with a {@link
- * StorageException.CorruptionException} that names the directory and recommends a restore. Not
- * thread-safe.
+ * operator might. Each damaged copy must either hold all acknowledged data, or be rejected with a
+ * {@link StorageException.CorruptionException} that names the directory and recommends a restore.
+ * Not thread-safe.
  */
 final class FileLossInjector {
     private static final String FORMAT_MARKER = "STAMP";
-    private static final int RANDOM_LOSSES = 4;
+    private static final int RANDOM_LOSS_TRIALS = 4;
 
     private final Path scratchDirectory;
     private final Map<String, Set<Integer>> recordBoundaries = new HashMap<>();
@@ -45,24 +45,24 @@ final class FileLossInjector {
      * aligned offset.
      */
     void recordWriteBoundaries(Path storeDirectory) throws IOException {
-        Map<String, byte[]> current;
+        Map<String, byte[]> currentImage;
         try {
-            current = DirectoryImages.capture(storeDirectory);
+            currentImage = DirectoryImages.capture(storeDirectory);
         } catch (NoSuchFileException | UncheckedIOException renamedInTheBackground) {
             recordWriteBoundaries(storeDirectory);
             return;
         }
-        current.forEach((name, bytes) -> {
-            byte[] previous = lastImage.get(name);
-            if (previous == null) return;
-            int offset = Arrays.mismatch(previous, bytes);
+        currentImage.forEach((name, bytes) -> {
+            byte[] previousBytes = lastImage.get(name);
+            if (previousBytes == null) return;
+            int offset = Arrays.mismatch(previousBytes, bytes);
             if (offset < 0) return;
-            boolean appended = offset == previous.length;
+            boolean appended = offset == previousBytes.length;
             recordBoundaries
                     .computeIfAbsent(name, _ -> new TreeSet<>())
                     .add(appended ? offset : offset & ~7);
         });
-        lastImage = current;
+        lastImage = currentImage;
     }
 
     /**
@@ -70,7 +70,7 @@ final class FileLossInjector {
      *
      * @param verifier opens a directory, asserts that it holds all acknowledged data, and closes it
      */
-    void check(Path storeDirectory, Consumer<Path> verifier) throws IOException {
+    void verifyAllLosses(Path storeDirectory, Consumer<Path> verifier) throws IOException {
         TreeMap<String, byte[]> image = DirectoryImages.capture(storeDirectory);
         Path intactCopy = DirectoryImages.write(image, scratchDirectory);
         verifier.accept(intactCopy);
@@ -94,7 +94,7 @@ final class FileLossInjector {
                 Map.of(FORMAT_MARKER, image.get(FORMAT_MARKER)),
                 verifier);
         Seeds.forEachSeed(
-                RANDOM_LOSSES,
+                RANDOM_LOSS_TRIALS,
                 seed -> deleteOrTruncateRandomFiles(image, new Random(seed), verifier));
     }
 
@@ -117,18 +117,19 @@ final class FileLossInjector {
         runTrial("only " + lengths + " left", corruptedImage, verifier);
     }
 
-    private void runTrial(String loss, Map<String, byte[]> corruptedImage, Consumer<Path> verifier)
+    private void runTrial(
+            String lossDescription, Map<String, byte[]> corruptedImage, Consumer<Path> verifier)
             throws IOException {
         Path path = DirectoryImages.write(corruptedImage, scratchDirectory);
         try {
-            verifyOrReject(path, verifier);
+            assertCompleteOrRejected(path, verifier);
         } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError(loss + ": " + e, e);
+            throw new AssertionError(lossDescription + ": " + e, e);
         }
         DirectoryImages.delete(path);
     }
 
-    private static void verifyOrReject(Path path, Consumer<Path> verifier) {
+    private static void assertCompleteOrRejected(Path path, Consumer<Path> verifier) {
         try {
             verifier.accept(path);
         } catch (StorageException.CorruptionException e) {
@@ -139,7 +140,8 @@ final class FileLossInjector {
             assertTrue(
                     message.contains("restore"),
                     "the message does not recommend a restore: " + message);
-            // A supervisor restarts the member; the failed open must not have hidden the loss.
+            // A supervisor would restart the member, so the second open must fail too: the first
+            // one must not have hidden the loss.
             assertThrows(StorageException.CorruptionException.class, () -> verifier.accept(path));
         }
     }

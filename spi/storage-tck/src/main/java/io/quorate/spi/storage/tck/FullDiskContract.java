@@ -37,9 +37,9 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
     /** Number of times that an operation is attempted while the disk is full. */
     private static final int ATTEMPTS = 5;
 
-    /** Makes all allocating operations fail, starting with the k-th. */
-    private static void failAllocationsAfter(SimulatedDisk disk, int k) {
-        AtomicInteger countdown = new AtomicInteger(k);
+    /** Makes all allocating operations fail after the first {@code allowedAllocations}. */
+    private static void failAllocationsAfter(SimulatedDisk disk, int allowedAllocations) {
+        AtomicInteger countdown = new AtomicInteger(allowedAllocations);
         disk.injectFaults((operation, path) -> {
             if (operation.allocates() && countdown.getAndDecrement() <= 0) throw diskFull();
         });
@@ -52,7 +52,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
         });
     }
 
-    private static void freeSpace(SimulatedDisk disk) {
+    private static void stopInjectingFaults(SimulatedDisk disk) {
         disk.injectFaults((operation, path) -> {});
     }
 
@@ -61,11 +61,13 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
     }
 
     /**
-     * Makes the k-th following operation of the given kind fail once with a full disk. Returns the
-     * countdown.
+     * Makes one operation of the given kind fail with a full disk, after {@code skippedOperations}
+     * of them have succeeded. Returns a countdown that becomes negative once the failure has been
+     * injected.
      */
-    private static AtomicInteger failOnce(SimulatedDisk disk, Operation kind, int k) {
-        AtomicInteger countdown = new AtomicInteger(k);
+    private static AtomicInteger failOnce(
+            SimulatedDisk disk, Operation kind, int skippedOperations) {
+        AtomicInteger countdown = new AtomicInteger(skippedOperations);
         disk.injectFaults((operation, path) -> {
             if (operation == kind && countdown.getAndDecrement() == 0) throw diskFull();
         });
@@ -96,7 +98,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
             }
             assertNotNull(failure, "appends never failed on a full disk");
             assertRejectsAppends(log, before);
-            freeSpace(disk);
+            stopInjectingFaults(disk);
             assertResumes(log, disk);
         }
     }
@@ -110,7 +112,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
         LogModel before = LogModel.of(log);
         failAllWrites(disk);
         assertRejectsAppends(log, before);
-        freeSpace(disk);
+        stopInjectingFaults(disk);
         assertResumes(log, disk);
     }
 
@@ -122,12 +124,12 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
     }
 
     /** Returns false if no failure was injected because the run had too few such operations. */
-    private boolean runLogWithNoSpaceAt(Operation operation, int k) {
+    private boolean runLogWithNoSpaceAt(Operation operation, int faultPoint) {
         SimulatedDisk disk = new SimulatedDisk();
         TestStorageEnv env = logEnv(disk);
         RaftLog log = openLog(env);
-        AtomicInteger countdown = failOnce(disk, operation, k);
-        Random random = new Random(k);
+        AtomicInteger countdown = failOnce(disk, operation, faultPoint);
+        Random random = new Random(faultPoint);
         LogModel model = LogModel.of(log);
         for (int step = 0; step < 150; step++) {
             LogModel before = model;
@@ -180,7 +182,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
             assertEquals("", before.difference(log));
             assertEquals(20, log.durableIndex());
         }
-        freeSpace(disk);
+        stopInjectingFaults(disk);
         fillLog(log, 1);
         assertEquals(21, log.durableIndex());
         log.reset(500, 4);
@@ -201,7 +203,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
             assertThrows(StorageException.NoSpaceException.class, () -> log.initialize(identity));
             assertEquals("", before.difference(log));
         }
-        freeSpace(disk);
+        stopInjectingFaults(disk);
         log.initialize(identity);
         assertEquals(identity, log.identity());
         assertResumes(log, disk);
@@ -221,7 +223,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
             assertInstanceOf(StorageException.NoSpaceException.class, tryAppend(log, 3000));
             assertEquals(40, log.durableIndex());
         }
-        freeSpace(disk);
+        stopInjectingFaults(disk);
         log.compact(30);
         assertResumes(log, disk);
         assertEquals(List.of(), env.reportedFailures());
@@ -253,7 +255,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
             }
             assertEquals(ATTEMPTS, failures, "a sync succeeded on a full disk");
             model.assertMatches(store, random);
-            freeSpace(disk);
+            stopInjectingFaults(disk);
             for (int i = 0; i < 20; i++) model = model.randomStep(random, store);
             model = new StateModel(nextPosition(model), model.keyspaces());
             assertTrue(commitAndSync(store, new WriteBatch(), model.applied()));
@@ -276,12 +278,12 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
      * Runs random commits, syncs, defragmentations and installs. Returns false if no failure was
      * injected because the run had too few such operations.
      */
-    private boolean runStateWithNoSpaceAt(Operation operation, int k) {
+    private boolean runStateWithNoSpaceAt(Operation operation, int faultPoint) {
         SimulatedDisk disk = new SimulatedDisk();
         TestStorageEnv env = stateEnv(disk);
         StateStore store = openState(env);
-        AtomicInteger countdown = failOnce(disk, operation, k);
-        Random random = new Random(k);
+        AtomicInteger countdown = failOnce(disk, operation, faultPoint);
+        Random random = new Random(faultPoint);
         StateModel model = StateModel.of(store);
         for (int step = 0; step < 150; step++) {
             StateModel before = model;
@@ -297,7 +299,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
             }
         }
         assertEquals("", model.difference(store));
-        freeSpace(disk);
+        stopInjectingFaults(disk);
         model = new StateModel(nextPosition(model), model.keyspaces());
         assertTrue(commitAndSync(store, new WriteBatch(), model.applied()));
         assertEquals(List.of(), env.reportedFailures());
@@ -329,7 +331,7 @@ public abstract class FullDiskContract extends SimulatedDiskContract {
                 random.nextBytes(value);
                 WriteBatch batch = new WriteBatch();
                 batch.put(StateStoreContract.KEYS, key, value);
-                model = model.with(StateStoreContract.KEYS, key, value);
+                model = model.withPut(StateStoreContract.KEYS, key, value);
                 commitWithLimitedSpace(disk, store, batch, model.applied());
             }
             model.assertMatches(store, random);

@@ -47,18 +47,18 @@ public abstract class InterruptContract {
 
     /** Runs {@code body} while another thread interrupts the current thread continuously. */
     private static void runWithInterrupts(Runnable body) throws InterruptedException {
-        Thread target = Thread.currentThread();
+        Thread callerThread = Thread.currentThread();
         AtomicBoolean done = new AtomicBoolean();
         Thread interrupter =
                 Thread.ofPlatform()
                         .start(() -> {
                             while (!done.get()) {
-                                target.interrupt();
+                                callerThread.interrupt();
                                 Thread.onSpinWait();
                             }
                         });
         try {
-            while (!target.isInterrupted()) Thread.onSpinWait();
+            while (!callerThread.isInterrupted()) Thread.onSpinWait();
             body.run();
         } finally {
             done.set(true);
@@ -85,8 +85,9 @@ public abstract class InterruptContract {
                         log.append(java.util.List.of(RaftLogContract.entry(i, 1, 300)), null);
                 if (i % 7 == 0) future.join();
                 if (i % 50 == 0) {
-                    LogEntry read = log.read(i / 2, i / 2 + 1, Long.MAX_VALUE).getFirst();
-                    assertArrayEquals(RaftLogContract.entry(i / 2, 1, 300).data(), read.data());
+                    LogEntry readEntry = log.read(i / 2, i / 2 + 1, Long.MAX_VALUE).getFirst();
+                    assertArrayEquals(
+                            RaftLogContract.entry(i / 2, 1, 300).data(), readEntry.data());
                 }
             }
         });

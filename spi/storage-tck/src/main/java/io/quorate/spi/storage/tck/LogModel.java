@@ -108,7 +108,7 @@ record LogModel(
                 return next;
             }
         }
-        HardState state = random.nextInt(3) == 0 ? randomState(random) : null;
+        HardState state = random.nextInt(3) == 0 ? randomHardState(random) : null;
         List<LogEntry> newEntries = roll < 20 ? List.of() : randomEntries(random);
         if (newEntries.isEmpty() && state == null) return this;
         LogModel next = append(newEntries, state);
@@ -117,7 +117,7 @@ record LogModel(
         return next;
     }
 
-    private HardState randomState(Random random) {
+    private HardState randomHardState(Random random) {
         long commitIndex =
                 Math.max(hardState.commit(), Math.min(lastIndex(), hardState.commit() + 3));
         return new HardState(hardState.term() + random.nextInt(2), random.nextInt(4), commitIndex);
@@ -126,15 +126,17 @@ record LogModel(
     private List<LogEntry> randomEntries(Random random) {
         long lowestReplaceableIndex =
                 Math.max(compactedIndex, Math.min(hardState.commit(), lastIndex())) + 1;
-        long first = lastIndex() + 1;
-        if (random.nextInt(5) == 0) first -= random.nextLong(first - lowestReplaceableIndex + 1);
+        long firstIndex = lastIndex() + 1;
+        if (random.nextInt(5) == 0) {
+            firstIndex -= random.nextLong(firstIndex - lowestReplaceableIndex + 1);
+        }
         List<LogEntry> newEntries = new ArrayList<>();
         int count = 1 + random.nextInt(6);
         for (int i = 0; i < count; i++) {
             byte[] data = new byte[random.nextInt(random.nextInt(8) == 0 ? 3000 : 300)];
             // Some payloads are all zeros, like the preallocated part of a segment.
             if (random.nextInt(4) > 0) random.nextBytes(data);
-            newEntries.add(new LogEntry(first + i, hardState.term(), random.nextInt(3), data));
+            newEntries.add(new LogEntry(firstIndex + i, hardState.term(), random.nextInt(3), data));
         }
         return newEntries;
     }
@@ -160,13 +162,15 @@ record LogModel(
         if (!java.util.Objects.equals(log.identity(), identity)) {
             return "identity " + log.identity() + ", not " + identity;
         }
-        long start = log.baseIndex();
-        if (start > compactedIndex || start < base) {
-            return "base " + start + ", not in [" + base + ", " + compactedIndex + "]";
+        long actualBaseIndex = log.baseIndex();
+        if (actualBaseIndex > compactedIndex || actualBaseIndex < base) {
+            return "base " + actualBaseIndex + ", not in [" + base + ", " + compactedIndex + "]";
         }
-        if (log.term(start) != term(start)) return "base term " + log.term(start);
-        List<LogEntry> actual = log.read(start + 1, lastIndex() + 1, Long.MAX_VALUE);
-        List<LogEntry> expected = entries.subList((int) (start - base), entries.size());
+        if (log.term(actualBaseIndex) != term(actualBaseIndex)) {
+            return "base term " + log.term(actualBaseIndex);
+        }
+        List<LogEntry> actual = log.read(actualBaseIndex + 1, lastIndex() + 1, Long.MAX_VALUE);
+        List<LogEntry> expected = entries.subList((int) (actualBaseIndex - base), entries.size());
         try {
             RaftLogContract.assertEntriesEqual(expected, actual);
         } catch (AssertionError e) {

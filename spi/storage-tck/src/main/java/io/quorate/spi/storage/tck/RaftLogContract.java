@@ -67,9 +67,11 @@ public abstract class RaftLogContract {
         return new LogEntry(index, term, (int) (index % 3), data);
     }
 
-    static List<LogEntry> entries(long first, long last, long term) {
+    static List<LogEntry> entries(long firstIndex, long lastIndex, long term) {
         List<LogEntry> entries = new ArrayList<>();
-        for (long i = first; i <= last; i++) entries.add(entry(i, term, 40 + (int) (i % 200)));
+        for (long i = firstIndex; i <= lastIndex; i++) {
+            entries.add(entry(i, term, 40 + (int) (i % 200)));
+        }
         return entries;
     }
 
@@ -80,12 +82,12 @@ public abstract class RaftLogContract {
     static void assertEntriesEqual(List<LogEntry> expected, List<LogEntry> actual) {
         assertEquals(expected.size(), actual.size());
         for (int i = 0; i < expected.size(); i++) {
-            LogEntry a = expected.get(i);
-            LogEntry b = actual.get(i);
-            assertEquals(a.index(), b.index());
-            assertEquals(a.term(), b.term());
-            assertEquals(a.type(), b.type());
-            assertArrayEquals(a.data(), b.data());
+            LogEntry expectedEntry = expected.get(i);
+            LogEntry actualEntry = actual.get(i);
+            assertEquals(expectedEntry.index(), actualEntry.index());
+            assertEquals(expectedEntry.term(), actualEntry.term());
+            assertEquals(expectedEntry.type(), actualEntry.type());
+            assertArrayEquals(expectedEntry.data(), actualEntry.data());
         }
     }
 
@@ -146,8 +148,8 @@ public abstract class RaftLogContract {
     void appendRejectsGaps() {
         await(log.append(entries(1, 3, 1), null));
         assertThrows(IllegalArgumentException.class, () -> log.append(entries(5, 6, 1), null));
-        List<LogEntry> withGap = List.of(entry(4, 1, 1), entry(6, 1, 1));
-        assertThrows(IllegalArgumentException.class, () -> log.append(withGap, null));
+        List<LogEntry> entriesWithGap = List.of(entry(4, 1, 1), entry(6, 1, 1));
+        assertThrows(IllegalArgumentException.class, () -> log.append(entriesWithGap, null));
         assertEquals(3, log.lastIndex());
     }
 
@@ -226,22 +228,22 @@ public abstract class RaftLogContract {
 
     @Test
     void futuresCompleteInOrder() {
-        Queue<Integer> outOfOrder = new ConcurrentLinkedQueue<>();
+        Queue<Integer> outOfOrderIndexes = new ConcurrentLinkedQueue<>();
         List<CompletableFuture<Void>> callbacks = new ArrayList<>();
-        CompletableFuture<Void> before = CompletableFuture.completedFuture(null);
+        CompletableFuture<Void> appendFuture = CompletableFuture.completedFuture(null);
         for (int i = 1; i <= 500; i++) {
             int number = i;
-            CompletableFuture<Void> previous = before;
-            before = log.append(List.of(entry(i, 1, 64)), null);
+            CompletableFuture<Void> previousFuture = appendFuture;
+            appendFuture = log.append(List.of(entry(i, 1, 64)), null);
             callbacks.add(
-                    before.thenRun(() -> {
-                        if (!previous.isDone()) outOfOrder.add(number);
+                    appendFuture.thenRun(() -> {
+                        if (!previousFuture.isDone()) outOfOrderIndexes.add(number);
                     }));
         }
         callbacks.forEach(RaftLogContract::await);
         assertEquals(
                 List.of(),
-                List.copyOf(outOfOrder),
+                List.copyOf(outOfOrderIndexes),
                 "these appends completed before their predecessor");
         assertEquals(500, log.durableIndex());
     }
@@ -252,21 +254,21 @@ public abstract class RaftLogContract {
      */
     @Test
     void acceptsSerializedWritesFromMultipleThreads() throws InterruptedException {
-        int threads = 4;
+        int threadCount = 4;
         int stepsPerThread = 50;
         Queue<CompletableFuture<Void>> appendFutures = new ConcurrentLinkedQueue<>();
         Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
         AtomicInteger step = new AtomicInteger();
         List<Thread> workers = new ArrayList<>();
-        for (int i = 0; i < threads; i++) {
+        for (int i = 0; i < threadCount; i++) {
             int number = i;
             workers.add(
                     Thread.ofPlatform()
                             .start(() -> {
                                 try {
-                                    while (step.get() < threads * stepsPerThread) {
+                                    while (step.get() < threadCount * stepsPerThread) {
                                         int currentStep = step.get();
-                                        if (currentStep % threads == number) {
+                                        if (currentStep % threadCount == number) {
                                             writeStep(currentStep, appendFutures);
                                             step.set(currentStep + 1);
                                         } else {
@@ -284,11 +286,11 @@ public abstract class RaftLogContract {
         for (Thread thread : workers) thread.join();
         assertEquals(List.of(), List.copyOf(failures));
         appendFutures.forEach(RaftLogContract::await);
-        long last = 3L * threads * stepsPerThread;
-        assertEquals(last, log.durableIndex());
-        assertEquals(new HardState(1, 7, last - 3), log.hardState());
-        List<LogEntry> expectedEntries = entries(last - 2, last, 1);
-        assertEntriesEqual(expectedEntries, log.read(last - 2, last + 1, Long.MAX_VALUE));
+        long lastIndex = 3L * threadCount * stepsPerThread;
+        assertEquals(lastIndex, log.durableIndex());
+        assertEquals(new HardState(1, 7, lastIndex - 3), log.hardState());
+        List<LogEntry> expectedEntries = entries(lastIndex - 2, lastIndex, 1);
+        assertEntriesEqual(expectedEntries, log.read(lastIndex - 2, lastIndex + 1, Long.MAX_VALUE));
     }
 
     @Test
@@ -320,60 +322,64 @@ public abstract class RaftLogContract {
 
     /** Appends three entries. Some steps also compact the log or replace its uncommitted suffix. */
     private void writeStep(int step, Queue<CompletableFuture<Void>> appendFutures) {
-        long first = 3L * step + 1;
-        assertEquals(first - 1, log.lastIndex());
-        if (step > 0) assertEquals(1, log.term(first - 1));
-        long compactIndex = Math.min(first - 4, log.durableIndex());
+        long firstIndex = 3L * step + 1;
+        assertEquals(firstIndex - 1, log.lastIndex());
+        if (step > 0) assertEquals(1, log.term(firstIndex - 1));
+        long compactIndex = Math.min(firstIndex - 4, log.durableIndex());
         if (step % 20 == 19 && compactIndex > log.baseIndex()) log.compact(compactIndex);
         if (step % 7 == 6) {
-            appendFutures.add(log.append(entries(first, first + 1, 1), null));
-            assertEquals(first + 1, log.lastIndex());
+            appendFutures.add(log.append(entries(firstIndex, firstIndex + 1, 1), null));
+            assertEquals(firstIndex + 1, log.lastIndex());
         }
-        HardState hardState = new HardState(1, 7, first - 1);
-        appendFutures.add(log.append(entries(first, first + 2, 1), hardState));
+        HardState hardState = new HardState(1, 7, firstIndex - 1);
+        appendFutures.add(log.append(entries(firstIndex, firstIndex + 2, 1), hardState));
         assertEquals(hardState, log.hardState());
     }
 
     @Test
     void emptyAppendCompletesAfterPreviousAppend() {
         for (int i = 1; i <= 200; i++) {
-            CompletableFuture<Void> before = log.append(entries(i, i, 1), null);
+            CompletableFuture<Void> appendFuture = log.append(entries(i, i, 1), null);
             await(log.append(List.of(), null));
-            assertTrue(before.isDone(), "append " + i);
+            assertTrue(appendFuture.isDone(), "append " + i);
             assertEquals(i, log.durableIndex());
         }
     }
 
     /**
-     * The engine does this when it runs the Raft event loop inline on the thread that completes an
-     * append.
+     * The engine appends from a completion callback when it runs the Raft event loop inline on the
+     * thread that completes an append.
      */
     @Test
     void allowsAppendFromCompletionCallback() {
-        int batches = 200;
+        int batchCount = 200;
         CompletableFuture<Void> finished = new CompletableFuture<>();
-        appendNext(1, batches, finished);
+        appendNext(1, batchCount, finished);
         await(finished);
-        assertEquals(batches, log.lastIndex());
-        assertEquals(batches, log.durableIndex());
+        assertEquals(batchCount, log.lastIndex());
+        assertEquals(batchCount, log.durableIndex());
         assertEntriesEqual(
-                List.of(entry(batches, 1, 30)), log.read(batches, batches + 1, Long.MAX_VALUE));
+                List.of(entry(batchCount, 1, 30)),
+                log.read(batchCount, batchCount + 1, Long.MAX_VALUE));
     }
 
-    private void appendNext(long index, int last, CompletableFuture<Void> finished) {
+    private void appendNext(long index, int lastIndex, CompletableFuture<Void> finished) {
         try {
             log.append(List.of(entry(index, 1, 30)), new HardState(1, 1, index - 1))
                     .whenComplete((done, thrown) -> {
                         if (thrown != null) finished.completeExceptionally(thrown);
-                        else if (index == last) finished.complete(null);
-                        else appendNext(index + 1, last, finished);
+                        else if (index == lastIndex) finished.complete(null);
+                        else appendNext(index + 1, lastIndex, finished);
                     });
         } catch (RuntimeException | Error e) {
             finished.completeExceptionally(e);
         }
     }
 
-    /** Uses the default settings. A single entry can become an entire state store batch. */
+    /**
+     * Uses the default settings. The log must accept this size because a single entry can produce
+     * an entire state store batch.
+     */
     @Test
     void acceptsEntryOfMaximumBatchSize(@TempDir Path storeDirectory) {
         RaftLog defaultLog = provider().openLog(TestStorageEnv.forDirectory(storeDirectory));
@@ -426,22 +432,22 @@ public abstract class RaftLogContract {
     @Test
     void diskUseStaysBoundedWhileAppendingAndCompacting() {
         for (int round = 0; round < 20; round++) appendAndCompact();
-        long bound = 3 * log.sizeOnDisk() + (1 << 20);
+        long maxDiskBytes = 3 * log.sizeOnDisk() + (1 << 20);
         for (int round = 0; round < 40; round++) appendAndCompact();
         // Background cleanup may lag, but must catch up eventually.
         int extraRounds = 0;
-        while (log.sizeOnDisk() > bound && extraRounds++ < 1000) appendAndCompact();
+        while (log.sizeOnDisk() > maxDiskBytes && extraRounds++ < 1000) appendAndCompact();
         assertTrue(
-                log.sizeOnDisk() <= bound,
-                log.sizeOnDisk() + " bytes on disk exceed the bound of " + bound);
+                log.sizeOnDisk() <= maxDiskBytes,
+                log.sizeOnDisk() + " bytes on disk exceed the bound of " + maxDiskBytes);
     }
 
     private void appendAndCompact() {
-        long first = log.lastIndex() + 1;
+        long firstIndex = log.lastIndex() + 1;
         List<LogEntry> entries = new ArrayList<>();
-        for (long i = first; i < first + 50; i++) entries.add(entry(i, 1, 1000));
-        await(log.append(entries, new HardState(1, 0, first + 49)));
-        log.compact(first + 40);
+        for (long i = firstIndex; i < firstIndex + 50; i++) entries.add(entry(i, 1, 1000));
+        await(log.append(entries, new HardState(1, 0, firstIndex + 49)));
+        log.compact(firstIndex + 40);
     }
 
     @Test

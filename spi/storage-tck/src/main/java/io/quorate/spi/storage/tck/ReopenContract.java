@@ -38,8 +38,8 @@ import java.util.Random;
  * files were truncated or deleted.
  */
 public abstract class ReopenContract {
-    private static final int KILLS = 5;
-    private static final int REOPENS = 100;
+    private static final int KILL_COUNT = 5;
+    private static final int REOPEN_COUNT = 100;
 
     /**
      * Allowance for metadata that a storage engine writes on each open, in files that it later
@@ -48,8 +48,8 @@ public abstract class ReopenContract {
     private static final int METADATA_SLACK_BYTES = 200_000;
 
     /**
-     * Store sizes, in writes, at which files are lost: a single file, one more fsync, and several
-     * files.
+     * The numbers of writes after which file loss is tested. They cover a single file, the same
+     * file after one more fsync, and several files.
      */
     private static final List<Long> WRITES_BEFORE_LOSS = List.of(1L, 2L, 40L);
 
@@ -156,9 +156,9 @@ public abstract class ReopenContract {
         log.append(RaftLogContract.entries(1, 50, 1), new HardState(1, 0, 50)).join();
         log.close();
         openLog().close();
-        long before = diskBytes();
-        for (int i = 0; i < Seeds.scaled(REOPENS); i++) openLog().close();
-        assertEquals(before, diskBytes());
+        long initialBytes = diskBytes();
+        for (int i = 0; i < Seeds.scaled(REOPEN_COUNT); i++) openLog().close();
+        assertEquals(initialBytes, diskBytes());
     }
 
     @Test
@@ -167,11 +167,11 @@ public abstract class ReopenContract {
         store.commit(singlePut("a"), new LogPosition(1, 1), Durability.SYNC).join();
         store.close();
         openState().close();
-        long before = diskBytes();
-        for (int i = 0; i < Seeds.scaled(REOPENS); i++) openState().close();
+        long initialBytes = diskBytes();
+        for (int i = 0; i < Seeds.scaled(REOPEN_COUNT); i++) openState().close();
         assertTrue(
-                diskBytes() <= before + METADATA_SLACK_BYTES,
-                diskBytes() + " bytes after " + before);
+                diskBytes() <= initialBytes + METADATA_SLACK_BYTES,
+                diskBytes() + " bytes after " + initialBytes);
     }
 
     private long diskBytes() throws IOException {
@@ -214,7 +214,7 @@ public abstract class ReopenContract {
     void abandonedInstallIsCleanedUp() throws IOException {
         StateStore store = openState();
         store.commit(singlePut("a"), new LogPosition(1, 1), Durability.SYNC).join();
-        long before = diskBytes();
+        long initialBytes = diskBytes();
         // Deliberately left open, as it would be after a crash.
         var installer = store.beginInstall(new LogPosition(50, 2));
         byte[] value = new byte[100_000];
@@ -227,8 +227,8 @@ public abstract class ReopenContract {
         assertEquals(new LogPosition(1, 1), store.applied());
         // The installer received 4 MB, which must be gone.
         assertTrue(
-                diskBytes() <= before + METADATA_SLACK_BYTES,
-                diskBytes() + " bytes after " + before);
+                diskBytes() <= initialBytes + METADATA_SLACK_BYTES,
+                diskBytes() + " bytes after " + initialBytes);
         store.close();
     }
 
@@ -279,7 +279,7 @@ public abstract class ReopenContract {
         assumePart(Part.LOG);
         Random random = new Random();
         long acknowledgedIndex = 0;
-        for (int i = 0; i < Seeds.scaled(KILLS); i++) {
+        for (int i = 0; i < Seeds.scaled(KILL_COUNT); i++) {
             Path logDirectory = directory;
             WriterProcess child =
                     WriterProcess.start(provider(), "log", logDirectory, smallLogSettings());
@@ -298,7 +298,7 @@ public abstract class ReopenContract {
         assumePart(Part.STATE);
         Random random = new Random();
         long acknowledgedIndex = 0;
-        for (int i = 0; i < Seeds.scaled(KILLS); i++) {
+        for (int i = 0; i < Seeds.scaled(KILL_COUNT); i++) {
             WriterProcess child =
                     WriterProcess.start(provider(), "state", directory, smallStateSettings());
             assertThrows(StorageException.LockedException.class, this::openState);
@@ -324,8 +324,8 @@ public abstract class ReopenContract {
         for (LogEntry entry : log.read(from, log.lastIndex() + 1, Long.MAX_VALUE)) {
             assertArrayEquals(WriterProcess.data(entry.index()), entry.data());
         }
-        // Each batch is an entry plus a hard state that votes for its index, so this checks
-        // atomicity.
+        // Each batch is an entry plus a hard state whose vote equals the entry's index, so this
+        // checks that batches are atomic.
         assertEquals(log.lastIndex(), log.hardState().vote());
     }
 
@@ -348,7 +348,10 @@ public abstract class ReopenContract {
 
     // ---- truncated and missing files ----
 
-    /** The server treats a directory without a format marker as never used or lost. */
+    /**
+     * The marker is required because the server treats a directory without one as never used or
+     * lost.
+     */
     @Test
     void firstOpenWritesFormatMarker() throws IOException {
         for (Part part : provider().parts()) {
@@ -365,30 +368,30 @@ public abstract class ReopenContract {
     void closedLogWithTruncatedOrMissingFilesIsRejectedOrComplete() throws IOException {
         Path storeDirectory = Files.createDirectory(directory.resolve("home"));
         FileLossInjector injector = new FileLossInjector(directory);
-        for (long last : WRITES_BEFORE_LOSS) {
+        for (long writeCount : WRITES_BEFORE_LOSS) {
             LogModel model;
             try (RaftLog log = openLog(storeDirectory)) {
-                if (last == 1) log.initialize(new LogIdentity(17, 18));
-                for (long i = log.lastIndex() + 1; i <= last; i++) {
+                if (writeCount == 1) log.initialize(new LogIdentity(17, 18));
+                for (long i = log.lastIndex() + 1; i <= writeCount; i++) {
                     if (i == COMPACT_INDEX + 1) log.compact(COMPACT_INDEX);
-                    if (i >= last - 1) injector.recordWriteBoundaries(storeDirectory);
+                    if (i >= writeCount - 1) injector.recordWriteBoundaries(storeDirectory);
                     LogEntry entry = RaftLogContract.entry(i, 1, VALUE_BYTES);
                     log.append(List.of(entry), new HardState(1, i, i)).join();
                 }
                 injector.recordWriteBoundaries(storeDirectory);
                 model = LogModel.of(log);
             }
-            injector.check(
+            injector.verifyAllLosses(
                     storeDirectory,
                     path -> {
                         try (RaftLog log = openLog(path)) {
-                            assertEquals(last, log.lastIndex(), "last index");
+                            assertEquals(writeCount, log.lastIndex(), "last index");
                             assertEquals(model.hardState(), log.hardState());
                             assertEquals(model.identity(), log.identity());
                             assertTrue(log.baseIndex() <= model.base(), "base index");
                             RaftLogContract.assertEntriesEqual(
                                     model.entries(),
-                                    log.read(model.base() + 1, last + 1, Long.MAX_VALUE));
+                                    log.read(model.base() + 1, writeCount + 1, Long.MAX_VALUE));
                         }
                     });
         }
@@ -398,15 +401,15 @@ public abstract class ReopenContract {
     void closedStateWithTruncatedOrMissingFilesIsRejectedOrComplete() throws IOException {
         Path storeDirectory = Files.createDirectory(directory.resolve("home"));
         FileLossInjector injector = new FileLossInjector(directory);
-        for (long last : WRITES_BEFORE_LOSS) {
+        for (long writeCount : WRITES_BEFORE_LOSS) {
             StateModel model;
             try (StateStore store = openState(storeDirectory)) {
-                for (long i = store.applied().index() + 1; i <= last; i++) {
+                for (long i = store.applied().index() + 1; i <= writeCount; i++) {
                     // The first commit has no records, but its position must not be lost either.
                     WriteBatch batch = new WriteBatch();
                     byte[] value = RaftLogContract.entry(i, 1, VALUE_BYTES).data();
                     if (i > 1) batch.put(StateStoreContract.KEYS, WriterProcess.key(i), value);
-                    boolean sync = i >= last - 1;
+                    boolean sync = i >= writeCount - 1;
                     if (sync) injector.recordWriteBoundaries(storeDirectory);
                     Durability durability = sync ? Durability.SYNC : Durability.LAZY;
                     store.commit(batch, new LogPosition(i, 1), durability).join();
@@ -414,7 +417,7 @@ public abstract class ReopenContract {
                 injector.recordWriteBoundaries(storeDirectory);
                 model = StateModel.of(store);
             }
-            injector.check(
+            injector.verifyAllLosses(
                     storeDirectory,
                     path -> {
                         try (StateStore store = openState(path)) {
@@ -432,7 +435,7 @@ public abstract class ReopenContract {
                 WriterProcess.start(provider(), "log", storeDirectory, smallLogSettings())
                         .killAfter(1);
         new FileLossInjector(directory)
-                .check(
+                .verifyAllLosses(
                         storeDirectory,
                         path -> {
                             try (RaftLog log = openLog(path)) {
@@ -449,7 +452,7 @@ public abstract class ReopenContract {
                 WriterProcess.start(provider(), "state", storeDirectory, smallStateSettings())
                         .killAfter(3);
         new FileLossInjector(directory)
-                .check(
+                .verifyAllLosses(
                         storeDirectory,
                         path -> {
                             try (StateStore store = openState(path)) {

@@ -22,7 +22,8 @@ final class Seeds {
     }
 
     /**
-     * A scenario that injects a fault at its k-th operation, and returns whether it got that far.
+     * A scenario that injects a fault at its k-th operation, and returns whether it reached that
+     * operation.
      */
     interface FaultScenario {
         boolean runWithFaultAt(int k) throws Exception;
@@ -39,9 +40,9 @@ final class Seeds {
             return;
         }
         Random random = new Random();
-        boolean[] reached = {true};
-        for (int k = 0; reached[0]; ) {
-            run(k, faultPoint -> reached[0] = scenario.runWithFaultAt((int) faultPoint));
+        boolean[] faultInjected = {true};
+        for (int k = 0; faultInjected[0]; ) {
+            run(k, faultPoint -> faultInjected[0] = scenario.runWithFaultAt((int) faultPoint));
             k += scaled(1) > 1 ? 1 : 1 + random.nextInt(1 + k / 4);
         }
     }

@@ -121,9 +121,10 @@ public final class SimulatedDisk implements FileIo {
         /** Returns a fully synced copy with content that a power loss could leave. */
         Inode afterCrash(Random random) {
             Inode result = new Inode();
-            // Modes 0 and 1 keep all and none of the unsynced data, the two boundary cases.
-            int mode = random.nextInt(4);
-            boolean keepsNewSize = mode == 0 || mode != 1 && random.nextBoolean();
+            // Mode 0 keeps all unsynced data and mode 1 keeps none, the two boundary cases. The
+            // other modes keep a random subset.
+            int survivalMode = random.nextInt(4);
+            boolean keepsNewSize = survivalMode == 0 || survivalMode != 1 && random.nextBoolean();
             result.size = keepsNewSize ? size : syncedSize;
             result.bytes = new byte[result.size];
             System.arraycopy(syncedBytes, 0, result.bytes, 0, Math.min(syncedSize, result.size));
@@ -133,7 +134,7 @@ public final class SimulatedDisk implements FileIo {
                 int from = sector * SECTOR_BYTES;
                 int length = Math.min(SECTOR_BYTES, Math.min(size, result.size) - from);
                 if (length <= 0) continue;
-                if (mode == 0 || mode != 1 && random.nextBoolean()) {
+                if (survivalMode == 0 || survivalMode != 1 && random.nextBoolean()) {
                     System.arraycopy(bytes, from, result.bytes, from, length);
                 }
             }
@@ -148,9 +149,9 @@ public final class SimulatedDisk implements FileIo {
     /** An atomic change to a directory: a name removed, a name added, or both for a rename. */
     private record DirectoryChange(
             @Nullable Path removed, @Nullable Path added, @Nullable Inode inode) {
-        void apply(Map<Path, Inode> names) {
-            if (removed != null) names.remove(removed);
-            if (added != null && inode != null) names.put(added, inode);
+        void apply(Map<Path, Inode> inodesByPath) {
+            if (removed != null) inodesByPath.remove(removed);
+            if (added != null && inode != null) inodesByPath.put(added, inode);
         }
     }
 
@@ -186,8 +187,8 @@ public final class SimulatedDisk implements FileIo {
      */
     private int writableBytes(Inode inode, long position, int count) {
         if (capacityBytes == Long.MAX_VALUE) return count;
-        long free = Math.max(0, capacityBytes - totalBytes());
-        return Math.clamp(inode.size + free - position, 0, count);
+        long freeBytes = Math.max(0, capacityBytes - totalBytes());
+        return Math.clamp(inode.size + freeBytes - position, 0, count);
     }
 
     /** Schedules a power loss: after this many more mutating operations, all operations fail. */
@@ -211,15 +212,18 @@ public final class SimulatedDisk implements FileIo {
     /** Simulates a power loss and returns the resulting disk. This disk becomes unusable. */
     public synchronized SimulatedDisk crash(Random random) {
         poweredOff = true;
-        Map<Path, Inode> names = new TreeMap<>(durableFiles);
+        Map<Path, Inode> inodesByPath = new TreeMap<>(durableFiles);
         for (List<DirectoryChange> changes : pendingDirectoryChanges.values()) {
-            int mode = random.nextInt(4);
+            int survivalMode = random.nextInt(4);
             for (DirectoryChange change : changes) {
-                if (mode == 0 || mode != 1 && random.nextBoolean()) change.apply(names);
+                if (survivalMode == 0 || survivalMode != 1 && random.nextBoolean()) {
+                    change.apply(inodesByPath);
+                }
             }
         }
         SimulatedDisk result = newEmptyDisk();
-        names.forEach((path, inode) -> result.addDurableFile(path, inode.afterCrash(random)));
+        inodesByPath.forEach(
+                (path, inode) -> result.addDurableFile(path, inode.afterCrash(random)));
         return result;
     }
 
@@ -259,10 +263,10 @@ public final class SimulatedDisk implements FileIo {
             images.put(inode, image);
             result.addDurableFile(path, image);
         });
-        int budget = bytes;
+        int remainingBytes = bytes;
         for (Write write : unsyncedWrites) {
-            int count = Math.min(budget, write.bytes.length);
-            budget -= count;
+            int count = Math.min(remainingBytes, write.bytes.length);
+            remainingBytes -= count;
             Inode image = images.get(write.inode);
             if (image == null || count == 0) continue;
             if (write.position + count > image.size) image.resize(write.position + count);
@@ -442,13 +446,13 @@ public final class SimulatedDisk implements FileIo {
             synchronized (SimulatedDisk.this) {
                 requireWritable();
                 int count = source.remaining();
-                int writable = writableBytes(inode, position, count);
+                int writableCount = writableBytes(inode, position, count);
                 try {
                     boolean extendsFile = position + count > inode.size;
                     before(extendsFile ? Operation.EXTEND : Operation.OVERWRITE, path);
-                    if (writable < count) throw diskFull();
+                    if (writableCount < count) throw diskFull();
                 } catch (IOException e) {
-                    put(source, (int) position, partialWriteRandom.nextInt(writable + 1));
+                    put(source, (int) position, partialWriteRandom.nextInt(writableCount + 1));
                     throw e;
                 }
                 put(source, (int) position, count);
@@ -485,12 +489,12 @@ public final class SimulatedDisk implements FileIo {
                 requireWritable();
                 int from = inode.size;
                 int count = Math.max(0, Math.toIntExact(bytes) - from);
-                int writable = writableBytes(inode, from, count);
+                int writableCount = writableBytes(inode, from, count);
                 try {
                     before(Operation.PREALLOCATE, path);
-                    if (writable < count) throw diskFull();
+                    if (writableCount < count) throw diskFull();
                 } catch (IOException e) {
-                    grow(from, from + writable / 2);
+                    grow(from, from + writableCount / 2);
                     throw e;
                 }
                 grow(from, from + count);

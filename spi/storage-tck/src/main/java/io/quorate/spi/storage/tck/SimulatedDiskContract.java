@@ -90,9 +90,9 @@ abstract class SimulatedDiskContract {
      */
     static @Nullable StorageException tryAppend(RaftLog log, int bytes) {
         try {
-            long next = log.lastIndex() + 1;
-            List<LogEntry> entry = List.of(RaftLogContract.entry(next, 1, bytes));
-            RaftLogContract.await(log.append(entry, new HardState(1, 0, next - 1)));
+            long nextIndex = log.lastIndex() + 1;
+            List<LogEntry> entries = List.of(RaftLogContract.entry(nextIndex, 1, bytes));
+            RaftLogContract.await(log.append(entries, new HardState(1, 0, nextIndex - 1)));
             return null;
         } catch (StorageException e) {
             return e;

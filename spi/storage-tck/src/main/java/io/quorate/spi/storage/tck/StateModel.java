@@ -47,15 +47,16 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
             byte @Nullable [] to,
             boolean descending) {
         TreeMap<byte[], byte[]> map = new TreeMap<>(Arrays::compareUnsigned);
-        byte[] last = null;
+        byte[] previousKey = null;
         try (Cursor cursor = view.cursor(keyspace, from, to, descending)) {
             while (cursor.next()) {
-                int comparison = last == null ? 1 : Arrays.compareUnsigned(cursor.key(), last);
+                int comparison =
+                        previousKey == null ? 1 : Arrays.compareUnsigned(cursor.key(), previousKey);
                 assertTrue(
-                        last == null || (descending ? comparison < 0 : comparison > 0),
+                        previousKey == null || (descending ? comparison < 0 : comparison > 0),
                         "keys are out of order");
-                last = cursor.key();
-                map.put(last, cursor.value());
+                previousKey = cursor.key();
+                map.put(previousKey, cursor.value());
             }
         }
         return map;
@@ -65,15 +66,15 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         return Objects.requireNonNull(keyspaces.get(keyspace));
     }
 
-    private StateModel copy(LogPosition position) {
+    private StateModel copyAt(LogPosition position) {
         Map<Keyspace, TreeMap<byte[], byte[]>> copy = new HashMap<>();
         keyspaces.forEach((keyspace, map) -> copy.put(keyspace, new TreeMap<>(map)));
         return new StateModel(position, copy);
     }
 
     /** Returns the model after committing one put at the next index. */
-    StateModel with(Keyspace keyspace, byte[] key, byte[] value) {
-        StateModel next = copy(new LogPosition(applied.index() + 1, applied.term()));
+    StateModel withPut(Keyspace keyspace, byte[] key, byte[] value) {
+        StateModel next = copyAt(new LogPosition(applied.index() + 1, applied.term()));
         next.content(keyspace).put(key, value);
         return next;
     }
@@ -98,8 +99,8 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         if (roll == 1) return installRandomSnapshot(random, store, onAttempt, onSync);
         LogPosition position =
                 new LogPosition(applied.index() + 1 + random.nextInt(2), applied.term());
-        StateModel next = copy(position);
-        WriteBatch batch = next.randomBatch(random);
+        StateModel next = copyAt(position);
+        WriteBatch batch = next.applyRandomBatch(random);
         boolean sync = random.nextInt(20) == 0;
         onAttempt.accept(next);
         CompletableFuture<Void> future =
@@ -108,7 +109,11 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         return next;
     }
 
-    private WriteBatch randomBatch(Random random) {
+    /**
+     * Applies random changes to this model in place, and returns them as a batch. Call this only on
+     * a new copy.
+     */
+    private WriteBatch applyRandomBatch(Random random) {
         WriteBatch batch = new WriteBatch();
         int count = random.nextInt(12);
         for (int i = 0; i < count; i++) {
@@ -147,8 +152,8 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
             BiConsumer<CompletableFuture<Void>, StateModel> onSync) {
         LogPosition position =
                 new LogPosition(applied.index() + random.nextInt(10), applied.term() + 1);
-        StateModel next = copy(position);
-        next.randomBatch(random);
+        StateModel next = copyAt(position);
+        next.applyRandomBatch(random);
         onAttempt.accept(next);
         try (SnapshotInstaller installer = store.beginInstall(position)) {
             for (Keyspace keyspace : StateStoreContract.KEYSPACES) {

@@ -52,7 +52,7 @@ public abstract class StateStoreContract {
 
     @TempDir Path directory;
     private StateStore store;
-    private long index;
+    private long lastIndex;
 
     /** Returns the provider under test. */
     protected abstract StorageProvider provider();
@@ -89,11 +89,11 @@ public abstract class StateStoreContract {
     }
 
     private void commit(WriteBatch batch) {
-        store.commit(batch, new LogPosition(++index, 1), Durability.LAZY).join();
+        store.commit(batch, new LogPosition(++lastIndex, 1), Durability.LAZY).join();
     }
 
     private void sync() {
-        sync(new LogPosition(++index, 1));
+        sync(new LogPosition(++lastIndex, 1));
     }
 
     private void sync(LogPosition position) {
@@ -108,7 +108,7 @@ public abstract class StateStoreContract {
         return batch;
     }
 
-    private static List<byte[]> keys(
+    private static List<byte[]> readKeys(
             ReadView view,
             Keyspace keyspace,
             byte @Nullable [] from,
@@ -142,7 +142,7 @@ public abstract class StateStoreContract {
 
     @Test
     void orderIsUnsignedLexicographic() {
-        List<byte[]> ordered =
+        List<byte[]> sortedKeys =
                 List.of(
                         key(),
                         key(0),
@@ -155,18 +155,19 @@ public abstract class StateStoreContract {
                         key(255),
                         key(255, 0),
                         key(255, 255));
-        List<byte[]> shuffled = new ArrayList<>(ordered);
-        java.util.Collections.shuffle(shuffled, new Random(1));
-        for (byte[] key : shuffled) commit(singlePut(KEYS, key, key));
+        List<byte[]> shuffledKeys = new ArrayList<>(sortedKeys);
+        java.util.Collections.shuffle(shuffledKeys, new Random(1));
+        for (byte[] key : shuffledKeys) commit(singlePut(KEYS, key, key));
         for (int round = 0; round < 2; round++) {
             try (ReadView view = store.view()) {
-                assertKeys(ordered, keys(view, KEYS, null, null, false));
-                assertKeys(ordered.reversed(), keys(view, KEYS, null, null, true));
-                assertKeys(ordered.subList(2, 6), keys(view, KEYS, key(0, 0), key(128), false));
+                assertKeys(sortedKeys, readKeys(view, KEYS, null, null, false));
+                assertKeys(sortedKeys.reversed(), readKeys(view, KEYS, null, null, true));
                 assertKeys(
-                        ordered.subList(2, 6).reversed(),
-                        keys(view, KEYS, key(0, 0), key(128), true));
-                assertKeys(List.of(), keys(view, KEYS, key(128), key(0), false));
+                        sortedKeys.subList(2, 6), readKeys(view, KEYS, key(0, 0), key(128), false));
+                assertKeys(
+                        sortedKeys.subList(2, 6).reversed(),
+                        readKeys(view, KEYS, key(0, 0), key(128), true));
+                assertKeys(List.of(), readKeys(view, KEYS, key(128), key(0), false));
             }
             sync();
         }
@@ -220,14 +221,16 @@ public abstract class StateStoreContract {
                 randomBytes((int) Math.min(capabilities.maxValueBytes(), batchBytes - key.length));
         StateStore defaultStore = provider().openState(TestStorageEnv.forDirectory(storeDirectory));
         try {
-            assertReadBack(defaultStore, batch, new LogPosition(1, 1));
-            assertReadBack(defaultStore, singlePut(KEYS, key, value), new LogPosition(2, 1));
+            commitAndAssertReadBack(defaultStore, batch, new LogPosition(1, 1));
+            commitAndAssertReadBack(
+                    defaultStore, singlePut(KEYS, key, value), new LogPosition(2, 1));
         } finally {
             defaultStore.close();
         }
     }
 
-    private static void assertReadBack(StateStore store, WriteBatch batch, LogPosition position) {
+    private static void commitAndAssertReadBack(
+            StateStore store, WriteBatch batch, LogPosition position) {
         store.commit(batch, position, Durability.SYNC)
                 .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join();
@@ -325,8 +328,8 @@ public abstract class StateStoreContract {
         for (int round = 0; round < 3; round++) {
             try (ReadView view = store.view()) {
                 assertNull(view.get(KEYS, bytes("old")));
-                assertKeys(List.of(bytes("new")), keys(view, KEYS, null, null, false));
-                assertKeys(List.of(bytes("old")), keys(view, LAST, null, null, true));
+                assertKeys(List.of(bytes("new")), readKeys(view, KEYS, null, null, false));
+                assertKeys(List.of(bytes("old")), readKeys(view, LAST, null, null, true));
             }
             if (round == 0) sync();
             if (round == 1) store.defragment();
@@ -354,26 +357,27 @@ public abstract class StateStoreContract {
     @Test
     void viewIsIsolatedFromLaterChanges() {
         commit(singlePut(KEYS, bytes("a"), bytes("1")));
-        try (ReadView before = store.view()) {
+        try (ReadView oldView = store.view()) {
             commit(singlePut(KEYS, bytes("a"), bytes("2")));
             commit(singlePut(KEYS, bytes("b"), bytes("2")));
             sync();
-            WriteBatch clear = new WriteBatch();
-            clear.clear(KEYS);
-            commit(clear);
+            WriteBatch clearBatch = new WriteBatch();
+            clearBatch.clear(KEYS);
+            commit(clearBatch);
             sync();
             store.defragment();
-            try (SnapshotInstaller installer = store.beginInstall(new LogPosition(++index, 2))) {
+            try (SnapshotInstaller installer =
+                    store.beginInstall(new LogPosition(++lastIndex, 2))) {
                 installer.put(KEYS, bytes("z"), bytes("9"));
                 installer.commit();
             }
             store.defragment();
-            assertEquals(new LogPosition(1, 1), before.applied());
-            assertArrayEquals(bytes("1"), before.get(KEYS, bytes("a")));
-            assertKeys(List.of(bytes("a")), keys(before, KEYS, null, null, false));
+            assertEquals(new LogPosition(1, 1), oldView.applied());
+            assertArrayEquals(bytes("1"), oldView.get(KEYS, bytes("a")));
+            assertKeys(List.of(bytes("a")), readKeys(oldView, KEYS, null, null, false));
         }
-        try (ReadView after = store.view()) {
-            assertKeys(List.of(bytes("z")), keys(after, KEYS, null, null, false));
+        try (ReadView newView = store.view()) {
+            assertKeys(List.of(bytes("z")), readKeys(newView, KEYS, null, null, false));
         }
     }
 
@@ -412,24 +416,26 @@ public abstract class StateStoreContract {
         int recordCount = 20_000;
         for (int from = 0; from < recordCount; from += 1000) {
             WriteBatch batch = new WriteBatch();
-            for (int i = from; i < from + 1000; i++) batch.put(KEYS, numberedKey(i), valueOf(i));
+            for (int i = from; i < from + 1000; i++) {
+                batch.put(KEYS, numberedKey(i), numberedValue(i));
+            }
             commit(batch);
         }
         sync();
         List<CompletableFuture<Void>> readers = new ArrayList<>();
         for (int thread = 0; thread < 4; thread++) {
             Random random = new Random(thread);
-            CompletableFuture<Void> done = new CompletableFuture<>();
-            readers.add(done);
+            CompletableFuture<Void> readerFuture = new CompletableFuture<>();
+            readers.add(readerFuture);
             Thread.ofPlatform()
                     .start(() -> {
                         try {
                             for (int i = 0; i < 3000; i++) {
                                 assertReadable(random.nextInt(recordCount));
                             }
-                            done.complete(null);
+                            readerFuture.complete(null);
                         } catch (Throwable e) {
-                            done.completeExceptionally(e);
+                            readerFuture.completeExceptionally(e);
                         }
                     });
         }
@@ -438,7 +444,7 @@ public abstract class StateStoreContract {
         CompletableFuture<Void> allReaders =
                 CompletableFuture.allOf(readers.toArray(CompletableFuture[]::new));
         for (int i = 0; !allReaders.isDone(); i++) {
-            commit(singlePut(META, numberedKey(i % 100), valueOf(i)));
+            commit(singlePut(META, numberedKey(i % 100), numberedValue(i)));
         }
         for (CompletableFuture<Void> reader : readers) {
             reader.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
@@ -449,10 +455,10 @@ public abstract class StateStoreContract {
         try (ReadView view = store.view();
                 Cursor cursor =
                         view.cursor(KEYS, numberedKey(number), numberedKey(number + 3), false)) {
-            assertArrayEquals(valueOf(number), view.get(KEYS, numberedKey(number)));
+            assertArrayEquals(numberedValue(number), view.get(KEYS, numberedKey(number)));
             assertTrue(cursor.next());
             assertArrayEquals(numberedKey(number), cursor.key());
-            assertArrayEquals(valueOf(number), cursor.value());
+            assertArrayEquals(numberedValue(number), cursor.value());
         }
     }
 
@@ -460,7 +466,7 @@ public abstract class StateStoreContract {
         return bytes("%08d".formatted(number));
     }
 
-    private static byte[] valueOf(int number) {
+    private static byte[] numberedValue(int number) {
         byte[] value = new byte[100 + number % 50];
         new Random(number).nextBytes(value);
         return value;
@@ -476,18 +482,21 @@ public abstract class StateStoreContract {
         }
         sync();
         long fullSize = store.sizeInUse();
-        assertTrue(fullSize >= 200 * 1000, "in use " + fullSize);
+        assertTrue(fullSize >= 200 * 1000, "size in use: " + fullSize);
         for (int i = 0; i < 180; i++) {
             WriteBatch batch = new WriteBatch();
             batch.delete(KEYS, bytes("%05d".formatted(i)));
             commit(batch);
         }
         long remainingSize = store.sizeInUse();
-        assertTrue(remainingSize < fullSize / 5, remainingSize + " in use of " + fullSize);
+        assertTrue(
+                remainingSize < fullSize / 5,
+                "size in use: " + remainingSize + ", before the deletes: " + fullSize);
         store.defragment();
         assertEquals(remainingSize, store.sizeInUse());
         assertTrue(
-                store.sizeOnDisk() < fullSize / 2, store.sizeOnDisk() + " on disk of " + fullSize);
+                store.sizeOnDisk() < fullSize / 2,
+                "size on disk: " + store.sizeOnDisk() + ", in use before the deletes: " + fullSize);
         store.verify();
     }
 
@@ -497,7 +506,7 @@ public abstract class StateStoreContract {
             commit(singlePut(META, bytes("same"), new byte[500]));
             if (i % 10 == 0) sync();
         }
-        assertTrue(store.sizeInUse() < 1000, "in use " + store.sizeInUse());
+        assertTrue(store.sizeInUse() < 1000, "size in use: " + store.sizeInUse());
     }
 
     @Test
@@ -520,7 +529,7 @@ public abstract class StateStoreContract {
             assertNull(view.get(KEYS, bytes("old")));
             assertNull(view.get(META, bytes("old")));
             assertArrayEquals(bytes("v4999"), view.get(KEYS, bytes("04999")));
-            assertEquals(5000, keys(view, KEYS, null, null, false).size());
+            assertEquals(5000, readKeys(view, KEYS, null, null, false).size());
         }
         store.commit(
                         singlePut(KEYS, bytes("zz"), bytes("1")),
@@ -557,18 +566,18 @@ public abstract class StateStoreContract {
         sync(new LogPosition(901, 7));
         assertEquals(new LogPosition(901, 7), store.durableApplied());
         try (ReadView view = store.view()) {
-            assertKeys(List.of(bytes("new")), keys(view, KEYS, null, null, false));
-            assertKeys(List.of(), keys(view, META, null, null, false));
+            assertKeys(List.of(bytes("new")), readKeys(view, KEYS, null, null, false));
+            assertKeys(List.of(), readKeys(view, META, null, null, false));
         }
     }
 
     @Test
     void preparedInstallIsInvisibleUntilCommitted() {
         commit(singlePut(KEYS, bytes("old"), bytes("1")));
-        SnapshotInstaller abandoned = store.beginInstall(new LogPosition(900, 7));
-        abandoned.put(KEYS, bytes("new"), bytes("2"));
-        abandoned.prepare();
-        abandoned.close();
+        SnapshotInstaller abandonedInstaller = store.beginInstall(new LogPosition(900, 7));
+        abandonedInstaller.put(KEYS, bytes("new"), bytes("2"));
+        abandonedInstaller.prepare();
+        abandonedInstaller.close();
         try (SnapshotInstaller installer = store.beginInstall(new LogPosition(901, 7))) {
             installer.put(KEYS, bytes("new"), bytes("3"));
             installer.prepare();
@@ -610,7 +619,7 @@ public abstract class StateStoreContract {
             CompletableFuture<Void> future =
                     store.commit(
                             singlePut(KEYS, bytes("a"), bytes("1")),
-                            new LogPosition(++index, 1),
+                            new LogPosition(++lastIndex, 1),
                             Durability.SYNC);
             assertTrue(Thread.interrupted());
             future.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();

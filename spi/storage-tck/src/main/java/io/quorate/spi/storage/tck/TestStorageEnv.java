@@ -49,16 +49,16 @@ public final class TestStorageEnv implements StorageEnv {
 
     /** Returns a copy with an additional setting. */
     public TestStorageEnv with(String key, String value) {
-        Map<String, String> merged = new TreeMap<>(settings);
-        merged.put(key, value);
-        return new TestStorageEnv(directory, io, merged);
+        Map<String, String> mergedSettings = new TreeMap<>(settings);
+        mergedSettings.put(key, value);
+        return new TestStorageEnv(directory, io, mergedSettings);
     }
 
     /** Returns a copy with additional settings. */
     public TestStorageEnv with(Map<String, String> added) {
-        Map<String, String> merged = new TreeMap<>(settings);
-        merged.putAll(added);
-        return new TestStorageEnv(directory, io, merged);
+        Map<String, String> mergedSettings = new TreeMap<>(settings);
+        mergedSettings.putAll(added);
+        return new TestStorageEnv(directory, io, mergedSettings);
     }
 
     /** Returns the failures that were passed to {@link #reportFailure}. */

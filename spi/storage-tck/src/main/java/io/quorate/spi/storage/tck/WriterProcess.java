@@ -80,14 +80,14 @@ final class WriterProcess {
 
     /** Returns this JVM's module path and class path, combined into one class path. */
     private static String classPath() {
-        Set<String> parts = new LinkedHashSet<>();
+        Set<String> pathEntries = new LinkedHashSet<>();
         for (String property :
                 List.of("jdk.module.path", "java.class.path", "surefire.test.class.path")) {
             String value = System.getProperty(property, "");
-            parts.addAll(Arrays.asList(value.split(File.pathSeparator)));
+            pathEntries.addAll(Arrays.asList(value.split(File.pathSeparator)));
         }
-        parts.remove("");
-        return String.join(File.pathSeparator, parts);
+        pathEntries.remove("");
+        return String.join(File.pathSeparator, pathEntries);
     }
 
     /**
@@ -95,17 +95,17 @@ final class WriterProcess {
      * index.
      */
     long killAfter(int acknowledgements) throws IOException, InterruptedException {
-        long last = 0;
+        long lastAcknowledgedIndex = 0;
         for (int i = 0; i < acknowledgements; i++) {
-            last = maxAcknowledgedIndex(output.readLine(), last);
+            lastAcknowledgedIndex = maxAcknowledgedIndex(output.readLine(), lastAcknowledgedIndex);
         }
         // Process.destroyForcibly would also close the pipe and lose the last acknowledgements.
         process.toHandle().destroyForcibly();
         for (String line = output.readLine(); line != null; line = output.readLine()) {
-            last = maxAcknowledgedIndex(line, last);
+            lastAcknowledgedIndex = maxAcknowledgedIndex(line, lastAcknowledgedIndex);
         }
         process.waitFor();
-        return last;
+        return lastAcknowledgedIndex;
     }
 
     /** Kills the child after it has printed the given number of lines, unless it exits first. */
@@ -123,14 +123,16 @@ final class WriterProcess {
     }
 
     /**
-     * Returns the larger of {@code last} and the index on the line. The kill may truncate the last
-     * line, but a truncated number is smaller, so taking the maximum is safe.
+     * Returns the larger of {@code lastAcknowledgedIndex} and the index on the line. The kill may
+     * truncate the last line, but a truncated number is smaller, so taking the maximum is safe.
      */
-    private static long maxAcknowledgedIndex(String line, long last) {
+    private static long maxAcknowledgedIndex(String line, long lastAcknowledgedIndex) {
         if (line == null) {
             throw new AssertionError("the child process exited unexpectedly; see its stderr");
         }
-        return line.isEmpty() ? last : Math.max(last, Long.parseLong(line));
+        return line.isEmpty()
+                ? lastAcknowledgedIndex
+                : Math.max(lastAcknowledgedIndex, Long.parseLong(line));
     }
 
     static byte[] data(long number) {
@@ -153,20 +155,23 @@ final class WriterProcess {
         }
         if (args[1].equals("log")) appendForever(provider.openLog(env));
         else if (args[1].equals("state")) commitForever(provider.openState(env));
-        else install(provider.openState(env), Long.parseLong(args[1].replace("install:", "")));
+        else {
+            installSnapshot(
+                    provider.openState(env), Long.parseLong(args[1].replace("install:", "")));
+        }
     }
 
     /**
      * Installs a large snapshot while also committing to the old state. Those commits must not
      * appear in the new state.
      */
-    private static void install(StateStore store, long recordCount) {
+    private static void installSnapshot(StateStore store, long recordCount) {
         PrintStream out = System.out;
         out.println("open");
         try (SnapshotInstaller installer =
-                store.beginInstall(new LogPosition(InstallContract.NEW_INDEX, 2))) {
+                store.beginInstall(new LogPosition(SnapshotInstallContract.NEW_INDEX, 2))) {
             for (long i = 1; i <= recordCount; i++) {
-                installer.put(StateStoreContract.KEYS, key(i), InstallContract.value(i));
+                installer.put(StateStoreContract.KEYS, key(i), SnapshotInstallContract.value(i));
                 if (i % (recordCount / 100) != 0) continue;
                 WriteBatch concurrentBatch = new WriteBatch();
                 concurrentBatch.put(StateStoreContract.META, key(i), data(i));

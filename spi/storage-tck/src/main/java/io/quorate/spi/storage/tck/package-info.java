@@ -3,10 +3,10 @@
  * it and return its provider.
  *
  * <p>{@link RaftLogContract} and {@link StateStoreContract} apply to every backend. {@link
- * ReopenContract}, {@link InterruptContract}, {@link InstallContract} and {@link BlackBoxContract}
- * apply to durable backends. {@link FaultContract}, {@link FullDiskContract} and {@link
- * CompositionContract} run on a {@link SimulatedDisk}, so they require that all file access goes
- * through {@link io.quorate.spi.storage.FileIo}. Tests of a part that the provider does not
+ * ReopenContract}, {@link InterruptContract}, {@link SnapshotInstallContract} and {@link
+ * BlackBoxContract} apply to durable backends. {@link FaultContract}, {@link FullDiskContract} and
+ * {@link CompositionContract} run on a {@link SimulatedDisk}, so they require that all file access
+ * goes through {@link io.quorate.spi.storage.FileIo}. Tests of a part that the provider does not
  * implement are skipped.
  *
  * <p>Randomized tests report their seed on failure. Use {@code -Dstorage.seed=N} to replay one

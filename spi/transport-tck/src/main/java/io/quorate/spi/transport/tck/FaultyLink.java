@@ -107,17 +107,17 @@ public final class FaultyLink implements AutoCloseable {
     private void acceptLoop() {
         while (!closed) {
             try {
-                Socket from = serverSocket.accept();
-                sockets.add(from);
+                Socket clientSocket = serverSocket.accept();
+                sockets.add(clientSocket);
                 if (down || closed) {
-                    close(from);
+                    close(clientSocket);
                     continue;
                 }
-                Socket to = new Socket();
-                sockets.add(to);
-                to.connect(target);
-                Thread.ofVirtual().start(() -> relay(from, to, true));
-                Thread.ofVirtual().start(() -> relay(to, from, false));
+                Socket targetSocket = new Socket();
+                sockets.add(targetSocket);
+                targetSocket.connect(target);
+                Thread.ofVirtual().start(() -> relay(clientSocket, targetSocket, true));
+                Thread.ofVirtual().start(() -> relay(targetSocket, clientSocket, false));
             } catch (IOException e) {
                 if (closed) return;
             }
@@ -125,14 +125,14 @@ public final class FaultyLink implements AutoCloseable {
     }
 
     private void relay(Socket from, Socket to, boolean towardsTarget) {
-        byte[] bytes = new byte[16 << 10];
+        byte[] buffer = new byte[16 << 10];
         try {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
-            for (int read = in.read(bytes); read >= 0; read = in.read(bytes)) {
+            for (int bytesRead = in.read(buffer); bytesRead >= 0; bytesRead = in.read(buffer)) {
                 awaitResume();
-                if (corrupting && towardsTarget) bytes[read / 2] ^= 0x10;
-                out.write(bytes, 0, read);
+                if (corrupting && towardsTarget) buffer[bytesRead / 2] ^= 0x10;
+                out.write(buffer, 0, bytesRead);
             }
         } catch (IOException e) {
             // A failure on either side closes both sockets.

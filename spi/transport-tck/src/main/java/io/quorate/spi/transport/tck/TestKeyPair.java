@@ -48,26 +48,28 @@ final class TestKeyPair {
 
     /**
      * Returns a TLS configuration that presents this certificate and trusts those of {@code
-     * others}.
+     * trustedKeyPairs}.
      */
-    TransportTls trusting(boolean clientAuth, TestKeyPair... others) throws Exception {
-        SSLContext context = context(others);
+    TransportTls createTlsConfig(boolean clientAuth, TestKeyPair... trustedKeyPairs)
+            throws Exception {
+        SSLContext context = createSslContext(trustedKeyPairs);
         return TransportTls.of(context, context, clientAuth);
     }
 
-    private SSLContext context(TestKeyPair... others) throws GeneralSecurityException, IOException {
+    private SSLContext createSslContext(TestKeyPair... trustedKeyPairs)
+            throws GeneralSecurityException, IOException {
         KeyManagerFactory keyManagers =
                 KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keyManagers.init(keyStore, PASSWORD);
-        KeyStore trusted = KeyStore.getInstance("PKCS12");
-        trusted.load(null, null);
-        for (TestKeyPair other : others) {
-            String alias = other.keyStore.aliases().nextElement();
-            trusted.setCertificateEntry(alias, other.keyStore.getCertificate(alias));
+        KeyStore trustStore = KeyStore.getInstance("PKCS12");
+        trustStore.load(null, null);
+        for (TestKeyPair trustedKeyPair : trustedKeyPairs) {
+            String alias = trustedKeyPair.keyStore.aliases().nextElement();
+            trustStore.setCertificateEntry(alias, trustedKeyPair.keyStore.getCertificate(alias));
         }
         TrustManagerFactory trustManagers =
                 TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trustManagers.init(trusted);
+        trustManagers.init(trustStore);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), null);
         return context;

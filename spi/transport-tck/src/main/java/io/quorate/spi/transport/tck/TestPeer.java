@@ -28,11 +28,11 @@ import java.util.concurrent.atomic.AtomicLong;
 final class TestPeer implements AutoCloseable {
     final long id;
     final Transport transport;
-    final BlockingQueue<Received> messages = new LinkedBlockingQueue<>();
-    final BlockingQueue<Received> snapshots = new LinkedBlockingQueue<>();
+    final BlockingQueue<ReceivedPayload> messages = new LinkedBlockingQueue<>();
+    final BlockingQueue<ReceivedPayload> snapshots = new LinkedBlockingQueue<>();
     final BlockingQueue<Long> unreachableIds = new LinkedBlockingQueue<>();
     final BlockingQueue<Rejection> rejections = new LinkedBlockingQueue<>();
-    final BlockingQueue<IOException> failedSnapshots = new LinkedBlockingQueue<>();
+    final BlockingQueue<IOException> snapshotFailures = new LinkedBlockingQueue<>();
     final Set<Long> removedIds = ConcurrentHashMap.newKeySet();
     final AtomicLong roundTrips = new AtomicLong();
     final AtomicLong sentBytes = new AtomicLong();
@@ -81,7 +81,7 @@ final class TestPeer implements AutoCloseable {
         byte[] read(InputStream body) throws IOException;
     }
 
-    record Received(long from, byte[] header, byte[] body) {}
+    record ReceivedPayload(long from, byte[] header, byte[] body) {}
 
     record Rejection(long memberId, RejectionReason reason, String explanation) {}
 
@@ -184,7 +184,7 @@ final class TestPeer implements AutoCloseable {
     }
 
     private final class Handler implements TransportHandler {
-        private static final byte[] NONE = {};
+        private static final byte[] EMPTY_HEADER = {};
 
         @Override
         public Optional<RejectionReason> admit(Peer from) {
@@ -195,15 +195,15 @@ final class TestPeer implements AutoCloseable {
 
         @Override
         public void onMessage(long from, byte[] message) {
-            messages.add(new Received(from, NONE, message));
+            messages.add(new ReceivedPayload(from, EMPTY_HEADER, message));
         }
 
         @Override
         public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
             try {
-                snapshots.add(new Received(from, header, snapshotReader.read(body)));
+                snapshots.add(new ReceivedPayload(from, header, snapshotReader.read(body)));
             } catch (IOException e) {
-                failedSnapshots.add(e);
+                snapshotFailures.add(e);
                 throw e;
             }
         }

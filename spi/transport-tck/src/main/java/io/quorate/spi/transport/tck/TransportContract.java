@@ -18,7 +18,7 @@ import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.tck.TestPeer.Options;
-import io.quorate.spi.transport.tck.TestPeer.Received;
+import io.quorate.spi.transport.tck.TestPeer.ReceivedPayload;
 import io.quorate.spi.transport.tck.TestPeer.Rejection;
 
 import org.junit.jupiter.api.AfterEach;
@@ -115,12 +115,12 @@ public abstract class TransportContract {
         a.transport.putPeer(b.asPeer());
         for (int size : new int[] {0, 1, 100, 65_535, 65_536, 1 << 20, 8 << 20}) {
             byte[] message = randomBytes(size);
-            Received received = sendUntilDelivered(a, b, message);
+            ReceivedPayload received = sendUntilDelivered(a, b, message);
             assertEquals(1, received.from());
             assertArrayEquals(message, received.body());
         }
-        assertTrue(a.sentBytes.get() >= 8 << 20, "sent bytes are counted");
-        assertTrue(b.receivedBytes.get() >= 8 << 20, "received bytes are counted");
+        assertTrue(a.sentBytes.get() >= 8 << 20, "sent bytes must be counted");
+        assertTrue(b.receivedBytes.get() >= 8 << 20, "received bytes must be counted");
     }
 
     @Test
@@ -141,22 +141,22 @@ public abstract class TransportContract {
         TestPeer b = openPeer(2);
         a.transport.putPeer(b.asPeer());
         sendUntilDelivered(a, b, encode(-1));
-        Set<Long> seen = new HashSet<>();
+        Set<Long> receivedNumbers = new HashSet<>();
         for (long i = 0; i < 20_000; i++) {
             a.transport.send(2, encode(i));
             // Drains periodically. The final message is resent below, because any single message
             // may be lost.
-            if (i % 1000 == 0) drain(b, seen);
+            if (i % 1000 == 0) drainReceivedNumbers(b, receivedNumbers);
         }
-        while (!seen.contains(20_000L)) {
+        while (!receivedNumbers.contains(20_000L)) {
             a.transport.send(2, encode(20_000));
-            Received next = b.messages.poll(10, TimeUnit.MILLISECONDS);
-            if (next != null) seen.add(ByteBuffer.wrap(next.body()).getLong());
-            drain(b, seen);
+            ReceivedPayload next = b.messages.poll(10, TimeUnit.MILLISECONDS);
+            if (next != null) receivedNumbers.add(ByteBuffer.wrap(next.body()).getLong());
+            drainReceivedNumbers(b, receivedNumbers);
         }
-        seen.remove(-1L);
+        receivedNumbers.remove(-1L);
         assertTrue(
-                seen.stream().allMatch(n -> n >= 0 && n <= 20_000),
+                receivedNumbers.stream().allMatch(n -> n >= 0 && n <= 20_000),
                 "received a message that was never sent");
     }
 
@@ -212,44 +212,46 @@ public abstract class TransportContract {
     @Test
     void stalledPeerIsIsolatedAndItsQueueIsBounded() throws Exception {
         TestPeer a = openPeer(Options.of(1), smallQueueSettings());
-        TestPeer stalled = openPeer(2);
-        TestPeer healthy = openPeer(3);
-        FaultyLink link = openLink(stalled);
-        a.transport.putPeer(stalled.asPeerAt(link.address()));
-        a.transport.putPeer(healthy.asPeer());
-        sendUntilDelivered(a, stalled, encode(1));
-        sendUntilDelivered(a, healthy, encode(1));
+        TestPeer stalledPeer = openPeer(2);
+        TestPeer healthyPeer = openPeer(3);
+        FaultyLink link = openLink(stalledPeer);
+        a.transport.putPeer(stalledPeer.asPeerAt(link.address()));
+        a.transport.putPeer(healthyPeer.asPeer());
+        sendUntilDelivered(a, stalledPeer, encode(1));
+        sendUntilDelivered(a, healthyPeer, encode(1));
         link.stall();
-        // 16 GiB in total, all sharing one array. An unbounded queue would hold a million messages.
+        // Sends 16 GiB in total, as one shared array so that the heap is not exhausted. An
+        // unbounded queue would hold all one million messages.
         byte[] message = new byte[16 << 10];
         for (int i = 0; i < 1_000_000; i++) a.transport.send(2, message);
         assertEquals(2, awaitNext(a.unreachableIds));
         assertTrue(
                 a.sendFailures.get() > 900_000,
                 "the send queue is not bounded; dropped messages: " + a.sendFailures.get());
-        sendUntilDelivered(a, healthy, encode(2));
+        sendUntilDelivered(a, healthyPeer, encode(2));
         link.resume();
-        sendUntilDelivered(a, stalled, encode(7));
+        sendUntilDelivered(a, stalledPeer, encode(7));
     }
 
     @Test
     void batchedMessagesToStalledPeerAreNeverTruncated() throws Exception {
-        sendBatchesToStalledPeer(Options.of(1), Options.of(2));
+        assertBatchesToStalledPeerAreNotTruncated(Options.of(1), Options.of(2));
     }
 
     @Test
     void batchedMessagesToStalledTlsPeerAreNeverTruncated(@TempDir Path directory)
             throws Exception {
         assumeTrue(supportsTls());
-        TestKeyPair keys = TestKeyPair.generate(directory, "all");
-        sendBatchesToStalledPeer(
-                Options.of(1).with(keys.trusting(true, keys)),
-                Options.of(2).with(keys.trusting(true, keys)));
+        TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
+        assertBatchesToStalledPeerAreNotTruncated(
+                Options.of(1).with(keyPair.createTlsConfig(true, keyPair)),
+                Options.of(2).with(keyPair.createTlsConfig(true, keyPair)));
     }
 
-    private void sendBatchesToStalledPeer(Options sender, Options receiver) throws Exception {
-        TestPeer a = openPeer(sender, smallQueueSettings());
-        TestPeer b = openPeer(receiver, smallQueueSettings());
+    private void assertBatchesToStalledPeerAreNotTruncated(
+            Options senderOptions, Options receiverOptions) throws Exception {
+        TestPeer a = openPeer(senderOptions, smallQueueSettings());
+        TestPeer b = openPeer(receiverOptions, smallQueueSettings());
         FaultyLink link = openLink(b);
         a.transport.putPeer(b.asPeerAt(link.address()));
         byte[] message = randomBytes(5_001);
@@ -260,7 +262,7 @@ public abstract class TransportContract {
         link.resume();
         while (true) {
             a.transport.sendAll(2, List.of(encode(1)));
-            Received next = b.messages.poll(10, TimeUnit.MILLISECONDS);
+            ReceivedPayload next = b.messages.poll(10, TimeUnit.MILLISECONDS);
             if (next == null) continue;
             if (next.body().length == Long.BYTES) break;
             assertArrayEquals(message, next.body());
@@ -298,7 +300,7 @@ public abstract class TransportContract {
         } while (a.unreachableIds.poll(20, TimeUnit.MILLISECONDS) == null);
         link.setCorrupting(false);
         sendUntilDelivered(a, b, message);
-        for (Received received : b.messages) assertArrayEquals(message, received.body());
+        for (ReceivedPayload received : b.messages) assertArrayEquals(message, received.body());
     }
 
     @Test
@@ -306,10 +308,11 @@ public abstract class TransportContract {
     @Tag("EX-08")
     void clusterIdMismatchIsRejectedOnBothSides() throws Exception {
         TestPeer a = openPeer(1);
-        TestPeer otherCluster = openPeer(Options.of(2).withClusterId(0xc2), shortTimeoutSettings());
-        a.transport.putPeer(otherCluster.asPeer());
+        TestPeer otherClusterPeer =
+                openPeer(Options.of(2).withClusterId(0xc2), shortTimeoutSettings());
+        a.transport.putPeer(otherClusterPeer.asPeer());
         Rejection localRejection = awaitNext(a.rejections);
-        Rejection remoteRejection = awaitNext(otherCluster.rejections);
+        Rejection remoteRejection = awaitNext(otherClusterPeer.rejections);
         assertEquals(RejectionReason.CLUSTER_ID_MISMATCH, localRejection.reason());
         assertEquals(RejectionReason.CLUSTER_ID_MISMATCH, remoteRejection.reason());
         assertEquals(2, localRejection.memberId());
@@ -318,7 +321,7 @@ public abstract class TransportContract {
         assertTrue(localRejection.explanation().contains("c2"), localRejection.explanation());
         a.transport.send(2, encode(1));
         assertTrue(a.transport.connectedSince(2).isEmpty());
-        assertTrue(otherCluster.messages.isEmpty());
+        assertTrue(otherClusterPeer.messages.isEmpty());
     }
 
     @Test
@@ -353,13 +356,13 @@ public abstract class TransportContract {
     @Test
     @Tag("PE-13")
     void removedMemberIsNotified() throws Exception {
-        TestPeer removed = openPeer(1);
+        TestPeer removedPeer = openPeer(1);
         TestPeer b = openPeer(2);
-        removed.transport.putPeer(b.asPeer());
-        sendUntilDelivered(removed, b, encode(1));
+        removedPeer.transport.putPeer(b.asPeer());
+        sendUntilDelivered(removedPeer, b, encode(1));
         b.removedIds.add(1L);
         b.transport.removePeer(1);
-        Rejection rejection = awaitNext(removed.rejections);
+        Rejection rejection = awaitNext(removedPeer.rejections);
         assertEquals(RejectionReason.REMOVED, rejection.reason());
         assertEquals(2, rejection.memberId());
     }
@@ -469,7 +472,7 @@ public abstract class TransportContract {
         assertTrue(a.transport.connectedSince(2).isEmpty());
         a.transport.putPeer(b.asPeer());
         sendUntilDelivered(a, b, encode(3));
-        for (Received received : b.messages) {
+        for (ReceivedPayload received : b.messages) {
             assertFalse(Arrays.equals(encode(2), received.body()));
         }
     }
@@ -504,7 +507,7 @@ public abstract class TransportContract {
         sendUntilDelivered(a, b, encode(2));
         messageSeen.countDown();
         sendFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        Received snapshot = awaitNext(b.snapshots);
+        ReceivedPayload snapshot = awaitNext(b.snapshots);
         assertEquals(1, snapshot.from());
         assertArrayEquals(encode(42), snapshot.header());
         assertEquals(part.length + 1000, snapshot.body().length);
@@ -534,7 +537,7 @@ public abstract class TransportContract {
                     throw new IOException("the disk is broken");
                 });
         assertSnapshotFails(a.transport.sendSnapshot(2, new byte[0], body), "the disk is broken");
-        awaitNext(b.failedSnapshots);
+        awaitNext(b.snapshotFailures);
         assertTrue(b.snapshots.isEmpty());
         assertTrue(body.closed.get());
     }
@@ -591,9 +594,9 @@ public abstract class TransportContract {
         TestPeer b = openPeer(2);
         CountDownLatch installed = new CountDownLatch(1);
         b.setSnapshotReader(in -> {
-            byte[] all = in.readAllBytes();
+            byte[] snapshotBytes = in.readAllBytes();
             await(installed);
-            return all;
+            return snapshotBytes;
         });
         a.transport.putPeer(b.asPeer());
         CompletableFuture<Void> sendFuture =
@@ -618,11 +621,15 @@ public abstract class TransportContract {
     @Tag("TL-04")
     void messagesAndSnapshotsAreDeliveredOverTls(@TempDir Path directory) throws Exception {
         assumeTrue(supportsTls());
-        TestKeyPair keys = TestKeyPair.generate(directory, "all");
+        TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
         TestPeer a =
-                openPeer(Options.of(1).with(keys.trusting(true, keys)), shortTimeoutSettings());
+                openPeer(
+                        Options.of(1).with(keyPair.createTlsConfig(true, keyPair)),
+                        shortTimeoutSettings());
         TestPeer b =
-                openPeer(Options.of(2).with(keys.trusting(true, keys)), shortTimeoutSettings());
+                openPeer(
+                        Options.of(2).with(keyPair.createTlsConfig(true, keyPair)),
+                        shortTimeoutSettings());
         a.transport.putPeer(b.asPeer());
         b.transport.putPeer(a.asPeer());
         byte[] largePayload = randomBytes(4 << 20);
@@ -638,13 +645,15 @@ public abstract class TransportContract {
     @Tag("TL-04")
     void untrustedCertificateIsRejected(@TempDir Path directory) throws Exception {
         assumeTrue(supportsTls());
-        TestKeyPair trusted = TestKeyPair.generate(directory, "good");
-        TestKeyPair other = TestKeyPair.generate(directory, "other");
+        TestKeyPair trustedKeyPair = TestKeyPair.generate(directory, "good");
+        TestKeyPair untrustedKeyPair = TestKeyPair.generate(directory, "other");
         TestPeer a =
-                openPeer(Options.of(1).with(other.trusting(true, trusted)), shortTimeoutSettings());
+                openPeer(
+                        Options.of(1).with(untrustedKeyPair.createTlsConfig(true, trustedKeyPair)),
+                        shortTimeoutSettings());
         TestPeer b =
                 openPeer(
-                        Options.of(2).with(trusted.trusting(true, trusted)),
+                        Options.of(2).with(trustedKeyPair.createTlsConfig(true, trustedKeyPair)),
                         shortTimeoutSettings());
         a.transport.putPeer(b.asPeer());
         for (int i = 0; i < 2; i++) assertEquals(2, awaitNext(a.unreachableIds));
@@ -656,10 +665,12 @@ public abstract class TransportContract {
     @Test
     void plaintextMemberCannotConnectToTlsMember(@TempDir Path directory) throws Exception {
         assumeTrue(supportsTls());
-        TestKeyPair keys = TestKeyPair.generate(directory, "all");
+        TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
         TestPeer a = openPeer(1);
         TestPeer b =
-                openPeer(Options.of(2).with(keys.trusting(false, keys)), shortTimeoutSettings());
+                openPeer(
+                        Options.of(2).with(keyPair.createTlsConfig(false, keyPair)),
+                        shortTimeoutSettings());
         a.transport.putPeer(new Peer(2, List.of(url(b.address()))));
         for (int i = 0; i < 2; i++) assertEquals(2, awaitNext(a.unreachableIds));
         assertTrue(b.messages.isEmpty());
@@ -669,13 +680,13 @@ public abstract class TransportContract {
     void transportWithoutTlsSupportRejectsTlsConfiguration(@TempDir Path directory)
             throws Exception {
         assumeFalse(supportsTls());
-        TestKeyPair keys = TestKeyPair.generate(directory, "all");
-        Options tlsOptions = Options.of(1).with(keys.trusting(true, keys));
-        TransportException rejection =
+        TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
+        Options tlsOptions = Options.of(1).with(keyPair.createTlsConfig(true, keyPair));
+        TransportException exception =
                 assertThrows(
                         TransportException.class,
                         () -> openPeer(tlsOptions, shortTimeoutSettings()));
-        assertMessageContains(rejection, "TLS");
+        assertMessageContains(exception, "TLS");
     }
 
     @Test
@@ -685,9 +696,9 @@ public abstract class TransportContract {
                 openPeer(
                         Options.of(1)
                                 .with((in, out) -> {
-                                    byte[] start = in.readNBytes(14);
+                                    byte[] requestPrefix = in.readNBytes(14);
                                     out.write(
-                                            new String(start, StandardCharsets.US_ASCII)
+                                            new String(requestPrefix, StandardCharsets.US_ASCII)
                                                     .replace("GET", "seen")
                                                     .getBytes(StandardCharsets.US_ASCII));
                                     out.flush();
@@ -705,7 +716,7 @@ public abstract class TransportContract {
     @Test
     void bindErrorIncludesAddress() {
         TestPeer a = openPeer(1);
-        TransportException rejection =
+        TransportException exception =
                 assertThrows(
                         TransportException.class,
                         () ->
@@ -713,7 +724,7 @@ public abstract class TransportContract {
                                         .open(
                                                 new FixedAddressEnv(a.address(), false),
                                                 new UnusedTransportHandler()));
-        assertMessageContains(rejection, String.valueOf(a.address().getPort()));
+        assertMessageContains(exception, String.valueOf(a.address().getPort()));
     }
 
     @Test
@@ -796,13 +807,13 @@ public abstract class TransportContract {
     }
 
     /** Resends a message until it arrives. A transport may lose some messages, but not all. */
-    private static Received sendUntilDelivered(TestPeer from, TestPeer to, byte[] message)
+    private static ReceivedPayload sendUntilDelivered(TestPeer from, TestPeer to, byte[] message)
             throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (System.nanoTime() - deadline < 0) {
             from.transport.send(to.id, message);
             long pollMillis = message.length > 1 << 20 ? 2000 : 200;
-            for (Received received = to.messages.poll(pollMillis, TimeUnit.MILLISECONDS);
+            for (ReceivedPayload received = to.messages.poll(pollMillis, TimeUnit.MILLISECONDS);
                     received != null;
                     received = to.messages.poll()) {
                 if (Arrays.equals(message, received.body())) return received;
@@ -811,11 +822,11 @@ public abstract class TransportContract {
         throw new AssertionError("the message did not arrive; rejections: " + from.rejections);
     }
 
-    private static void drain(TestPeer peer, Set<Long> seen) {
-        for (Received received = peer.messages.poll();
+    private static void drainReceivedNumbers(TestPeer peer, Set<Long> receivedNumbers) {
+        for (ReceivedPayload received = peer.messages.poll();
                 received != null;
                 received = peer.messages.poll()) {
-            seen.add(ByteBuffer.wrap(received.body()).getLong());
+            receivedNumbers.add(ByteBuffer.wrap(received.body()).getLong());
         }
     }
 
@@ -825,17 +836,19 @@ public abstract class TransportContract {
         return next;
     }
 
-    private static void assertSnapshotFails(CompletableFuture<Void> sendFuture, String text) {
+    private static void assertSnapshotFails(
+            CompletableFuture<Void> sendFuture, String expectedMessagePart) {
         ExecutionException thrown =
                 assertThrows(
                         ExecutionException.class,
                         () -> sendFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
-        assertMessageContains(assertInstanceOf(TransportException.class, thrown.getCause()), text);
+        assertMessageContains(
+                assertInstanceOf(TransportException.class, thrown.getCause()), expectedMessagePart);
     }
 
-    private static void assertMessageContains(Throwable error, String text) {
+    private static void assertMessageContains(Throwable error, String expectedMessagePart) {
         String message = error.getMessage();
-        assertTrue(message != null && message.contains(text), message);
+        assertTrue(message != null && message.contains(expectedMessagePart), message);
     }
 
     private static void await(CountDownLatch latch) {

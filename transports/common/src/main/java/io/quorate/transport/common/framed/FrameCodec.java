@@ -115,7 +115,7 @@ final class FrameCodec {
     }
 
     /** Discards available input. Returns false at the end of the stream. */
-    boolean skip() throws IOException {
+    boolean discardInput() throws IOException {
         return in.read(skipBuffer) >= 0;
     }
 
@@ -124,8 +124,8 @@ final class FrameCodec {
     }
 
     /** Returns whether a complete frame is buffered, so that {@link #read} would not block. */
-    boolean hasFrame() {
-        return readBuffer.hasFrame();
+    boolean hasBufferedFrame() {
+        return readBuffer.hasBufferedFrame();
     }
 
     Frame read(int maxBytes) throws IOException {
@@ -193,7 +193,7 @@ final class FrameCodec {
             super(in, BUFFER_BYTES);
         }
 
-        boolean hasFrame() {
+        boolean hasBufferedFrame() {
             int bufferedPayloadBytes = count - pos - HEADER_BYTES;
             return bufferedPayloadBytes >= 0
                     && bufferedPayloadBytes >= ByteBuffer.wrap(buf).getInt(pos);

@@ -38,10 +38,10 @@ final class FramedConnection implements AutoCloseable {
     }
 
     /**
-     * Makes writes non-blocking. Written data may then be buffered on the heap until {@link #drain}
-     * is called.
+     * Makes writes non-blocking. Written data may then be buffered on the heap until {@link
+     * #drainSpill} is called.
      */
-    void spillTo(SpillingSocket socket) {
+    void enableSpilling(SpillingSocket socket) {
         socket.enableSpilling();
         spillingSocket = socket;
     }
@@ -52,7 +52,7 @@ final class FramedConnection implements AutoCloseable {
     }
 
     /** Waits until all spilled data has been written to the socket. */
-    void drain() throws IOException {
+    void drainSpill() throws IOException {
         if (spillingSocket != null) spillingSocket.drain();
     }
 
@@ -71,7 +71,7 @@ final class FramedConnection implements AutoCloseable {
      */
     void awaitPeerClose() {
         try {
-            while (codec.skip()) {}
+            while (codec.discardInput()) {}
         } catch (IOException e) {
             // A reset also means that the peer has closed.
         }

@@ -120,9 +120,11 @@ public final class FramedTransport implements Transport {
     public void putPeer(Peer peer) {
         links.compute(
                 peer.memberId(),
-                (id, oldLink) -> {
-                    if (oldLink != null && oldLink.peer().equals(peer)) return oldLink;
-                    if (oldLink != null) oldLink.close();
+                (id, existingLink) -> {
+                    if (existingLink != null && existingLink.peer().equals(peer)) {
+                        return existingLink;
+                    }
+                    if (existingLink != null) existingLink.close();
                     return closed ? null : new PeerLink(peer, env, settings, handler, dialer);
                 });
         if (closed) removePeer(peer.memberId());
@@ -133,7 +135,7 @@ public final class FramedTransport implements Transport {
         PeerLink link = links.remove(memberId);
         if (link != null) link.close();
         for (OutboundSnapshot snapshot : snapshots) {
-            if (snapshot.to() == memberId) snapshot.cancel();
+            if (snapshot.peerId() == memberId) snapshot.cancel();
         }
         // The peer will reconnect, and the handshake then tells it why it is rejected.
         for (InboundConnection connection : inboundConnections) {

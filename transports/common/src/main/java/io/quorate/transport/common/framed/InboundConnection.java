@@ -127,7 +127,10 @@ final class InboundConnection implements Runnable, AutoCloseable {
         }
     }
 
-    /** Prefers HTTP/1.1, because a client that offers it is a tool that wants an HTTP endpoint. */
+    /**
+     * Returns the ALPN protocols to offer. HTTP/1.1 comes first, because a client that offers it is
+     * not a peer but a tool that requests an HTTP endpoint.
+     */
     private String[] serverProtocols() {
         List<String> protocols = pipeFactory.applicationProtocols();
         if (protocols.isEmpty()) return new String[0];
@@ -138,7 +141,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
         if (prefix.length < PipeFactory.PREFIX_BYTES) return;
         Optional<HttpFallback> httpFallback = env.httpFallback();
         if (isAnotherTransport(prefix)) {
-            reportMismatch(
+            reportTransportMismatch(
                     "speaks %s, but this member uses the transport \"%s\"; start all members of a cluster with the same --transport"
                             .formatted(
                                     FrameCodec.isPrefacePrefix(prefix)
@@ -146,16 +149,16 @@ final class InboundConnection implements Runnable, AutoCloseable {
                                             : "HTTP/2",
                                     pipeFactory.name()));
         } else if (prefix[0] == TLS_HANDSHAKE) {
-            reportMismatch(
+            reportTransportMismatch(
                     "uses TLS, but this member listens without it; use the same scheme (http or"
                             + " https) in all peer URLs");
-        } else if (isHttp1(prefix) && httpFallback.isPresent()) {
+        } else if (isHttp1Prefix(prefix) && httpFallback.isPresent()) {
             rawSocket.setSoTimeout(0);
             httpFallback.get().serve(withPrefix(prefix, socket), socket.getOutputStream());
         }
     }
 
-    private void reportMismatch(String detail) {
+    private void reportTransportMismatch(String detail) {
         handler.onRejected(
                 0,
                 RejectionReason.OTHER_TRANSPORT,
@@ -168,7 +171,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
                 && (FrameCodec.isPrefacePrefix(prefix) || Arrays.equals(prefix, HTTP2_PREFIX));
     }
 
-    private static boolean isHttp1(byte[] prefix) {
+    private static boolean isHttp1Prefix(byte[] prefix) {
         for (byte b : prefix) {
             if ((b < 'A' || b > 'Z') && b != ' ') return false;
         }
@@ -184,7 +187,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
         }
         Handshake handshake = Handshake.decode(firstFrame.payload());
         codec.writePreface();
-        Optional<PeerRejectedException> rejection = validate(handshake);
+        Optional<PeerRejectedException> rejection = findRejection(handshake);
         if (rejection.isPresent()) {
             codec.write(FrameCodec.Kind.REJECTED, RejectionCodec.encode(rejection.get()));
             codec.flush();
@@ -201,9 +204,9 @@ final class InboundConnection implements Runnable, AutoCloseable {
         return Optional.of(handshake);
     }
 
-    private Optional<PeerRejectedException> validate(Handshake handshake) {
+    private Optional<PeerRejectedException> findRejection(Handshake handshake) {
         if (handshake.clusterId() != env.clusterId()) {
-            return reject(
+            return rejectionOf(
                     RejectionReason.CLUSTER_ID_MISMATCH,
                     "member %x belongs to cluster %x, but member %x to cluster %x; check the peer URLs and --initial-cluster-token of both, and whether one has the data directory of another cluster"
                             .formatted(
@@ -213,7 +216,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
                                     env.clusterId()));
         }
         if (handshake.to() != env.self().memberId()) {
-            return reject(
+            return rejectionOf(
                     RejectionReason.MEMBER_ID_MISMATCH,
                     "member %x expects member %x at this address, but found member %x; check the peer URLs of both in the member list"
                             .formatted(
@@ -222,7 +225,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
                                     env.self().memberId()));
         }
         if (!majorVersion(handshake.version()).equals(majorVersion(env.version()))) {
-            return reject(
+            return rejectionOf(
                     RejectionReason.INCOMPATIBLE_VERSION,
                     "member %x runs release %s, which is incompatible with release %s of member %x; run the same major version on all members"
                             .formatted(
@@ -242,7 +245,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
                                                 reason)));
     }
 
-    private static Optional<PeerRejectedException> reject(
+    private static Optional<PeerRejectedException> rejectionOf(
             RejectionReason reason, String explanation) {
         return Optional.of(new PeerRejectedException(reason, explanation));
     }
@@ -274,7 +277,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
                         throw new IOException(
                                 "unexpected frame " + frame.kind() + " on a message connection");
             }
-            if (!batch.isEmpty() && !connection.codec().hasFrame()) {
+            if (!batch.isEmpty() && !connection.codec().hasBufferedFrame()) {
                 handler.onMessages(peerId, batch);
                 batch.clear();
             }
@@ -290,7 +293,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
                 new SnapshotInputStream(connection, bytes -> env.metrics().received(peerId, bytes));
         // Send keep-alives, so that the sender does not mistake a slow install for a dead peer.
         Duration interval = settings.pingInterval();
-        try (var _ = deadlines.repeat(interval, () -> sendKeepAlive(connection))) {
+        try (var _ = deadlines.scheduleAtFixedRate(interval, () -> sendKeepAlive(connection))) {
             handler.onSnapshot(peerId, firstFrame.payload(), body);
             if (!body.atEnd()) throw new IOException("the snapshot was not read to its end");
         } catch (IOException | RuntimeException e) {
@@ -298,7 +301,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
             connection.send(
                     FrameCodec.Kind.SNAPSHOT_REJECTED, reason.getBytes(StandardCharsets.UTF_8));
             connection.awaitPeerClose();
-            throw e instanceof IOException io ? io : new IOException(e);
+            throw e instanceof IOException ioException ? ioException : new IOException(e);
         }
         connection.send(FrameCodec.Kind.SNAPSHOT_ACCEPTED, EMPTY);
         connection.awaitPeerClose();

@@ -39,15 +39,15 @@ final class OutboundSnapshot implements Runnable {
         this.result = result;
     }
 
-    long to() {
+    long peerId() {
         return peer.memberId();
     }
 
     /** Cancels the transfer and fails its future. */
     void cancel() {
         cancelled = true;
-        FramedConnection current = connection;
-        if (current != null) current.close();
+        FramedConnection activeConnection = connection;
+        if (activeConnection != null) activeConnection.close();
     }
 
     @Override
@@ -55,12 +55,12 @@ final class OutboundSnapshot implements Runnable {
         // The body is closed before the future completes.
         IOException failure = null;
         try (body;
-                FramedConnection current = dial()) {
-            connection = current;
+                FramedConnection activeConnection = dial()) {
+            connection = activeConnection;
             // Checked after the assignment, so that a concurrent cancel() cannot miss the
             // connection.
             if (cancelled) throw new IOException("the peer was removed, or the transport closed");
-            send(current);
+            sendSnapshot(activeConnection);
         } catch (IOException e) {
             failure = e;
         } catch (RuntimeException | Error e) {
@@ -90,20 +90,21 @@ final class OutboundSnapshot implements Runnable {
         throw lastFailure;
     }
 
-    private void send(FramedConnection current) throws IOException {
+    private void sendSnapshot(FramedConnection activeConnection) throws IOException {
         CompletableFuture<Void> response = new CompletableFuture<>();
         Thread.ofVirtual()
-                .name("snapshot-answer-of-" + Long.toHexString(peer.memberId()))
-                .start(() -> readResponse(current, response));
-        current.codec().write(FrameCodec.Kind.SNAPSHOT_HEADER, header);
-        try (ChunkOutputStream chunks =
-                new ChunkOutputStream(current, bytes -> env.metrics().sent(to(), bytes))) {
-            body.writeTo(chunks);
-            chunks.complete();
+                .name("snapshot-response-reader-" + Long.toHexString(peer.memberId()))
+                .start(() -> readResponse(activeConnection, response));
+        activeConnection.codec().write(FrameCodec.Kind.SNAPSHOT_HEADER, header);
+        try (ChunkOutputStream chunkStream =
+                new ChunkOutputStream(
+                        activeConnection, bytes -> env.metrics().sent(peerId(), bytes))) {
+            body.writeTo(chunkStream);
+            chunkStream.finish();
         } catch (IOException | RuntimeException | Error e) {
             // The receiver's rejection is more informative than the broken pipe that follows it.
             if (response.isCompletedExceptionally()) awaitResponse(response);
-            abort(current, e);
+            abort(activeConnection, e);
             throw e;
         }
         awaitResponse(response);
@@ -115,20 +116,23 @@ final class OutboundSnapshot implements Runnable {
         if (failure != null) throw new IOException(failure);
     }
 
-    private static void abort(FramedConnection current, Throwable cause) {
+    private static void abort(FramedConnection activeConnection, Throwable cause) {
         try {
-            current.codec()
+            activeConnection
+                    .codec()
                     .write(FrameCodec.Kind.SNAPSHOT_ABORT, String.valueOf(cause.getMessage()));
-            current.codec().flush();
+            activeConnection.codec().flush();
         } catch (IOException e) {
             cause.addSuppressed(e);
         }
     }
 
-    private static void readResponse(FramedConnection current, CompletableFuture<Void> response) {
+    private static void readResponse(
+            FramedConnection activeConnection, CompletableFuture<Void> response) {
         try {
             while (!response.isDone()) {
-                FrameCodec.Frame frame = current.codec().read(FrameCodec.MAX_HANDSHAKE_BYTES);
+                FrameCodec.Frame frame =
+                        activeConnection.codec().read(FrameCodec.MAX_HANDSHAKE_BYTES);
                 switch (frame.kind()) {
                     case SNAPSHOT_ACCEPTED -> response.complete(null);
                     case SNAPSHOT_REJECTED ->
@@ -142,7 +146,7 @@ final class OutboundSnapshot implements Runnable {
         } catch (IOException e) {
             response.completeExceptionally(e);
             // Aborts a write that is blocked because the peer has stopped reading.
-            current.close();
+            activeConnection.close();
         }
     }
 
@@ -189,7 +193,7 @@ final class OutboundSnapshot implements Runnable {
             bufferedBytes = 0;
         }
 
-        void complete() throws IOException {
+        void finish() throws IOException {
             if (bufferedBytes > 0) sendChunk();
             connection.codec().write(FrameCodec.Kind.SNAPSHOT_END);
             connection.codec().flush();

@@ -46,18 +46,18 @@ final class PeerDialer {
      */
     FramedConnection dial(Peer peer, MemberUrl url, Handshake.ConnectionType connectionType)
             throws IOException {
-        int timeout = (int) settings.connectTimeout().toMillis();
+        int timeoutMillis = (int) settings.connectTimeout().toMillis();
         boolean spilling =
                 connectionType == Handshake.ConnectionType.MESSAGES
                         && pipeFactory.supportsDirectWrites();
-        Socket rawSocket = connect(url, spilling, timeout);
+        Socket rawSocket = connect(url, spilling, timeoutMillis);
         boolean succeeded = false;
         try (var _ = deadlines.closeAfter(rawSocket, settings.connectTimeout().multipliedBy(2))) {
-            rawSocket.setSoTimeout(timeout);
+            rawSocket.setSoTimeout(timeoutMillis);
             Socket appSocket =
                     PeerTls.connect(env, rawSocket, url, pipeFactory.applicationProtocols());
             FramedConnection connection =
-                    establish(rawSocket, appSocket, peer, url, connectionType);
+                    establishConnection(rawSocket, appSocket, peer, url, connectionType);
             connection.setReadTimeout((int) settings.idleTimeout().toMillis());
             succeeded = true;
             return connection;
@@ -78,22 +78,22 @@ final class PeerDialer {
         }
     }
 
-    private Socket connect(MemberUrl url, boolean spilling, int timeout) throws IOException {
+    private Socket connect(MemberUrl url, boolean spilling, int timeoutMillis) throws IOException {
         Socket socket =
                 url.isUnixSocket()
-                        ? ChannelSocket.connect(url.socketPath(), timeout)
-                        : connectToHost(url, spilling, timeout);
+                        ? ChannelSocket.connect(url.socketPath(), timeoutMillis)
+                        : connectToHost(url, spilling, timeoutMillis);
         return spilling ? new SpillingSocket(socket.getChannel()) : socket;
     }
 
     /** Tries each address of the host, because the peer may listen on only one. */
-    private Socket connectToHost(MemberUrl url, boolean withChannel, int timeout)
+    private Socket connectToHost(MemberUrl url, boolean withChannel, int timeoutMillis)
             throws IOException {
         IOException firstFailure = null;
-        for (InetSocketAddress address : addresses(url)) {
+        for (InetSocketAddress address : resolveAddresses(url)) {
             Socket socket = withChannel ? SocketChannel.open().socket() : pipeFactory.socket(url);
             try (var _ = deadlines.closeAfter(socket, settings.connectTimeout().multipliedBy(2))) {
-                socket.connect(address, timeout);
+                socket.connect(address, timeoutMillis);
                 socket.setTcpNoDelay(true);
                 return socket;
             } catch (IOException e) {
@@ -104,7 +104,7 @@ final class PeerDialer {
         throw firstFailure;
     }
 
-    private static List<InetSocketAddress> addresses(MemberUrl url) {
+    private static List<InetSocketAddress> resolveAddresses(MemberUrl url) {
         try {
             return HostLookup.addresses(url.host()).stream()
                     .map(address -> new InetSocketAddress(address, url.port()))
@@ -116,7 +116,7 @@ final class PeerDialer {
         }
     }
 
-    private FramedConnection establish(
+    private FramedConnection establishConnection(
             Socket rawSocket,
             Socket appSocket,
             Peer peer,
@@ -131,15 +131,16 @@ final class PeerDialer {
                                     appSocket.getInputStream(),
                                     appSocket.getOutputStream(),
                                     url));
-            handshake(connection.codec(), peer, connectionType);
-            if (rawSocket instanceof SpillingSocket socket) connection.spillTo(socket);
+            performHandshake(connection.codec(), peer, connectionType);
+            if (rawSocket instanceof SpillingSocket socket) connection.enableSpilling(socket);
             return connection;
         } catch (SocketException | SSLException e) {
             throw PeerTls.explainFailure(appSocket, e);
         }
     }
 
-    private void handshake(FrameCodec codec, Peer peer, Handshake.ConnectionType connectionType)
+    private void performHandshake(
+            FrameCodec codec, Peer peer, Handshake.ConnectionType connectionType)
             throws IOException {
         codec.writePreface();
         codec.write(

@@ -73,7 +73,7 @@ final class PeerLink {
     private volatile @Nullable FramedConnection connection;
     private volatile boolean connected;
     private volatile boolean closed;
-    private volatile boolean overflowing;
+    private volatile boolean overflowReported;
     private volatile long connectedSince;
 
     /** The TLS error that was logged last. Confined to the writer thread. */
@@ -109,22 +109,26 @@ final class PeerLink {
      * connection failed, and false if they must be queued.
      */
     private boolean writeDirectly(List<byte[]> messages) {
-        FramedConnection current = connection;
+        FramedConnection activeConnection = connection;
         long bytes = totalBytes(messages);
-        if (current == null || bytes > MAX_DIRECT_WRITE_BYTES || !writeLock.tryLock()) return false;
+        if (activeConnection == null || bytes > MAX_DIRECT_WRITE_BYTES || !writeLock.tryLock()) {
+            return false;
+        }
         try {
-            if (!current.isWritable() || !queue.isEmpty()) return false;
-            for (byte[] message : messages) current.codec().write(FrameCodec.Kind.MESSAGE, message);
-            current.codec().flush();
+            if (!activeConnection.isWritable() || !queue.isEmpty()) return false;
+            for (byte[] message : messages) {
+                activeConnection.codec().write(FrameCodec.Kind.MESSAGE, message);
+            }
+            activeConnection.codec().flush();
             env.metrics().sent(peer.memberId(), bytes);
         } catch (IOException | RuntimeException e) {
             env.metrics().sendFailed(peer.memberId(), messages.size());
-            current.close();
+            activeConnection.close();
         } finally {
             writeLock.unlock();
         }
         // The writer thread drains the spilled bytes, or reconnects.
-        if (!current.isWritable()) queue.wakeup();
+        if (!activeConnection.isWritable()) queue.wakeup();
         return true;
     }
 
@@ -138,8 +142,8 @@ final class PeerLink {
         if (queue.offer(message)) return;
         env.metrics().sendFailed(peer.memberId(), 1);
         // Report once per overflow, not once per message.
-        if (connected && !overflowing) {
-            overflowing = true;
+        if (connected && !overflowReported) {
+            overflowReported = true;
             handler.onUnreachable(peer.memberId());
         }
     }
@@ -152,20 +156,20 @@ final class PeerLink {
     void close() {
         closed = true;
         queue.close();
-        FramedConnection current = connection;
-        if (current != null) current.close();
+        FramedConnection activeConnection = connection;
+        if (activeConnection != null) activeConnection.close();
     }
 
     private void run() {
-        int failures = 0;
+        int consecutiveFailures = 0;
         try {
             while (!closed) {
-                boolean wasConnected = runConnection(failures);
-                failures = wasConnected ? 1 : failures + 1;
+                boolean wasConnected = runConnection(consecutiveFailures);
+                consecutiveFailures = wasConnected ? 1 : consecutiveFailures + 1;
                 if (closed) return;
                 env.metrics().sendFailed(peer.memberId(), queue.suspend());
                 handler.onUnreachable(peer.memberId());
-                queue.sleep(settings.backoffNanos(failures));
+                queue.sleepUnlessClosed(settings.backoffNanos(consecutiveFailures));
             }
         } catch (InterruptedException e) {
             throw new AssertionError("unexpected interrupt", e);
@@ -176,23 +180,26 @@ final class PeerLink {
      * Dials the peer and serves the connection until it ends. Returns false if none was
      * established.
      */
-    private boolean runConnection(int failures) throws InterruptedException {
+    private boolean runConnection(int consecutiveFailures) throws InterruptedException {
         if (urls.isEmpty()) return false;
-        MemberUrl url = urls.get(failures % urls.size());
+        MemberUrl url = urls.get(consecutiveFailures % urls.size());
         boolean established = false;
-        try (FramedConnection current = dialer.dial(peer, url, Handshake.ConnectionType.MESSAGES)) {
-            connection = current;
+        try (FramedConnection activeConnection =
+                dialer.dial(peer, url, Handshake.ConnectionType.MESSAGES)) {
+            connection = activeConnection;
             // Checked after the assignment, so that a concurrent close() cannot miss the
             // connection.
             if (closed) return false;
             established = true;
             onConnected(url);
-            Thread.ofVirtual().name("peer-pongs-of-" + peerIdHex()).start(() -> readPongs(current));
-            write(current);
+            Thread.ofVirtual()
+                    .name("peer-pong-reader-" + peerIdHex())
+                    .start(() -> readPongs(activeConnection));
+            write(activeConnection);
         } catch (PeerRejectedException e) {
             handler.onRejected(peer.memberId(), e.reason(), e.getMessage());
         } catch (IOException | RuntimeException e) {
-            if (!closed) logFailure(url, established, failures, e);
+            if (!closed) logFailure(url, established, consecutiveFailures, e);
         } finally {
             if (established) onDisconnected();
         }
@@ -218,12 +225,13 @@ final class PeerLink {
      * Warns of a lost connection and of each new TLS error. A peer that is merely down is logged
      * once, at INFO.
      */
-    private void logFailure(MemberUrl url, boolean established, int failures, Exception e) {
+    private void logFailure(
+            MemberUrl url, boolean established, int consecutiveFailures, Exception e) {
         boolean newTlsError =
                 e instanceof SSLException && !String.valueOf(e.getMessage()).equals(lastTlsError);
         if (newTlsError) lastTlsError = String.valueOf(e.getMessage());
         boolean warn = established || newTlsError;
-        System.Logger.Level level = warn ? WARNING : failures == 0 ? INFO : DEBUG;
+        System.Logger.Level level = warn ? WARNING : consecutiveFailures == 0 ? INFO : DEBUG;
         if (LOG.isLoggable(level)) {
             String prefix =
                     established ? "lost the connection to peer " : "cannot connect to peer ";
@@ -233,20 +241,20 @@ final class PeerLink {
         }
     }
 
-    private void write(FramedConnection current) throws IOException, InterruptedException {
-        long interval = settings.pingInterval().toNanos();
-        long nextPing = System.nanoTime();
+    private void write(FramedConnection activeConnection) throws IOException, InterruptedException {
+        long pingIntervalNanos = settings.pingInterval().toNanos();
+        long nextPingNanos = System.nanoTime();
         List<byte[]> batch = new ArrayList<>();
-        while (!current.isClosed()) {
-            queue.await(nextPing - System.nanoTime());
+        while (!activeConnection.isClosed()) {
+            queue.awaitMessage(nextPingNanos - System.nanoTime());
             long now = System.nanoTime();
-            boolean ping = now - nextPing >= 0;
-            if (ping) nextPing = now + interval;
+            boolean pingDue = now - nextPingNanos >= 0;
+            if (pingDue) nextPingNanos = now + pingIntervalNanos;
             writeLock.lock();
             try {
                 if (!queue.drainTo(batch, 0)) return;
-                overflowing = false;
-                write(current, batch, ping);
+                overflowReported = false;
+                write(activeConnection, batch, pingDue);
             } finally {
                 writeLock.unlock();
             }
@@ -255,22 +263,27 @@ final class PeerLink {
         throw new IOException("the peer is not responding");
     }
 
-    private void write(FramedConnection current, List<byte[]> batch, boolean ping)
+    private void write(FramedConnection activeConnection, List<byte[]> batch, boolean pingDue)
             throws IOException {
         for (byte[] message : batch) {
-            current.codec().write(FrameCodec.Kind.MESSAGE, message);
-            current.drain();
+            activeConnection.codec().write(FrameCodec.Kind.MESSAGE, message);
+            activeConnection.drainSpill();
         }
-        if (ping) current.codec().write(FrameCodec.Kind.PING, encodeTimestamp(System.nanoTime()));
-        current.codec().flush();
-        current.drain();
+        if (pingDue) {
+            activeConnection
+                    .codec()
+                    .write(FrameCodec.Kind.PING, encodeTimestamp(System.nanoTime()));
+        }
+        activeConnection.codec().flush();
+        activeConnection.drainSpill();
         if (!batch.isEmpty()) env.metrics().sent(peer.memberId(), totalBytes(batch));
     }
 
-    private void readPongs(FramedConnection current) {
-        try (current) {
+    private void readPongs(FramedConnection activeConnection) {
+        try (activeConnection) {
             while (true) {
-                FrameCodec.Frame frame = current.codec().read(FrameCodec.MAX_HANDSHAKE_BYTES);
+                FrameCodec.Frame frame =
+                        activeConnection.codec().read(FrameCodec.MAX_HANDSHAKE_BYTES);
                 if (frame.kind() == FrameCodec.Kind.PONG && frame.payload().length == Long.BYTES) {
                     long sentNanos = ByteBuffer.wrap(frame.payload()).getLong();
                     env.metrics().roundTrip(peer.memberId(), System.nanoTime() - sentNanos);

@@ -35,10 +35,10 @@ public interface PipeFactory extends AutoCloseable {
     /**
      * Accepts an inbound connection whose prefix has matched.
      *
-     * @param raw the underlying socket, without TLS
+     * @param rawSocket the underlying socket, without TLS
      * @param in the input, including the prefix
      */
-    Pipe accept(Socket raw, InputStream in, OutputStream out) throws IOException;
+    Pipe accept(Socket rawSocket, InputStream in, OutputStream out) throws IOException;
 
     /**
      * Returns an unconnected socket for dialing a peer. An implementation that does not use TCP
@@ -62,10 +62,11 @@ public interface PipeFactory extends AutoCloseable {
     /**
      * Starts the protocol on an outbound connection.
      *
-     * @param raw the connected underlying socket, without TLS
+     * @param rawSocket the connected underlying socket, without TLS
      * @throws OtherProtocolException if the server responds in another protocol
      */
-    Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) throws IOException;
+    Pipe connect(Socket rawSocket, InputStream in, OutputStream out, MemberUrl url)
+            throws IOException;
 
     /**
      * Releases the resources that connections share. All connections are closed before this call.
@@ -82,7 +83,7 @@ public interface PipeFactory extends AutoCloseable {
          */
         private static final int TLS_ALERT = 21;
 
-        private final boolean tls;
+        private final boolean requiresTls;
 
         /**
          * Creates the exception.
@@ -91,12 +92,12 @@ public interface PipeFactory extends AutoCloseable {
          */
         public OtherProtocolException(byte[] prefix) {
             super("the server speaks another protocol");
-            this.tls = prefix.length > 0 && prefix[0] == TLS_ALERT;
+            this.requiresTls = prefix.length > 0 && prefix[0] == TLS_ALERT;
         }
 
         /** Returns whether the server expects TLS. */
         boolean requiresTls() {
-            return tls;
+            return requiresTls;
         }
     }
 }

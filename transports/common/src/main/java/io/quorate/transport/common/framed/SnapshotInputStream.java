@@ -11,14 +11,15 @@ final class SnapshotInputStream extends InputStream {
     private static final byte[] EMPTY = {};
 
     private final FramedConnection connection;
-    private final OutboundSnapshot.ByteCounter receivedBytes;
+    private final OutboundSnapshot.ByteCounter receivedBytesCounter;
     private byte[] chunk = EMPTY;
     private int position;
     private boolean finished;
 
-    SnapshotInputStream(FramedConnection connection, OutboundSnapshot.ByteCounter receivedBytes) {
+    SnapshotInputStream(
+            FramedConnection connection, OutboundSnapshot.ByteCounter receivedBytesCounter) {
         this.connection = connection;
-        this.receivedBytes = receivedBytes;
+        this.receivedBytesCounter = receivedBytesCounter;
     }
 
     /** Returns whether all data has been read. Consumes the end frame if it is next. */
@@ -48,7 +49,7 @@ final class SnapshotInputStream extends InputStream {
                 case SNAPSHOT_CHUNK -> {
                     chunk = frame.payload();
                     position = 0;
-                    receivedBytes.add(chunk.length);
+                    receivedBytesCounter.add(chunk.length);
                 }
                 case SNAPSHOT_END -> finished = true;
                 case SNAPSHOT_ABORT ->

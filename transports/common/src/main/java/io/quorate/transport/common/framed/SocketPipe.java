@@ -8,19 +8,19 @@ import java.net.Socket;
 /**
  * A pipe that uses the streams of a socket directly.
  *
- * @param raw the underlying socket, without TLS
+ * @param rawSocket the underlying socket, without TLS
  */
-public record SocketPipe(Socket raw, InputStream in, OutputStream out) implements Pipe {
+public record SocketPipe(Socket rawSocket, InputStream in, OutputStream out) implements Pipe {
     @Override
     public void setReadTimeout(int millis) throws IOException {
-        raw.setSoTimeout(millis);
+        rawSocket.setSoTimeout(millis);
     }
 
     /** Closes the raw socket, because closing the TLS socket would wait for a blocked write. */
     @Override
     public void close() {
         try {
-            raw.close();
+            rawSocket.close();
         } catch (IOException e) {
             // The socket is unusable either way.
         }

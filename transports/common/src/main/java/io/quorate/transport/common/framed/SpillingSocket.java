@@ -122,9 +122,10 @@ final class SpillingSocket extends ChannelSocket {
         }
     }
 
-    private static void await(Selector selector, long millisOrZero) throws IOException {
+    /** Waits until the channel is ready. A timeout of 0 waits indefinitely. */
+    private static void await(Selector selector, long timeoutMillis) throws IOException {
         try {
-            selector.select(key -> {}, millisOrZero);
+            selector.select(key -> {}, timeoutMillis);
         } catch (ClosedSelectorException e) {
             throw new ClosedChannelException();
         }

@@ -21,22 +21,22 @@ class FrameCodecFuzzTest {
     private static final FrameCodec.Kind[] KINDS = FrameCodec.Kind.values();
 
     /**
-     * Each part is the kind and payload of a frame, which gets a valid checksum. The last part is
-     * appended as it is.
+     * Splits the input into parts. Each part but the last is the kind and payload of a frame, which
+     * gets a valid checksum. The last part is appended unchanged.
      */
-    @FuzzTarget(rejects = IOException.class)
+    @FuzzTarget(allowedExceptions = IOException.class)
     void frames(byte[] input) throws IOException {
         List<byte[]> parts = FuzzInputs.split(input);
         var bytes = new ByteArrayOutputStream();
-        var sender = new FrameCodec(InputStream.nullInputStream(), bytes);
-        sender.writePreface();
+        var senderCodec = new FrameCodec(InputStream.nullInputStream(), bytes);
+        senderCodec.writePreface();
         for (byte[] part : parts.subList(0, parts.size() - 1)) {
             if (part.length == 0) continue;
-            sender.write(
+            senderCodec.write(
                     KINDS[Math.floorMod(part[0], KINDS.length)],
                     Arrays.copyOfRange(part, 1, part.length));
         }
-        sender.flush();
+        senderCodec.flush();
         bytes.write(parts.getLast());
 
         var codec =
@@ -46,7 +46,7 @@ class FrameCodecFuzzTest {
         codec.readPreface();
         while (true) {
             FrameCodec.Frame frame = codec.read(FrameCodec.MAX_FRAME_BYTES);
-            codec.hasFrame();
+            codec.hasBufferedFrame();
             switch (frame.kind()) {
                 case HELLO -> Handshake.decode(frame.payload());
                 case REJECTED -> {
@@ -65,7 +65,7 @@ class FrameCodecFuzzTest {
     }
 
     static List<byte[]> framesSeeds() throws IOException {
-        byte[] handshake =
+        byte[] handshakePart =
                 FrameCodec.encodePayload(out -> {
                     out.write(FrameCodec.Kind.HELLO.ordinal());
                     for (long id = 1; id <= 3; id++) out.writeLong(id);
@@ -74,17 +74,19 @@ class FrameCodecFuzzTest {
                     out.write(1);
                     out.writeUTF("https://a:2380");
                 });
-        byte[] rejected =
+        byte[] rejectionPart =
                 FrameCodec.encodePayload(out -> {
                     out.write(FrameCodec.Kind.REJECTED.ordinal());
                     out.write(
                             RejectionCodec.encode(
                                     new PeerRejectedException(RejectionReason.REMOVED, "why")));
                 });
-        var end = new ByteArrayOutputStream();
-        var codec = new FrameCodec(InputStream.nullInputStream(), end);
+        var endFrameBytes = new ByteArrayOutputStream();
+        var codec = new FrameCodec(InputStream.nullInputStream(), endFrameBytes);
         codec.write(FrameCodec.Kind.SNAPSHOT_END);
         codec.flush();
-        return List.of(FuzzInputs.join(List.of(handshake, rejected, end.toByteArray())));
+        return List.of(
+                FuzzInputs.join(
+                        List.of(handshakePart, rejectionPart, endFrameBytes.toByteArray())));
     }
 }

@@ -48,11 +48,13 @@ class SpillingSocketTest {
      * Writes from one reused array until several megabytes are spilled, and returns all bytes
      * written.
      */
-    private byte[] overfill() throws IOException {
+    private byte[] writeUntilSpilled() throws IOException {
         var written = new ByteArrayOutputStream();
         Random random = new Random(1);
         byte[] chunk = new byte[300_001];
-        for (int spilled = 0; spilled < 40; spilled += socket.hasSpill() ? 1 : 0) {
+        for (int spilledChunks = 0;
+                spilledChunks < 40;
+                spilledChunks += socket.hasSpill() ? 1 : 0) {
             random.nextBytes(chunk);
             socket.getOutputStream().write(chunk);
             written.write(chunk);
@@ -68,18 +70,18 @@ class SpillingSocketTest {
 
     @Test
     void writesDoNotBlockAndSpilledBytesArriveInOrder() throws Exception {
-        byte[] written = overfill();
-        Future<byte[]> read = runAsync(peer.getInputStream()::readAllBytes);
+        byte[] written = writeUntilSpilled();
+        Future<byte[]> readFuture = runAsync(peer.getInputStream()::readAllBytes);
         socket.drain();
         assertFalse(socket.hasSpill());
         socket.close();
-        assertArrayEquals(written, read.get());
+        assertArrayEquals(written, readFuture.get());
     }
 
     @Test
     void closeUnblocksReadAndDrain() throws Exception {
-        overfill();
-        Future<?> drain =
+        writeUntilSpilled();
+        Future<?> drainFuture =
                 runAsync(() -> {
                     socket.drain();
                     return null;
@@ -87,9 +89,9 @@ class SpillingSocketTest {
         socket.setSoTimeout(50);
         assertThrows(SocketTimeoutException.class, () -> socket.getInputStream().read());
         socket.setSoTimeout(0);
-        Future<?> read = runAsync(() -> socket.getInputStream().read());
+        Future<?> readFuture = runAsync(() -> socket.getInputStream().read());
         socket.close();
-        for (Future<?> blockedCall : List.of(drain, read)) {
+        for (Future<?> blockedCall : List.of(drainFuture, readFuture)) {
             assertInstanceOf(
                     IOException.class,
                     assertThrows(ExecutionException.class, blockedCall::get).getCause());

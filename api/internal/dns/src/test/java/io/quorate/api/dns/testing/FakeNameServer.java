@@ -92,7 +92,7 @@ public final class FakeNameServer implements AutoCloseable {
             DatagramPacket packet = new DatagramPacket(bytes, bytes.length);
             try {
                 socket.receive(packet);
-                byte[] response = respond(ByteBuffer.wrap(bytes, 0, packet.getLength()));
+                byte[] response = buildResponse(ByteBuffer.wrap(bytes, 0, packet.getLength()));
                 socket.send(
                         new DatagramPacket(response, response.length, packet.getSocketAddress()));
             } catch (SocketException closed) {
@@ -103,7 +103,7 @@ public final class FakeNameServer implements AutoCloseable {
         }
     }
 
-    private byte[] respond(ByteBuffer query) throws IOException {
+    private byte[] buildResponse(ByteBuffer query) throws IOException {
         short id = query.getShort();
         query.position(12);
         StringBuilder labels = new StringBuilder();
@@ -115,12 +115,12 @@ public final class FakeNameServer implements AutoCloseable {
         }
         String name = labels.toString();
         int type = query.getShort();
-        List<byte[]> records = records(name, type);
-        boolean known = services.containsKey(name) || addresses.containsKey(name);
+        List<byte[]> records = encodeRecords(name, type);
+        boolean nameExists = services.containsKey(name) || addresses.containsKey(name);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         out.writeShort(id);
-        out.writeShort(RESPONSE_FLAGS | (known ? 0 : NXDOMAIN));
+        out.writeShort(RESPONSE_FLAGS | (nameExists ? 0 : NXDOMAIN));
         for (int count : List.of(1, records.size(), 0, 0)) out.writeShort(count);
         writeName(out, name);
         out.writeShort(type);
@@ -136,7 +136,7 @@ public final class FakeNameServer implements AutoCloseable {
         return bytes.toByteArray();
     }
 
-    private List<byte[]> records(String name, int type) throws IOException {
+    private List<byte[]> encodeRecords(String name, int type) throws IOException {
         List<byte[]> records = new ArrayList<>();
         if (type == TYPE_A) {
             for (String ipAddress : addresses.getOrDefault(name, List.of())) {

@@ -95,24 +95,26 @@ final class ClientConnection implements ModalCloseable {
     }
 
     /**
-     * Sends a request and reads its response; fails as {@link HttpClient#send} does.
+     * Sends a request and reads its response. Throws the same exceptions as {@link
+     * HttpClient#send}.
      *
-     * @param headerDeadline deadline for the response headers, by {@link System#nanoTime}
-     * @param deadline deadline for the whole response
+     * @param headerDeadline the deadline for the response headers, as a {@link System#nanoTime}
+     *     value
+     * @param deadline the deadline for the whole response
      */
     Response exchange(Request request, long headerDeadline, long deadline) throws IOException {
         boolean keepAlive = false;
-        CompletableFuture<Void> timer = closeAt(headerDeadline);
+        CompletableFuture<Void> timer = scheduleClose(headerDeadline);
         try {
             if (httpConnection == null) connect(headerDeadline);
             socket.setSoTimeout(Math.clamp(request.readTimeout().toMillis(), 0, Integer.MAX_VALUE));
             if (httpConnection == null) {
-                httpConnection = bind(origin.isSecure() ? handshake() : socket);
+                httpConnection = newHttpConnection(origin.isSecure() ? handshake() : socket);
             }
             HttpCoreContext context = HttpCoreContext.create();
             ClassicHttpRequest message = toHttpCoreRequest(request);
             ClassicHttpResponse head = EXECUTOR.execute(message, httpConnection, context);
-            if (deadline != headerDeadline && timer.complete(null)) timer = closeAt(deadline);
+            if (deadline != headerDeadline && timer.complete(null)) timer = scheduleClose(deadline);
             Response response = readResponse(head, request.maxResponseBytes());
             keepAlive = EXECUTOR.keepAlive(message, head, httpConnection, context);
             return response;
@@ -128,7 +130,7 @@ final class ClientConnection implements ModalCloseable {
     }
 
     /** Starts a timer that closes the connection, unless the returned future is completed first. */
-    private CompletableFuture<Void> closeAt(long deadline) {
+    private CompletableFuture<Void> scheduleClose(long deadline) {
         CompletableFuture<Void> timer = new CompletableFuture<>();
         timer.orTimeout(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)
                 .exceptionally(expired -> {
@@ -164,10 +166,10 @@ final class ClientConnection implements ModalCloseable {
 
     private void connectUnix(MemberUrl server, long deadline) throws IOException {
         try {
-            setSocket(
+            setSocketIfOpen(
                     ChannelSocket.connect(server.socketPath(), connectTimeoutMillis(deadline, 1)));
         } catch (SocketException e) {
-            throw connectFailure(e);
+            throw toConnectException(e);
         }
     }
 
@@ -176,7 +178,7 @@ final class ClientConnection implements ModalCloseable {
         List<InetAddress> addresses = HostLookup.addresses(server.host());
         IOException firstFailure = null;
         for (int i = 0; i < addresses.size(); i++) {
-            setSocket(SocketChannel.open().socket());
+            setSocketIfOpen(SocketChannel.open().socket());
             try {
                 socket.setTcpNoDelay(true);
                 socket.setKeepAlive(true);
@@ -187,7 +189,7 @@ final class ClientConnection implements ModalCloseable {
             } catch (SocketException | SocketTimeoutException e) {
                 socket.close();
                 if (firstFailure == null) {
-                    firstFailure = e instanceof SocketException ? connectFailure(e) : e;
+                    firstFailure = e instanceof SocketException ? toConnectException(e) : e;
                 }
             }
         }
@@ -204,13 +206,13 @@ final class ClientConnection implements ModalCloseable {
         return Math.clamp(Math.min(shareMillis, connectTimeout.toMillis()), 1, Integer.MAX_VALUE);
     }
 
-    private static IOException connectFailure(IOException cause) {
+    private static IOException toConnectException(IOException cause) {
         IOException failure = new ConnectException(cause.getMessage());
         failure.initCause(cause);
         return failure;
     }
 
-    private void setSocket(Socket newSocket) throws IOException {
+    private void setSocketIfOpen(Socket newSocket) throws IOException {
         socket = newSocket;
         // Checked after the assignment, so that either this thread or close() observes the other's
         // write.
@@ -219,21 +221,25 @@ final class ClientConnection implements ModalCloseable {
 
     /** Opens a tunnel through the proxy (RFC 9110, section 9.3.6). */
     private void openTunnel() throws IOException, HttpException {
-        var connect = new BasicClassicHttpRequest("CONNECT", null, null, origin.authority());
-        connect.addHeader(HttpHeaders.HOST, origin.authority());
-        int status = EXECUTOR.execute(connect, bind(socket), HttpCoreContext.create()).getCode();
+        var connectRequest = new BasicClassicHttpRequest("CONNECT", null, null, origin.authority());
+        connectRequest.addHeader(HttpHeaders.HOST, origin.authority());
+        int status =
+                EXECUTOR.execute(
+                                connectRequest, newHttpConnection(socket), HttpCoreContext.create())
+                        .getCode();
         if (status / 100 != 2) {
             throw new ConnectException(
                     "the proxy rejected a tunnel to " + origin + " with status " + status);
         }
     }
 
-    private static DefaultBHttpClientConnection bind(Socket connectedSocket) throws IOException {
-        var parsers =
+    private static DefaultBHttpClientConnection newHttpConnection(Socket connectedSocket)
+            throws IOException {
+        var parserFactory =
                 new DefaultHttpResponseParserFactory(HTTP1_CONFIG, new StatusLineParser(), null);
         var connection =
                 new DefaultBHttpClientConnection(
-                        HTTP1_CONFIG, null, null, null, null, null, parsers);
+                        HTTP1_CONFIG, null, null, null, null, null, parserFactory);
         connection.bind(connectedSocket);
         return connection;
     }
@@ -306,7 +312,10 @@ final class ClientConnection implements ModalCloseable {
         Closer.closeQuietly(socket);
     }
 
-    /** Reports a server that does not speak HTTP with the message of Go's client. */
+    /**
+     * Parses the status line. If the server does not speak HTTP, fails with the same message as
+     * Go's HTTP client.
+     */
     private static final class StatusLineParser extends BasicLineParser {
         @Override
         public StatusLine parseStatusLine(CharArrayBuffer line) throws ParseException {

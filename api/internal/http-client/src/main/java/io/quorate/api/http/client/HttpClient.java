@@ -89,7 +89,7 @@ public final class HttpClient implements AutoCloseable {
         long deadline = start + request.timeout().toNanos();
         long headerDeadline =
                 start + Math.min(request.headerTimeout().toNanos(), request.timeout().toNanos());
-        PoolEntry<MemberUrl, ClientConnection> entry = lease(origin, headerDeadline);
+        PoolEntry<MemberUrl, ClientConnection> entry = leaseConnection(origin, headerDeadline);
         try {
             ClientConnection pooledConnection = entry.getConnection();
             if (pooledConnection != null && request.idempotent()) {
@@ -112,7 +112,7 @@ public final class HttpClient implements AutoCloseable {
             });
             throw e;
         } finally {
-            release(entry);
+            releaseConnection(entry);
         }
     }
 
@@ -130,7 +130,7 @@ public final class HttpClient implements AutoCloseable {
         return connection;
     }
 
-    private PoolEntry<MemberUrl, ClientConnection> lease(MemberUrl origin, long deadline)
+    private PoolEntry<MemberUrl, ClientConnection> leaseConnection(MemberUrl origin, long deadline)
             throws IOException {
         Future<PoolEntry<MemberUrl, ClientConnection>> lease;
         try {
@@ -159,10 +159,10 @@ public final class HttpClient implements AutoCloseable {
      */
     private void cancelLease(Future<PoolEntry<MemberUrl, ClientConnection>> lease) {
         lease.cancel(false);
-        if (lease.state() == Future.State.SUCCESS) release(lease.resultNow());
+        if (lease.state() == Future.State.SUCCESS) releaseConnection(lease.resultNow());
     }
 
-    private void release(PoolEntry<MemberUrl, ClientConnection> entry) {
+    private void releaseConnection(PoolEntry<MemberUrl, ClientConnection> entry) {
         ClientConnection connection = entry.getConnection();
         boolean reusable =
                 connection != null

@@ -32,8 +32,8 @@ public record HttpUrl(MemberUrl origin, String target) {
         if (url.host().isEmpty()) throw new InvalidValueException("http: no Host in request URL");
         if (url.port().length() > 5) throw new InvalidValueException("invalid port " + url.port());
         int port = url.port().isEmpty() ? defaultPort : Integer.parseInt(url.port());
-        int slash = url.base().indexOf('/', url.scheme().length() + "://".length());
-        String path = slash < 0 ? "" : url.base().substring(slash);
+        int pathStart = url.base().indexOf('/', url.scheme().length() + "://".length());
+        String path = pathStart < 0 ? "" : url.base().substring(pathStart);
         String query = url.suffix().split("#", -1)[0].replace(" ", "%20");
         return new HttpUrl(MemberUrl.of(url.scheme(), url.host(), port), path + query);
     }

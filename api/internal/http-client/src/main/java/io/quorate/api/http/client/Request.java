@@ -66,35 +66,35 @@ public record Request(
 
     /** Returns a copy with one more header. */
     public Request withHeader(String name, String value) {
-        return with(builder -> builder.headers.put(name, value));
+        return copyWith(builder -> builder.headers.put(name, value));
     }
 
     /** Returns a copy with a body of the given media type. */
-    public Request withBody(String type, byte[] bytes) {
-        return withHeader("Content-Type", type).with(builder -> builder.body = bytes);
+    public Request withBody(String contentType, byte[] bytes) {
+        return withHeader("Content-Type", contentType).copyWith(builder -> builder.body = bytes);
     }
 
     /** Returns a copy that may use a pooled connection and may be sent twice. */
     public Request asIdempotent() {
-        return with(builder -> builder.idempotent = true);
+        return copyWith(builder -> builder.idempotent = true);
     }
 
     /** Returns a copy that fails if the server sends nothing for the given time. */
     public Request withReadTimeout(Duration newTimeout) {
-        return with(builder -> builder.readTimeout = newTimeout);
+        return copyWith(builder -> builder.readTimeout = newTimeout);
     }
 
     /** Returns a copy with the given timeout for the response headers. */
     public Request withHeaderTimeout(Duration newTimeout) {
-        return with(builder -> builder.headerTimeout = newTimeout);
+        return copyWith(builder -> builder.headerTimeout = newTimeout);
     }
 
     /** Returns a copy with the given maximum size of the response body, in bytes. */
-    public Request withMaxResponseBytes(int limit) {
-        return with(builder -> builder.maxResponseBytes = limit);
+    public Request withMaxResponseBytes(int maxBytes) {
+        return copyWith(builder -> builder.maxResponseBytes = maxBytes);
     }
 
-    private Request with(Consumer<Builder> change) {
+    private Request copyWith(Consumer<Builder> change) {
         Builder builder = new Builder();
         change.accept(builder);
         return new Request(

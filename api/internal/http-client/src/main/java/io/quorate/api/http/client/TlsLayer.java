@@ -43,9 +43,10 @@ public interface TlsLayer {
             throws IOException, GeneralSecurityException;
 
     /**
-     * Returns a layer that creates a context for every connection.
+     * Returns a layer that creates a new TLS context for every connection.
      *
-     * @param serverName the name that the certificate must have, if not the URL's host
+     * @param serverName the name that the server's certificate must match; if empty, the host of
+     *     the URL is used
      */
     static TlsLayer of(ContextFactory contextFactory, Optional<String> serverName) {
         return (socket, host, port) ->

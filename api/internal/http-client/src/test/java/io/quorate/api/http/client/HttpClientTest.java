@@ -62,28 +62,35 @@ class HttpClientTest {
 
     @BeforeAll
     static void createCertificateForLocalhost(@TempDir Path keyDirectory) throws Exception {
-        Path file = keyDirectory.resolve("keys.p12");
+        Path keyStoreFile = keyDirectory.resolve("keys.p12");
         List<String> keytoolCommand = new ArrayList<>();
         keytoolCommand.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
         keytoolCommand.addAll(
                 List.of("-genkeypair", "-alias", "a", "-keyalg", "EC", "-dname", "CN=a"));
         keytoolCommand.addAll(List.of("-ext", "san=dns:localhost", "-storepass", "password"));
-        keytoolCommand.addAll(List.of("-keystore", file.toString()));
+        keytoolCommand.addAll(List.of("-keystore", keyStoreFile.toString()));
         assertEquals(0, new ProcessBuilder(keytoolCommand).start().waitFor());
-        KeyStore store = KeyStore.getInstance(file.toFile(), "password".toCharArray());
-        KeyManagerFactory managers = KeyManagerFactory.getInstance("PKIX");
-        managers.init(store, "password".toCharArray());
+        KeyStore keyStore = KeyStore.getInstance(keyStoreFile.toFile(), "password".toCharArray());
+        KeyManagerFactory keyManagerFactory = KeyManagerFactory.getInstance("PKIX");
+        keyManagerFactory.init(keyStore, "password".toCharArray());
         serverContext = SSLContext.getInstance("TLS");
-        serverContext.init(managers.getKeyManagers(), null, null);
-        String der = Base64.getMimeEncoder().encodeToString(store.getCertificate("a").getEncoded());
-        Path ca = keyDirectory.resolve("ca.pem");
+        serverContext.init(keyManagerFactory.getKeyManagers(), null, null);
+        String base64Certificate =
+                Base64.getMimeEncoder().encodeToString(keyStore.getCertificate("a").getEncoded());
+        Path caFile = keyDirectory.resolve("ca.pem");
         Files.writeString(
-                ca, "-----BEGIN CERTIFICATE-----\n" + der + "\n-----END CERTIFICATE-----\n");
+                caFile,
+                "-----BEGIN CERTIFICATE-----\n"
+                        + base64Certificate
+                        + "\n-----END CERTIFICATE-----\n");
         trustingTls =
                 TlsLayer.of(
                         () ->
                                 ClientSslContexts.create(
-                                        Optional.of(ca), Optional.empty(), Optional.empty(), false),
+                                        Optional.of(caFile),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        false),
                         Optional.empty());
     }
 
@@ -105,9 +112,10 @@ class HttpClientTest {
     }
 
     private static Socket wrapInTls(Socket socket) throws IOException {
-        var tls = (SSLSocket) serverContext.getSocketFactory().createSocket(socket, "a", 0, true);
-        tls.setUseClientMode(false);
-        return tls;
+        var tlsSocket =
+                (SSLSocket) serverContext.getSocketFactory().createSocket(socket, "a", 0, true);
+        tlsSocket.setUseClientMode(false);
+        return tlsSocket;
     }
 
     @ParameterizedTest
@@ -255,13 +263,12 @@ class HttpClientTest {
                                 }));
                 server.requests.take();
             }
-            var poolExhausted =
+            var poolTimeout =
                     assertThrows(
                             SocketTimeoutException.class,
                             () -> client.send(url, Request.of("GET", "/", SHORT_TIMEOUT)));
             assertTrue(
-                    poolExhausted.getMessage().contains("free connection"),
-                    poolExhausted::getMessage);
+                    poolTimeout.getMessage().contains("free connection"), poolTimeout::getMessage);
             threads.forEach(Thread::interrupt);
             for (var outcome : outcomes) {
                 assertEquals(InterruptedIOException.class, outcome.get().getClass());
@@ -326,7 +333,7 @@ class HttpClientTest {
     }
 
     @Test
-    void proxyGetsAbsoluteTargetsAndTunnelsTls() throws Exception {
+    void proxyReceivesAbsoluteTargetsAndTunnelsTls() throws Exception {
         MemberUrl proxy =
                 startServer(
                         "http",
@@ -351,17 +358,18 @@ class HttpClientTest {
     }
 
     @Test
-    void closeFailsRequestsInFlightAndLaterOnes() throws Exception {
+    void closeFailsInFlightAndSubsequentRequests() throws Exception {
         MemberUrl url =
                 startServer(
                         "http",
                         (scriptedServer, socket) -> scriptedServer.respondToAll(socket, ""));
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<Response> inFlight = threads.submit(() -> client.send(url, GET));
+            Future<Response> pendingResponse = threads.submit(() -> client.send(url, GET));
             server.requests.take();
             client.close();
             assertInstanceOf(
-                    IOException.class, assertThrows(Exception.class, inFlight::get).getCause());
+                    IOException.class,
+                    assertThrows(Exception.class, pendingResponse::get).getCause());
         }
         assertThrows(IOException.class, () -> client.send(url, GET));
     }

@@ -13,7 +13,10 @@ import java.util.List;
 
 /** Fuzz target for the URLs of HTTP requests, which include the locations of redirects. */
 class HttpUrlFuzzTest {
-    @FuzzTarget(rejects = InvalidValueException.class, maxLength = 512, saveGenerated = false)
+    @FuzzTarget(
+            allowedExceptions = InvalidValueException.class,
+            maxLength = 512,
+            saveGeneratedInputs = false)
     void url(byte[] input) {
         HttpUrl url = HttpUrl.parse(new String(input, UTF_8));
         Request.of("GET", url.resolve("/a"), Duration.ZERO);

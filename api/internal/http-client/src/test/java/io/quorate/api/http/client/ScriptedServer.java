@@ -75,17 +75,21 @@ final class ScriptedServer implements AutoCloseable {
         InputStream in = socket.getInputStream();
         StringBuilder head = new StringBuilder();
         while (head.indexOf("\r\n\r\n") < 0) {
-            int next = in.read();
-            if (next < 0) throw new IOException("no further request");
-            head.append((char) next);
+            int nextByte = in.read();
+            if (nextByte < 0) throw new IOException("no further request");
+            head.append((char) nextByte);
         }
-        Matcher length = CONTENT_LENGTH.matcher(head);
-        byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
+        Matcher contentLengthMatcher = CONTENT_LENGTH.matcher(head);
+        byte[] body =
+                in.readNBytes(
+                        contentLengthMatcher.find()
+                                ? Integer.parseInt(contentLengthMatcher.group(1))
+                                : 0);
         requests.add(head + new String(body, StandardCharsets.UTF_8));
         socket.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Gives every request the same response. */
+    /** Sends the same response to every request until the connection is closed. */
     void respondToAll(Socket socket, String response) throws IOException {
         while (true) respond(socket, response);
     }

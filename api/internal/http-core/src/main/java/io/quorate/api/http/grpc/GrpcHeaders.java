@@ -19,7 +19,7 @@ public final class GrpcHeaders {
     public static final String ACCEPT_ENCODING = "grpc-accept-encoding";
 
     private static final byte[] RESPONSE_HEADERS =
-            new HeaderBlockBuilder().status(200).add("content-type", "application/grpc").build();
+            new HeaderBlockBuilder().addStatus(200).add("content-type", "application/grpc").build();
     private static final byte[] OK_TRAILERS =
             new HeaderBlockBuilder().add("grpc-status", "0").build();
 
@@ -56,13 +56,13 @@ public final class GrpcHeaders {
                     metadata.put(key, Base64.getDecoder().decode(value.strip()));
                 }
             } else {
-                metadata.put(key(name), headers.value(i));
+                metadata.put(asciiKey(name), headers.value(i));
             }
         }
         return metadata;
     }
 
-    private static Metadata.Key<String> key(String name) {
+    private static Metadata.Key<String> asciiKey(String name) {
         Metadata.Key<String> key = KEY_CACHE.get(name);
         if (key == null) {
             key = Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
@@ -125,7 +125,7 @@ public final class GrpcHeaders {
      */
     public static byte[] httpError(int httpStatus, Status status) {
         return new HeaderBlockBuilder()
-                .status(httpStatus)
+                .addStatus(httpStatus)
                 .add("content-type", "text/plain; charset=utf-8")
                 .add("grpc-status", Integer.toString(status.getCode().value()))
                 .add("grpc-message", percentEncode(status.getDescription()))
@@ -145,7 +145,7 @@ public final class GrpcHeaders {
                     block.add(name, Base64.getEncoder().withoutPadding().encodeToString(value));
                 }
             } else {
-                for (String value : metadata.getAll(key(name))) {
+                for (String value : metadata.getAll(asciiKey(name))) {
                     block.add(name, value);
                 }
             }
@@ -205,7 +205,7 @@ public final class GrpcHeaders {
             Metadata metadata) {
         HeaderBlockBuilder block =
                 new HeaderBlockBuilder()
-                        .post(tls, authority, "/" + method)
+                        .addPostPseudoHeaders(tls, authority, "/" + method)
                         .add("content-type", "application/grpc")
                         .add("te", "trailers")
                         .add("user-agent", userAgent);

@@ -73,7 +73,7 @@ public final class GrpcMessageCodec {
                 int length = in.available();
                 byte[] framed = new byte[PREFIX_BYTES + length];
                 Http2Frames.putInt(framed, 1, length);
-                read(in, framed, PREFIX_BYTES, length);
+                readFully(in, framed, PREFIX_BYTES, length);
                 return framed;
             }
             byte[] uncompressed = in.readAllBytes();
@@ -106,7 +106,7 @@ public final class GrpcMessageCodec {
         return framed;
     }
 
-    private static void read(InputStream in, byte[] target, int offset, int length)
+    private static void readFully(InputStream in, byte[] target, int offset, int length)
             throws IOException {
         if (in instanceof Drainable drainable) {
             ArrayOutputStream sink = new ArrayOutputStream(target, offset);

@@ -48,9 +48,9 @@ public final class MessageDeframer {
 
     private final ArrayDeque<Message> completeMessages = new ArrayDeque<>(2);
     private final byte[] prefix = new byte[PREFIX_BYTES];
-    private int prefixBytes;
+    private int prefixBytesReceived;
     private byte @Nullable [] body;
-    private int bodyBytes;
+    private int bodyBytesReceived;
     private int bodyLength;
 
     private long receiveWindow;
@@ -58,19 +58,22 @@ public final class MessageDeframer {
     private int bufferedBytes;
     private int demand;
 
-    /** The bytes of the incomplete message for which credit has already been returned. */
+    /**
+     * The early credit of the incomplete message: the bytes for which flow-control credit has been
+     * returned before the message is consumed.
+     */
     private int earlyCreditBytes;
 
     /**
-     * The early credit of complete messages that have not been consumed. Only the first of them can
-     * have received any.
+     * The early credit of the oldest complete message that has not been consumed. Later messages in
+     * the queue cannot have early credit.
      */
     private int completedEarlyCreditBytes;
 
-    private boolean largeMessage;
+    private boolean reassemblingLargeMessage;
     private boolean reservationGranted;
     private int reservationBytes;
-    private boolean ended;
+    private boolean endStreamReceived;
     private boolean discarded;
 
     /**
@@ -107,18 +110,19 @@ public final class MessageDeframer {
         // A large message must release its reservation before the next message begins.
         int remaining = remainingLargeMessageBytes();
         if (remaining == 0 || remaining >= length) {
-            return accept(bytes, offset, length, flowControlledBytes);
+            return processData(bytes, offset, length, flowControlledBytes);
         }
-        accept(bytes, offset, remaining, remaining);
-        return accept(
+        processData(bytes, offset, remaining, remaining);
+        return processData(
                 bytes, offset + remaining, length - remaining, flowControlledBytes - remaining);
     }
 
     private synchronized int remainingLargeMessageBytes() {
-        return largeMessage ? bodyLength - bodyBytes : 0;
+        return reassemblingLargeMessage ? bodyLength - bodyBytesReceived : 0;
     }
 
-    private Optional<Status> accept(byte[] bytes, int offset, int length, int flowControlledBytes)
+    private Optional<Status> processData(
+            byte[] bytes, int offset, int length, int flowControlledBytes)
             throws Http2ConnectionException {
         Optional<Status> failure;
         Runnable budgetAction;
@@ -136,7 +140,7 @@ public final class MessageDeframer {
             failure = deframe(bytes, offset, offset + length);
             budgetAction = endReservation();
             returnEarlyCredit();
-            increment = takeCredit(flowControlledBytes - length);
+            increment = takeWindowIncrement(flowControlledBytes - length);
         }
         budgetAction.run();
         sendWindowUpdate(increment);
@@ -147,11 +151,11 @@ public final class MessageDeframer {
         int position = start;
         while (position < end) {
             if (body == null) {
-                int count = Math.min(PREFIX_BYTES - prefixBytes, end - position);
-                System.arraycopy(bytes, position, prefix, prefixBytes, count);
-                prefixBytes += count;
+                int count = Math.min(PREFIX_BYTES - prefixBytesReceived, end - position);
+                System.arraycopy(bytes, position, prefix, prefixBytesReceived, count);
+                prefixBytesReceived += count;
                 position += count;
-                if (prefixBytes < PREFIX_BYTES) {
+                if (prefixBytesReceived < PREFIX_BYTES) {
                     break;
                 }
                 Optional<Status> failure = startBody(end - position);
@@ -159,19 +163,19 @@ public final class MessageDeframer {
                     return failure;
                 }
             }
-            int count = Math.min(bodyLength - bodyBytes, end - position);
-            growBody(bodyBytes + count);
-            System.arraycopy(bytes, position, body, bodyBytes, count);
-            bodyBytes += count;
+            int count = Math.min(bodyLength - bodyBytesReceived, end - position);
+            growBody(bodyBytesReceived + count);
+            System.arraycopy(bytes, position, body, bodyBytesReceived, count);
+            bodyBytesReceived += count;
             position += count;
-            if (bodyBytes == bodyLength) {
+            if (bodyBytesReceived == bodyLength) {
                 completeMessage();
             }
         }
         return Optional.empty();
     }
 
-    private Optional<Status> startBody(int available) {
+    private Optional<Status> startBody(int availableBytes) {
         if (prefix[0] != 0 && prefix[0] != 1) {
             return Optional.of(
                     Status.INTERNAL.withDescription(
@@ -189,12 +193,12 @@ public final class MessageDeframer {
                                     + ")"));
         }
         bodyLength = length;
-        bodyBytes = 0;
+        bodyBytesReceived = 0;
         // The declared length is untrusted, so the buffer grows only with the bytes actually
         // received.
-        body = new byte[Math.min(length, 2 * available)];
-        largeMessage = length > windowBytes / 2 - PREFIX_BYTES;
-        if (largeMessage) {
+        body = new byte[Math.min(length, 2 * availableBytes)];
+        reassemblingLargeMessage = length > windowBytes / 2 - PREFIX_BYTES;
+        if (reassemblingLargeMessage) {
             reservationBytes = length;
             reservationGranted = budget.reserve(this, length);
         }
@@ -202,9 +206,11 @@ public final class MessageDeframer {
     }
 
     @SuppressWarnings("NullAway") // startBody() has allocated the body.
-    private void growBody(int needed) {
-        if (needed > body.length) {
-            body = Arrays.copyOf(body, Math.min(bodyLength, Math.max(needed, body.length * 2)));
+    private void growBody(int requiredBytes) {
+        if (requiredBytes > body.length) {
+            body =
+                    Arrays.copyOf(
+                            body, Math.min(bodyLength, Math.max(requiredBytes, body.length * 2)));
         }
     }
 
@@ -216,7 +222,7 @@ public final class MessageDeframer {
             earlyCreditBytes = 0;
         }
         body = null;
-        prefixBytes = 0;
+        prefixBytesReceived = 0;
     }
 
     /**
@@ -227,10 +233,10 @@ public final class MessageDeframer {
      *     budget may immediately call another deframer
      */
     private Runnable endReservation() {
-        if (!largeMessage || body != null && !discarded) {
+        if (!reassemblingLargeMessage || body != null && !discarded) {
             return NO_OP;
         }
-        largeMessage = false;
+        reassemblingLargeMessage = false;
         if (!reservationGranted) {
             return () -> budget.cancel(this);
         }
@@ -239,27 +245,38 @@ public final class MessageDeframer {
         return () -> budget.release(bytes);
     }
 
+    /**
+     * Returns flow-control credit for the received part of a large message, if that message has a
+     * reservation, has been requested and is the next to be delivered.
+     */
     private void returnEarlyCredit() {
-        if (largeMessage && reservationGranted && demand > 0 && completeMessages.isEmpty()) {
-            int received = PREFIX_BYTES + bodyBytes;
-            pendingCredit += received - earlyCreditBytes;
-            earlyCreditBytes = received;
+        if (reassemblingLargeMessage
+                && reservationGranted
+                && demand > 0
+                && completeMessages.isEmpty()) {
+            int receivedBytes = PREFIX_BYTES + bodyBytesReceived;
+            pendingCredit += receivedBytes - earlyCreditBytes;
+            earlyCreditBytes = receivedBytes;
         }
     }
 
     /** Called when the budget grants the reservation for the message being reassembled. */
     void onReservationGranted(int bytes) {
         int increment;
-        boolean stale;
+        boolean staleGrant;
         synchronized (this) {
-            stale = discarded || !largeMessage || reservationGranted || bytes != reservationBytes;
-            if (!stale) {
+            staleGrant =
+                    discarded
+                            || !reassemblingLargeMessage
+                            || reservationGranted
+                            || bytes != reservationBytes;
+            if (!staleGrant) {
                 reservationGranted = true;
                 returnEarlyCredit();
             }
-            increment = takeCredit(0);
+            increment = takeWindowIncrement(0);
         }
-        if (stale) {
+        if (staleGrant) {
             budget.release(bytes);
         }
         sendWindowUpdate(increment);
@@ -267,7 +284,7 @@ public final class MessageDeframer {
 
     /** Records that the peer has sent END_STREAM. */
     public synchronized void onEndStream() {
-        ended = true;
+        endStreamReceived = true;
     }
 
     /** Adds demand for the given number of messages. */
@@ -276,7 +293,7 @@ public final class MessageDeframer {
         synchronized (this) {
             demand = (int) Math.min(Integer.MAX_VALUE, (long) demand + count);
             returnEarlyCredit();
-            increment = takeCredit(0);
+            increment = takeWindowIncrement(0);
         }
         sendWindowUpdate(increment);
     }
@@ -304,7 +321,7 @@ public final class MessageDeframer {
             pendingCredit += bytes - completedEarlyCreditBytes;
             completedEarlyCreditBytes = 0;
             returnEarlyCredit();
-            increment = takeCredit(0);
+            increment = takeWindowIncrement(0);
         }
         sendWindowUpdate(increment);
         return Optional.of(message);
@@ -312,12 +329,12 @@ public final class MessageDeframer {
 
     /** Returns whether the peer has ended the stream and all messages have been consumed. */
     public synchronized boolean isExhausted() {
-        return ended && completeMessages.isEmpty();
+        return endStreamReceived && completeMessages.isEmpty();
     }
 
     /** Returns whether the peer ended the stream in the middle of a message. */
     public synchronized boolean isTruncated() {
-        return ended && (body != null || prefixBytes > 0);
+        return endStreamReceived && (body != null || prefixBytesReceived > 0);
     }
 
     public synchronized boolean hasMessage() {
@@ -349,9 +366,9 @@ public final class MessageDeframer {
      * Returns the window increment to send now, which is 0 until a quarter of the window has
      * accumulated.
      */
-    private int takeCredit(int extraCredit) {
+    private int takeWindowIncrement(int extraCredit) {
         pendingCredit += extraCredit;
-        if (ended || pendingCredit < windowBytes / 4) {
+        if (endStreamReceived || pendingCredit < windowBytes / 4) {
             return 0;
         }
         int increment = pendingCredit;

@@ -49,7 +49,7 @@ public final class ReassemblyBudget {
         synchronized (this) {
             reservedBytes -= bytes;
         }
-        grantWaiters();
+        grantWaitingReservations();
     }
 
     /** Cancels a reservation that has not been granted yet. */
@@ -57,21 +57,21 @@ public final class ReassemblyBudget {
         synchronized (this) {
             waiters.removeIf(waiter -> waiter.deframer() == deframer);
         }
-        grantWaiters();
+        grantWaitingReservations();
     }
 
-    private void grantWaiters() {
+    private void grantWaitingReservations() {
         while (true) {
-            Waiter next;
+            Waiter nextWaiter;
             synchronized (this) {
-                next = waiters.peek();
-                if (next == null || !fits(next.bytes())) {
+                nextWaiter = waiters.peek();
+                if (nextWaiter == null || !fits(nextWaiter.bytes())) {
                     return;
                 }
                 waiters.poll();
-                reservedBytes += next.bytes();
+                reservedBytes += nextWaiter.bytes();
             }
-            next.deframer().onReservationGranted(next.bytes());
+            nextWaiter.deframer().onReservationGranted(nextWaiter.bytes());
         }
     }
 }

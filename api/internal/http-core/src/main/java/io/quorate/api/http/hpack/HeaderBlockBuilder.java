@@ -21,30 +21,30 @@ public final class HeaderBlockBuilder {
     private int length;
 
     /** Adds the {@code :status} pseudo-header, which starts a response. */
-    public HeaderBlockBuilder status(int status) {
+    public HeaderBlockBuilder addStatus(int status) {
         if (status == 200) {
-            put(STATUS_200_INDEXED);
+            putByte(STATUS_200_INDEXED);
         } else {
-            put(STATUS_NAME_INDEX);
+            putByte(STATUS_NAME_INDEX);
             putString(Integer.toString(status));
         }
         return this;
     }
 
     /** Adds the pseudo-headers that start a POST request. */
-    public HeaderBlockBuilder post(boolean tls, String authority, String path) {
-        put(POST_INDEXED);
-        put(tls ? SCHEME_HTTPS_INDEXED : SCHEME_HTTP_INDEXED);
-        put(AUTHORITY_NAME_INDEX);
+    public HeaderBlockBuilder addPostPseudoHeaders(boolean tls, String authority, String path) {
+        putByte(POST_INDEXED);
+        putByte(tls ? SCHEME_HTTPS_INDEXED : SCHEME_HTTP_INDEXED);
+        putByte(AUTHORITY_NAME_INDEX);
         putString(authority);
-        put(PATH_NAME_INDEX);
+        putByte(PATH_NAME_INDEX);
         putString(path);
         return this;
     }
 
     /** Adds a field. Characters outside ISO 8859-1 are replaced with {@code ?}. */
     public HeaderBlockBuilder add(String name, String value) {
-        put(0);
+        putByte(0);
         putString(name);
         putString(value);
         return this;
@@ -66,20 +66,20 @@ public final class HeaderBlockBuilder {
         byte[] encoded = text.getBytes(StandardCharsets.ISO_8859_1);
         int count = encoded.length;
         if (count < 127) {
-            put(count);
+            putByte(count);
         } else {
-            put(127);
+            putByte(127);
             int remaining = count - 127;
             while (remaining >= 128) {
-                put(remaining & 127 | 128);
+                putByte(remaining & 127 | 128);
                 remaining >>= 7;
             }
-            put(remaining);
+            putByte(remaining);
         }
         add(encoded);
     }
 
-    private void put(int b) {
+    private void putByte(int b) {
         ensureCapacity(1);
         bytes[length++] = (byte) b;
     }

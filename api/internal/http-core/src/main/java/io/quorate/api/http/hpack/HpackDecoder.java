@@ -78,11 +78,11 @@ public final class HpackDecoder {
             name = table.name(index);
             value = table.value(index);
         } else {
-            boolean indexed = (firstByte & 0x40) != 0;
-            long index = readInteger(indexed ? 6 : 4);
+            boolean addToTable = (firstByte & 0x40) != 0;
+            long index = readInteger(addToTable ? 6 : 4);
             name = index == 0 ? readString() : table.name(index);
             value = readString();
-            if (indexed) {
+            if (addToTable) {
                 table.add(name, value);
             }
         }
@@ -116,22 +116,22 @@ public final class HpackDecoder {
         if (position >= end) {
             throw malformed("truncated");
         }
-        boolean huffman = (block[position] & 0x80) != 0;
+        boolean huffmanEncoded = (block[position] & 0x80) != 0;
         long length = readInteger(7);
         if (length > end - position) {
             throw malformed("truncated");
         }
         int start = position;
         position += (int) length;
-        if (!huffman) {
+        if (!huffmanEncoded) {
             return new String(block, start, (int) length, StandardCharsets.ISO_8859_1);
         }
         int maxDecodedBytes = (int) length * 8 / 5 + 1;
         if (scratch.length < maxDecodedBytes) {
             scratch = new byte[maxDecodedBytes];
         }
-        int decoded = HuffmanDecoder.decode(block, start, (int) length, scratch);
-        String text = new String(scratch, 0, decoded, StandardCharsets.ISO_8859_1);
+        int decodedLength = HuffmanDecoder.decode(block, start, (int) length, scratch);
+        String text = new String(scratch, 0, decodedLength, StandardCharsets.ISO_8859_1);
         if (scratch.length > 8192) {
             scratch = new byte[256];
         }

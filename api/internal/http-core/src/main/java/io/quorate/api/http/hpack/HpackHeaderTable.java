@@ -139,7 +139,7 @@ final class HpackHeaderTable {
 
     private static final int STATIC_ENTRIES = STATIC_TABLE.length / 2;
 
-    private final int maxBytesAllowed;
+    private final int advertisedMaxBytes;
     private int maxBytes;
     private int sizeBytes;
 
@@ -158,7 +158,7 @@ final class HpackHeaderTable {
      *     value plus 32 bytes
      */
     HpackHeaderTable(int maxBytes) {
-        this.maxBytesAllowed = maxBytes;
+        this.advertisedMaxBytes = maxBytes;
         this.maxBytes = maxBytes;
     }
 
@@ -170,17 +170,17 @@ final class HpackHeaderTable {
         return lookUp(index, 1);
     }
 
-    private String lookUp(long index, int part) throws Http2ConnectionException {
+    private String lookUp(long index, int offsetInEntry) throws Http2ConnectionException {
         if (index < 1 || index > STATIC_ENTRIES + entryCount) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.COMPRESSION_ERROR, "no header table entry " + index);
         }
         if (index <= STATIC_ENTRIES) {
-            return STATIC_TABLE[2 * ((int) index - 1) + part];
+            return STATIC_TABLE[2 * ((int) index - 1) + offsetInEntry];
         }
         int slots = ring.length / 2;
         int slot = Math.floorMod(newestSlot - ((int) index - STATIC_ENTRIES - 1), slots);
-        return ring[2 * slot + part];
+        return ring[2 * slot + offsetInEntry];
     }
 
     /** Adds an entry. An entry larger than the table empties it (RFC 7541 §4.4). */
@@ -192,7 +192,7 @@ final class HpackHeaderTable {
         }
         int slots = ring.length / 2;
         if (entryCount == slots) {
-            ring = grow();
+            ring = copyToLargerRing();
             newestSlot = entryCount - 1;
             slots *= 2;
         }
@@ -204,13 +204,16 @@ final class HpackHeaderTable {
     }
 
     /** Applies a dynamic table size update (RFC 7541 §6.3). */
-    void resize(long newMax) throws Http2ConnectionException {
-        if (newMax > maxBytesAllowed) {
+    void resize(long newMaxBytes) throws Http2ConnectionException {
+        if (newMaxBytes > advertisedMaxBytes) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.COMPRESSION_ERROR,
-                    "header table size " + newMax + " exceeds the limit of " + maxBytesAllowed);
+                    "header table size "
+                            + newMaxBytes
+                            + " exceeds the limit of "
+                            + advertisedMaxBytes);
         }
-        maxBytes = (int) newMax;
+        maxBytes = (int) newMaxBytes;
         evictTo(maxBytes);
     }
 
@@ -218,9 +221,9 @@ final class HpackHeaderTable {
         return sizeBytes;
     }
 
-    private void evictTo(int target) {
+    private void evictTo(int targetBytes) {
         int slots = ring.length / 2;
-        while (entryCount > 0 && sizeBytes > target) {
+        while (entryCount > 0 && sizeBytes > targetBytes) {
             int oldestSlot = Math.floorMod(newestSlot - (entryCount - 1), slots);
             sizeBytes -=
                     ring[2 * oldestSlot].length()
@@ -232,7 +235,7 @@ final class HpackHeaderTable {
         }
     }
 
-    private String[] grow() {
+    private String[] copyToLargerRing() {
         String[] newRing = new String[ring.length * 2];
         int slots = ring.length / 2;
         for (int i = 0; i < entryCount; i++) {

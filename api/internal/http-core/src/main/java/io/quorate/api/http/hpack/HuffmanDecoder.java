@@ -39,10 +39,10 @@ final class HuffmanDecoder {
     private static final short[] SYMBOLS = new short[CODE_LENGTHS.length];
 
     /** For each code length, the index of its first symbol in {@link #SYMBOLS}. */
-    private static final int[] FIRST_SYMBOL = new int[MAX_CODE_BITS + 1];
+    private static final int[] FIRST_SYMBOL_INDEX = new int[MAX_CODE_BITS + 1];
 
     /** For each code length, its last code plus one, left-aligned in 32 bits. */
-    private static final long[] LIMIT = new long[MAX_CODE_BITS + 1];
+    private static final long[] CODE_UPPER_BOUND = new long[MAX_CODE_BITS + 1];
 
     private static final int[] FIRST_CODE = new int[MAX_CODE_BITS + 1];
 
@@ -52,14 +52,14 @@ final class HuffmanDecoder {
         for (int length = 1; length <= MAX_CODE_BITS; length++) {
             code <<= 1;
             FIRST_CODE[length] = code;
-            FIRST_SYMBOL[length] = nextSymbol;
+            FIRST_SYMBOL_INDEX[length] = nextSymbol;
             for (int symbol = 0; symbol < CODE_LENGTHS.length; symbol++) {
                 if (CODE_LENGTHS[symbol] == length) {
                     SYMBOLS[nextSymbol++] = (short) symbol;
                     code++;
                 }
             }
-            LIMIT[length] = (long) code << 32 - length;
+            CODE_UPPER_BOUND[length] = (long) code << 32 - length;
         }
     }
 
@@ -79,7 +79,7 @@ final class HuffmanDecoder {
         int bitCount = 0;
         int position = offset;
         int end = offset + length;
-        int written = 0;
+        int decodedLength = 0;
         while (true) {
             while (bitCount <= 32 && position < end) {
                 bits |= (source[position++] & 255L) << 56 - bitCount;
@@ -88,20 +88,20 @@ final class HuffmanDecoder {
             if (bitCount < 5) {
                 break;
             }
-            long window = bits >>> 32;
+            long nextBits = bits >>> 32;
             int codeBits = 5;
-            while (codeBits <= MAX_CODE_BITS && window >= LIMIT[codeBits]) {
+            while (codeBits <= MAX_CODE_BITS && nextBits >= CODE_UPPER_BOUND[codeBits]) {
                 codeBits++;
             }
             if (codeBits > bitCount || codeBits > MAX_CODE_BITS) {
                 break;
             }
-            int code = (int) (window >>> 32 - codeBits);
-            int symbol = SYMBOLS[FIRST_SYMBOL[codeBits] + code - FIRST_CODE[codeBits]];
+            int code = (int) (nextBits >>> 32 - codeBits);
+            int symbol = SYMBOLS[FIRST_SYMBOL_INDEX[codeBits] + code - FIRST_CODE[codeBits]];
             if (symbol == EOS) {
                 throw malformed();
             }
-            target[written++] = (byte) symbol;
+            target[decodedLength++] = (byte) symbol;
             bits <<= codeBits;
             bitCount -= codeBits;
         }
@@ -109,7 +109,7 @@ final class HuffmanDecoder {
         if (!validPadding) {
             throw malformed();
         }
-        return written;
+        return decodedLength;
     }
 
     private static Http2ConnectionException malformed() {

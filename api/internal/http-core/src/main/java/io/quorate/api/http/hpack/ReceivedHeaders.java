@@ -9,14 +9,14 @@ import java.util.List;
  * except that the reader thread counts received content against {@code content-length}.
  */
 public final class ReceivedHeaders {
-    private static final int MAX_LENGTH_DIGITS = 18;
+    private static final int MAX_CONTENT_LENGTH_DIGITS = 18;
 
     private String method = "";
     private String scheme = "";
     private String path = "";
     private String authority = "";
     private String status = "";
-    private final List<String> fields = new ArrayList<>(16);
+    private final List<String> namesAndValues = new ArrayList<>(16);
     private boolean regularFieldSeen;
     private boolean malformed;
     private boolean tooLarge;
@@ -42,14 +42,14 @@ public final class ReceivedHeaders {
             malformed |=
                     !isValidName(name) || isConnectionSpecific(name, value) || !isValidValue(value);
             if (name.equals("content-length")) parseContentLength(value);
-            fields.add(name);
-            fields.add(value);
+            namesAndValues.add(name);
+            namesAndValues.add(value);
         }
     }
 
     private void parseContentLength(String value) {
         if (value.isEmpty()
-                || value.length() > MAX_LENGTH_DIGITS
+                || value.length() > MAX_CONTENT_LENGTH_DIGITS
                 || !value.chars().allMatch(c -> c >= '0' && c <= '9')) {
             malformed = true;
             return;
@@ -60,10 +60,10 @@ public final class ReceivedHeaders {
     }
 
     /**
-     * Counts received content.
+     * Counts received content against {@code content-length}.
      *
      * @param last whether the content ends with these bytes
-     * @return false if that contradicts {@code content-length} (RFC 9113 §8.1.1)
+     * @return false if the received length contradicts {@code content-length} (RFC 9113 §8.1.1)
      */
     public boolean acceptContent(int bytes, boolean last) {
         if (remainingContentBytes < 0) return true;
@@ -86,16 +86,16 @@ public final class ReceivedHeaders {
         malformed |= regularFieldSeen || value.isEmpty() && !name.equals(":authority");
         malformed |= !isValidPseudoValue(value);
         switch (name) {
-            case ":method" -> method = requireUnique(method, value);
-            case ":scheme" -> scheme = requireUnique(scheme, value);
-            case ":path" -> path = requireUnique(path, value);
-            case ":authority" -> authority = requireUnique(authority, value);
-            case ":status" -> status = requireUnique(status, value);
+            case ":method" -> method = markMalformedIfDuplicate(method, value);
+            case ":scheme" -> scheme = markMalformedIfDuplicate(scheme, value);
+            case ":path" -> path = markMalformedIfDuplicate(path, value);
+            case ":authority" -> authority = markMalformedIfDuplicate(authority, value);
+            case ":status" -> status = markMalformedIfDuplicate(status, value);
             default -> malformed = true;
         }
     }
 
-    private String requireUnique(String previous, String value) {
+    private String markMalformedIfDuplicate(String previous, String value) {
         malformed |= !previous.isEmpty();
         return value;
     }
@@ -192,22 +192,22 @@ public final class ReceivedHeaders {
     }
 
     public int size() {
-        return fields.size() / 2;
+        return namesAndValues.size() / 2;
     }
 
     public String name(int i) {
-        return fields.get(2 * i);
+        return namesAndValues.get(2 * i);
     }
 
     public String value(int i) {
-        return fields.get(2 * i + 1);
+        return namesAndValues.get(2 * i + 1);
     }
 
     /** Returns the first value of a header, or an empty string if it is absent. */
     public String firstValue(String name) {
-        for (int i = 0; i < fields.size(); i += 2) {
-            if (fields.get(i).equals(name)) {
-                return fields.get(i + 1);
+        for (int i = 0; i < namesAndValues.size(); i += 2) {
+            if (namesAndValues.get(i).equals(name)) {
+                return namesAndValues.get(i + 1);
             }
         }
         return "";
@@ -218,13 +218,13 @@ public final class ReceivedHeaders {
      * is absent.
      */
     public List<String> fieldsWithHost() {
-        List<String> withHost = fields;
+        List<String> result = namesAndValues;
         if (!authority.isEmpty() && firstValue("host").isEmpty()) {
-            withHost = new ArrayList<>(fields);
-            withHost.add("host");
-            withHost.add(authority);
+            result = new ArrayList<>(namesAndValues);
+            result.add("host");
+            result.add(authority);
         }
-        return withHost;
+        return result;
     }
 
     public boolean hasGrpcContentType() {

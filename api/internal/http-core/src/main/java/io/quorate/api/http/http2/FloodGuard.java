@@ -13,15 +13,15 @@ public final class FloodGuard {
     private final int maxEvents;
     private final long intervalNanos;
     private final Deadline.Ticker ticker;
-    private long intervalStart;
-    private int count;
+    private long intervalStartNanos;
+    private int eventCount;
 
     public FloodGuard(String eventName, int maxEvents, long intervalNanos, Deadline.Ticker ticker) {
         this.eventName = eventName;
         this.maxEvents = maxEvents;
         this.intervalNanos = intervalNanos;
         this.ticker = ticker;
-        this.intervalStart = ticker.nanoTime();
+        this.intervalStartNanos = ticker.nanoTime();
     }
 
     /**
@@ -36,12 +36,12 @@ public final class FloodGuard {
     /** Records an event that costs as much as {@code weight} ordinary ones. */
     public void recordEvents(int weight) throws Http2ConnectionException {
         long now = ticker.nanoTime();
-        if (now - intervalStart >= intervalNanos) {
-            intervalStart = now;
-            count = 0;
+        if (now - intervalStartNanos >= intervalNanos) {
+            intervalStartNanos = now;
+            eventCount = 0;
         }
-        count += weight;
-        if (count > maxEvents) {
+        eventCount += weight;
+        if (eventCount > maxEvents) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.ENHANCE_YOUR_CALM, "too many " + eventName);
         }

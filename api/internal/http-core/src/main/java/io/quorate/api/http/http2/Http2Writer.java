@@ -94,7 +94,7 @@ public final class Http2Writer {
     private final ArrayDeque<OutboundStream> pendingStreams = new ArrayDeque<>();
 
     private long maxStreams = Long.MAX_VALUE;
-    private int openStreams;
+    private int openStreamCount;
     private int nextStreamId = 1;
     private boolean newStreamsDisabled;
 
@@ -141,7 +141,7 @@ public final class Http2Writer {
 
     // ---- Client stream lifecycle
 
-    /** Creates a client stream, which has no ID until {@link #start} opens it. */
+    /** Creates a client stream, which has no ID until {@link #openClientStream} opens it. */
     public OutboundStream newClientStream(OutboundStream.Listener listener) {
         return new OutboundStream(0, 0, listener);
     }
@@ -153,7 +153,7 @@ public final class Http2Writer {
      *
      * @return false if the connection opens no more streams, in which case nothing was sent
      */
-    public boolean start(OutboundStream stream, byte[] headers) {
+    public boolean openClientStream(OutboundStream stream, byte[] headers) {
         lock.lock();
         try {
             if (closed || newStreamsDisabled || stream.ended) {
@@ -169,17 +169,17 @@ public final class Http2Writer {
     }
 
     private void openPendingStreams() {
-        while (!pendingStreams.isEmpty() && openStreams < maxStreams && !newStreamsDisabled) {
+        while (!pendingStreams.isEmpty() && openStreamCount < maxStreams && !newStreamsDisabled) {
             OutboundStream stream = pendingStreams.poll();
-            openStreams++;
+            openStreamCount++;
             stream.id = nextStreamId;
             nextStreamId += 2;
             newStreamsDisabled = nextStreamId < 0;
-            stream.window = initialWindow;
+            stream.sendWindow = initialWindow;
             stream.listener.onOpened(stream.id);
             putHeaderBlock(stream.id, requireNonNull(stream.headers), false);
             stream.headers = null;
-            enqueue(stream);
+            scheduleIfSendable(stream);
         }
         fillBuffer();
     }
@@ -190,7 +190,7 @@ public final class Http2Writer {
         try {
             if (!stream.ended && !closed) {
                 stream.endAfterMessages = true;
-                enqueue(stream);
+                scheduleIfSendable(stream);
                 fillBuffer();
             }
         } finally {
@@ -203,16 +203,16 @@ public final class Http2Writer {
      *
      * @param reset whether to send RST_STREAM because one side of the stream is still open
      */
-    public void release(OutboundStream stream, boolean reset, Http2ErrorCode code) {
+    public void releaseClientStream(OutboundStream stream, boolean reset, Http2ErrorCode code) {
         lock.lock();
         try {
             boolean endStreamSent = stream.ended;
-            drop(stream);
+            endAndDiscardOutput(stream);
             if (stream.id == 0 || stream.released) {
                 return;
             }
             stream.released = true;
-            openStreams--;
+            openStreamCount--;
             if (!closed && (reset || !endStreamSent)) {
                 byte[] frame = Http2Frames.resetStream(stream.id, code);
                 put(frame, 0, frame.length);
@@ -233,7 +233,10 @@ public final class Http2Writer {
         }
     }
 
-    /** Makes {@link #start} fail from now on, after a GOAWAY. Pending streams are never opened. */
+    /**
+     * Makes {@link #openClientStream} fail from now on, after a GOAWAY. Pending streams are never
+     * opened.
+     */
     public void disableNewStreams() {
         lock.lock();
         try {
@@ -271,7 +274,7 @@ public final class Http2Writer {
     }
 
     /** Queues the headers and the entire body of a response, followed by END_STREAM. */
-    public boolean offerLast(OutboundStream stream, byte[] headers, byte[] body) {
+    public boolean offerCompleteResponse(OutboundStream stream, byte[] headers, byte[] body) {
         lock.lock();
         try {
             stream.endAfterMessages = true;
@@ -309,7 +312,7 @@ public final class Http2Writer {
                 stream.trailers = trailers;
                 stream.responded = true;
             }
-            enqueue(stream);
+            scheduleIfSendable(stream);
             fillBuffer();
             return true;
         } finally {
@@ -331,23 +334,26 @@ public final class Http2Writer {
             OutboundStream stream, byte[] trailersOnly, byte[] trailers) {
         lock.lock();
         try {
-            if (stream.offset > 0) {
+            if (stream.firstMessageOffset > 0) {
                 return abort(stream, Http2ErrorCode.CANCEL);
             }
             boolean headersSent = stream.responded && stream.headers == null;
             if (stream.ended || stream.trailers != null && stream.pendingBytes == 0) {
                 return false;
             }
-            // Trailers are not subject to flow control.
-            if (stream.queued && blockedOnConnectionWindow.remove(stream)) stream.queued = false;
-            subtractPending(stream.pendingBytes);
+            // Trailers are not subject to flow control, so the stream no longer has to wait for the
+            // connection window.
+            if (stream.scheduled && blockedOnConnectionWindow.remove(stream)) {
+                stream.scheduled = false;
+            }
+            subtractPendingBytes(stream.pendingBytes);
             stream.pendingBytes = 0;
             stream.messages.clear();
             stream.headers = null;
             stream.responded = true;
             stream.trailers = headersSent ? trailers : trailersOnly;
             signalCapacity(stream);
-            enqueue(stream);
+            scheduleIfSendable(stream);
             fillBuffer();
             return false;
         } finally {
@@ -407,7 +413,7 @@ public final class Http2Writer {
     public boolean abort(OutboundStream stream, Http2ErrorCode code) {
         lock.lock();
         try {
-            if (!drop(stream)) {
+            if (!endAndDiscardOutput(stream)) {
                 return false;
             }
             if (!closed) {
@@ -424,13 +430,13 @@ public final class Http2Writer {
     public void discard(OutboundStream stream) {
         lock.lock();
         try {
-            drop(stream);
+            endAndDiscardOutput(stream);
         } finally {
             lock.unlock();
         }
     }
 
-    private boolean drop(OutboundStream stream) {
+    private boolean endAndDiscardOutput(OutboundStream stream) {
         if (stream.ended) {
             return false;
         }
@@ -438,14 +444,14 @@ public final class Http2Writer {
         if (stream.id == 0) {
             pendingStreams.remove(stream);
         }
-        if (stream.queued) {
+        if (stream.scheduled) {
             // Otherwise a peer could fill the queues by opening and resetting streams while keeping
             // the window closed.
             readyStreams.remove(stream);
             blockedOnConnectionWindow.remove(stream);
-            stream.queued = false;
+            stream.scheduled = false;
         }
-        subtractPending(stream.pendingBytes);
+        subtractPendingBytes(stream.pendingBytes);
         stream.pendingBytes = 0;
         stream.messages.clear();
         stream.headers = null;
@@ -514,7 +520,7 @@ public final class Http2Writer {
      * Returns whether a HEADERS or DATA frame has been sent since the previous call. Used to
      * enforce gRPC's ping policy.
      */
-    public boolean takeStreamFramesSent() {
+    public boolean getAndClearStreamFramesSent() {
         lock.lock();
         try {
             boolean sent = streamFramesSent;
@@ -525,7 +531,7 @@ public final class Http2Writer {
         }
     }
 
-    public void connectionWindowUpdate(int increment) throws Http2ConnectionException {
+    public void increaseConnectionWindow(int increment) throws Http2ConnectionException {
         lock.lock();
         try {
             connectionWindow += increment;
@@ -544,14 +550,14 @@ public final class Http2Writer {
      *
      * @return false if the window exceeds 2^31-1, which is a stream error
      */
-    public boolean streamWindowUpdate(OutboundStream stream, int increment) {
+    public boolean increaseStreamWindow(OutboundStream stream, int increment) {
         lock.lock();
         try {
-            stream.window += increment;
-            if (stream.window > Integer.MAX_VALUE) {
+            stream.sendWindow += increment;
+            if (stream.sendWindow > Integer.MAX_VALUE) {
                 return false;
             }
-            enqueue(stream);
+            scheduleIfSendable(stream);
             fillBuffer();
             return true;
         } finally {
@@ -573,12 +579,12 @@ public final class Http2Writer {
             long delta = (long) size - initialWindow;
             initialWindow = size;
             for (OutboundStream stream : streams.get()) {
-                stream.window += delta;
-                if (stream.window > Integer.MAX_VALUE) {
+                stream.sendWindow += delta;
+                if (stream.sendWindow > Integer.MAX_VALUE) {
                     throw new Http2ConnectionException(
                             Http2ErrorCode.FLOW_CONTROL_ERROR, "stream window exceeds 2^31-1");
                 }
-                enqueue(stream);
+                scheduleIfSendable(stream);
             }
         } finally {
             lock.unlock();
@@ -714,7 +720,7 @@ public final class Http2Writer {
         try {
             closed = true;
             for (OutboundStream stream : streams) {
-                drop(stream);
+                endAndDiscardOutput(stream);
             }
             readyStreams.clear();
             blockedOnConnectionWindow.clear();
@@ -724,9 +730,9 @@ public final class Http2Writer {
         }
     }
 
-    private void drain(int rounds) {
+    private void drain(int maxRounds) {
         for (int round = 0; ; round++) {
-            byte[] toWrite;
+            byte[] filledBuffer;
             int count;
             lock.lock();
             try {
@@ -739,27 +745,27 @@ public final class Http2Writer {
                     }
                     break;
                 }
-                if (round == rounds) {
+                if (round == maxRounds) {
                     executor.execute(() -> drain(Integer.MAX_VALUE));
                     return;
                 }
-                toWrite = buffer;
+                filledBuffer = buffer;
                 count = length;
                 buffer = spareBuffer;
-                spareBuffer = toWrite;
+                spareBuffer = filledBuffer;
                 length = 0;
                 controlBytes = 0;
             } finally {
                 lock.unlock();
             }
-            if (!write(toWrite, count)) {
+            if (!writeToSink(filledBuffer, count)) {
                 return;
             }
         }
         sink.close();
     }
 
-    private boolean write(byte[] bytes, int count) {
+    private boolean writeToSink(byte[] bytes, int count) {
         try {
             sink.write(bytes, 0, count);
             sentBytesListener.accept(count);
@@ -787,9 +793,9 @@ public final class Http2Writer {
         }
     }
 
-    private void enqueue(OutboundStream stream) {
-        if (!stream.queued && !stream.ended && stream.isSendable()) {
-            stream.queued = true;
+    private void scheduleIfSendable(OutboundStream stream) {
+        if (!stream.scheduled && !stream.ended && stream.isSendable()) {
+            stream.scheduled = true;
             readyStreams.add(stream);
         }
     }
@@ -806,14 +812,14 @@ public final class Http2Writer {
                             : readyStreams.poll();
             if (stream == null) return;
             if (stream.ended) {
-                stream.queued = false;
+                stream.scheduled = false;
                 continue;
             }
             if (stream.headers != null) {
                 putHeaderBlock(stream.id, stream.headers, false);
                 stream.headers = null;
             }
-            if (stream.pendingBytes > 0 && stream.window > 0 && connectionWindow > 0) {
+            if (stream.pendingBytes > 0 && stream.sendWindow > 0 && connectionWindow > 0) {
                 putData(stream);
             }
             if (stream.pendingBytes == 0 && stream.trailers != null) {
@@ -832,7 +838,7 @@ public final class Http2Writer {
                 onEndStreamSent(stream);
             }
             if (stream.ended || !stream.isSendable()) {
-                stream.queued = false;
+                stream.scheduled = false;
             } else if (connectionWindow > 0) {
                 readyStreams.add(stream);
             } else {
@@ -846,34 +852,34 @@ public final class Http2Writer {
                 (int)
                         Math.min(
                                 Math.min(stream.pendingBytes, maxFrameBytes),
-                                Math.min(stream.window, connectionWindow));
-        stream.window -= count;
+                                Math.min(stream.sendWindow, connectionWindow));
+        stream.sendWindow -= count;
         connectionWindow -= count;
         ensureCapacity(Http2Frames.HEADER_BYTES + count);
-        boolean end = stream.endAfterMessages && count == stream.pendingBytes;
+        boolean endStream = stream.endAfterMessages && count == stream.pendingBytes;
         Http2Frames.putHeader(
                 buffer,
                 length,
                 count,
                 Http2Frames.DATA,
-                end ? Http2Frames.FLAG_END_STREAM : 0,
+                endStream ? Http2Frames.FLAG_END_STREAM : 0,
                 stream.id);
         length += Http2Frames.HEADER_BYTES;
         streamFramesSent = true;
         for (int remaining = count; remaining > 0; ) {
             byte[] message = stream.messages.peek();
-            int chunkBytes = Math.min(remaining, message.length - stream.offset);
-            System.arraycopy(message, stream.offset, buffer, length, chunkBytes);
+            int chunkBytes = Math.min(remaining, message.length - stream.firstMessageOffset);
+            System.arraycopy(message, stream.firstMessageOffset, buffer, length, chunkBytes);
             length += chunkBytes;
             remaining -= chunkBytes;
-            stream.offset += chunkBytes;
-            if (stream.offset == message.length) {
+            stream.firstMessageOffset += chunkBytes;
+            if (stream.firstMessageOffset == message.length) {
                 stream.messages.poll();
-                stream.offset = 0;
+                stream.firstMessageOffset = 0;
             }
         }
         stream.pendingBytes -= count;
-        subtractPending(count);
+        subtractPendingBytes(count);
         if (stream.pendingBytes < maxStreamQueueBytes) {
             signalCapacity(stream);
         }
@@ -881,7 +887,7 @@ public final class Http2Writer {
             stream.notifyWhenWritable = false;
             stream.listener.onWritable();
         }
-        if (end) {
+        if (endStream) {
             onEndStreamSent(stream);
         }
     }
@@ -894,7 +900,7 @@ public final class Http2Writer {
         stream.listener.onFinished();
     }
 
-    private void subtractPending(int bytes) {
+    private void subtractPendingBytes(int bytes) {
         pendingBytes -= bytes;
         if (overloaded && pendingBytes <= overloadThresholdBytes / 2) {
             overloaded = false;
@@ -920,12 +926,12 @@ public final class Http2Writer {
 
     /** Asks the client to stop sending, because the response is complete (RFC 9113 §8.1). */
     private void putResetNoError(OutboundStream stream) {
-        byte[] reset = Http2Frames.resetStream(stream.id, Http2ErrorCode.NO_ERROR);
-        put(reset, 0, reset.length);
+        byte[] resetFrame = Http2Frames.resetStream(stream.id, Http2ErrorCode.NO_ERROR);
+        put(resetFrame, 0, resetFrame.length);
     }
 
-    private void putHeaderBlock(int stream, byte[] fields, boolean endStream) {
-        byte[] block = withTableSizeUpdate(fields);
+    private void putHeaderBlock(int streamId, byte[] headerBlock, boolean endStream) {
+        byte[] block = withTableSizeUpdate(headerBlock);
         streamFramesSent = true;
         int position = 0;
         int type = Http2Frames.HEADERS;
@@ -940,7 +946,7 @@ public final class Http2Writer {
                     count,
                     type,
                     flags | (last ? Http2Frames.FLAG_END_HEADERS : 0),
-                    stream);
+                    streamId);
             System.arraycopy(block, position, buffer, length + Http2Frames.HEADER_BYTES, count);
             length += Http2Frames.HEADER_BYTES + count;
             position += count;

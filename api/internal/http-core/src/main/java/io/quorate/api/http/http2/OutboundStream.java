@@ -37,7 +37,7 @@ public final class OutboundStream {
      * The flow-control window in bytes. May be negative after the peer reduces its initial window
      * size (RFC 9113 §6.9.2).
      */
-    long window;
+    long sendWindow;
 
     /** The header block; null before it is known and after it is sent. */
     byte @Nullable [] headers;
@@ -46,7 +46,7 @@ public final class OutboundStream {
     final ArrayDeque<byte[]> messages = new ArrayDeque<>(2);
 
     /** The number of bytes of the first message that have been sent. */
-    int offset;
+    int firstMessageOffset;
 
     /** The number of message bytes that have not been sent. */
     int pendingBytes;
@@ -63,7 +63,7 @@ public final class OutboundStream {
     boolean released;
 
     /** Whether the stream is in one of the writer's scheduling queues. */
-    boolean queued;
+    boolean scheduled;
 
     /** Whether response headers have been queued. */
     boolean responded;
@@ -74,23 +74,26 @@ public final class OutboundStream {
     /** Whether the client has sent END_STREAM, or otherwise needs no RST_STREAM to stop sending. */
     public boolean remoteClosed;
 
-    /** Set when a readiness check returns false. */
+    /**
+     * Whether {@link Listener#onWritable} is due once the queue drains. Set when {@link
+     * Http2Writer#isReady} finds the queue full.
+     */
     boolean notifyWhenWritable;
 
     /** Signals senders that wait for queue capacity. Created on first use. */
     @Nullable Condition capacityAvailable;
 
-    OutboundStream(int id, long window, Listener listener) {
+    OutboundStream(int id, long sendWindow, Listener listener) {
         this.id = id;
         this.serverSide = id != 0;
-        this.window = window;
+        this.sendWindow = sendWindow;
         this.listener = listener;
     }
 
     boolean isSendable() {
         return id != 0
                 && (headers != null
-                        || pendingBytes > 0 && window > 0
+                        || pendingBytes > 0 && sendWindow > 0
                         || pendingBytes == 0 && (trailers != null || endAfterMessages));
     }
 }

@@ -26,27 +26,27 @@ public final class RecentStreams {
     private int highestStreamId;
 
     /** Records a new stream; identifiers are odd and increasing. */
-    public void recordOpened(int stream) {
-        highestStreamId = stream;
-        slots[slot(stream)] = stream;
+    public void recordOpened(int streamId) {
+        highestStreamId = streamId;
+        slots[slotIndex(streamId)] = streamId;
     }
 
     /** Records the client's END_STREAM or RST_STREAM. */
-    public void recordEnded(int stream) {
-        if (slots[slot(stream)] == stream) slots[slot(stream)] = -stream;
+    public void recordEnded(int streamId) {
+        if (slots[slotIndex(streamId)] == streamId) slots[slotIndex(streamId)] = -streamId;
     }
 
-    public State state(int stream) {
-        int slotValue = slots[slot(stream)];
-        if (slotValue == stream
-                || stream > highestStreamId
-                || highestStreamId - stream >= 2 * SLOTS) {
+    public State state(int streamId) {
+        int slotValue = slots[slotIndex(streamId)];
+        if (slotValue == streamId
+                || streamId > highestStreamId
+                || highestStreamId - streamId >= 2 * SLOTS) {
             return State.MAY_SEND;
         }
-        return slotValue == -stream ? State.ENDED : State.SKIPPED;
+        return slotValue == -streamId ? State.ENDED : State.SKIPPED;
     }
 
-    private static int slot(int stream) {
-        return stream / 2 % SLOTS;
+    private static int slotIndex(int streamId) {
+        return streamId / 2 % SLOTS;
     }
 }

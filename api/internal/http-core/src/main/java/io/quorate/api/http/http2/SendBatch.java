@@ -68,17 +68,17 @@ public final class SendBatch {
      * Runs a flush action at the end of the current batch, or immediately if there is none. For
      * responses that do not use HTTP/2.
      *
-     * @param flush must be the same instance for all writes of one response
+     * @param flushAction must be the same instance for all writes of one response
      */
-    public static void flush(Runnable flush) {
+    public static void flush(Runnable flushAction) {
         if (!CURRENT.isBound()) {
-            flush.run();
+            flushAction.run();
             return;
         }
         SendBatch batch = CURRENT.get();
-        if (batch.pendingFlush != flush) {
+        if (batch.pendingFlush != flushAction) {
             batch.flush();
-            batch.pendingFlush = flush;
+            batch.pendingFlush = flushAction;
         }
     }
 

@@ -85,10 +85,10 @@ final class HpackTest {
             ByteBuf buffer = Unpooled.buffer();
             encoder.encodeHeaders(3, headers, buffer);
             byte[] block = ByteBufUtil.getBytes(buffer);
-            ReceivedHeaders decoded = roundTripDecoder.decode(block, 0, block.length);
+            ReceivedHeaders decodedHeaders = roundTripDecoder.decode(block, 0, block.length);
             List<String> actual = new ArrayList<>();
-            for (int i = 0; i < decoded.size(); i++) {
-                actual.add(decoded.name(i) + "=" + decoded.value(i));
+            for (int i = 0; i < decodedHeaders.size(); i++) {
+                actual.add(decodedHeaders.name(i) + "=" + decodedHeaders.value(i));
             }
             assertEquals(expected, actual, () -> "seed " + seed);
         }
@@ -132,14 +132,14 @@ final class HpackTest {
     }
 
     @Test
-    void oversizedListIsMarkedAndTableStaysInSync() throws Http2ConnectionException {
+    void oversizedHeaderListIsFlaggedAndTableStaysInSync() throws Http2ConnectionException {
         HpackDecoder limitedDecoder = new HpackDecoder(4096, 100);
         byte[] block =
                 HexFormat.of().parseHex("400161" + "0162" + "4001630164" + "40016501" + "66");
         ReceivedHeaders headers = limitedDecoder.decode(block, 0, block.length);
         assertTrue(headers.isTooLarge());
         assertEquals(2, headers.size());
-        byte[] reference = {(byte) (0x80 | 62)};
-        assertEquals("f", limitedDecoder.decode(reference, 0, 1).firstValue("e"));
+        byte[] indexedFieldBlock = {(byte) (0x80 | 62)};
+        assertEquals("f", limitedDecoder.decode(indexedFieldBlock, 0, 1).firstValue("e"));
     }
 }

@@ -39,11 +39,11 @@ public final class FileDescriptors {
      * Returns how many connections each listener may have open, at least 1. Further connections
      * wait in the kernel's accept queue.
      *
-     * @param listeners the number of client and metrics listeners in this process; positive
+     * @param listenerCount the number of client and metrics listeners in this process; positive
      */
-    public static int connectionsPerListener(int listeners) {
+    public static int connectionsPerListener(int listenerCount) {
         int limit = limit();
-        int reserved = Math.clamp(limit / 2, MIN_RESERVED, RECOMMENDED_LIMIT / 2);
-        return Math.max(1, (limit - reserved) / listeners);
+        int reservedDescriptors = Math.clamp(limit / 2, MIN_RESERVED, RECOMMENDED_LIMIT / 2);
+        return Math.max(1, (limit - reservedDescriptors) / listenerCount);
     }
 }

@@ -56,9 +56,9 @@ public final class HttpListener implements AutoCloseable {
         for (MemberUrl url : urls) {
             try {
                 if (url.isUnixSocket()) {
-                    checkSocketFile(url.socketPath());
+                    checkUnixSocketBindable(url.socketPath());
                 } else {
-                    checkPort(url.address(), reusePort);
+                    checkPortBindable(url.address(), reusePort);
                 }
             } catch (IOException e) {
                 throw bindError(url, e);
@@ -66,7 +66,8 @@ public final class HttpListener implements AutoCloseable {
         }
     }
 
-    private static void checkPort(InetSocketAddress address, boolean reusePort) throws IOException {
+    private static void checkPortBindable(InetSocketAddress address, boolean reusePort)
+            throws IOException {
         try (ServerSocket socket = new ServerSocket()) {
             if (reusePort) socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
             socket.bind(address);
@@ -77,7 +78,7 @@ public final class HttpListener implements AutoCloseable {
      * Verifies that a Unix domain socket can be bound. As in etcd, a socket file left by an earlier
      * process is deleted.
      */
-    private static void checkSocketFile(Path file) throws IOException {
+    private static void checkUnixSocketBindable(Path file) throws IOException {
         try (ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             Files.deleteIfExists(file);
             socket.bind(UnixDomainSocketAddress.of(file));
@@ -130,7 +131,7 @@ public final class HttpListener implements AutoCloseable {
             Duration readHeaderTimeout,
             Consumer<WebServerConfig.Builder> customizer) {
         ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(readHeaderTimeout);
-        WebServerConfig.Builder config = builder(routing);
+        WebServerConfig.Builder config = webServerBuilder(routing);
         handler.ifPresent(httpHandler ->
                 config.addConnectionSelector(new Http1Selector(httpHandler, headerTimeout)));
         customizer.accept(config);
@@ -140,9 +141,9 @@ public final class HttpListener implements AutoCloseable {
                 url.isUnixSocket() ? url.socketPath().toString() : url.hostPort());
         try {
             if (url.isUnixSocket()) {
-                bindUnixSocket(config, url);
+                configureUnixSocket(config, url);
             } else {
-                bindPort(config, url, reusePort);
+                configureTcpPort(config, url, reusePort);
             }
             return new HttpListener(url, startWebServer(config, url, reusePort), headerTimeout);
         } catch (IOException e) {
@@ -155,7 +156,7 @@ public final class HttpListener implements AutoCloseable {
         }
     }
 
-    private static void bindUnixSocket(WebServerConfig.Builder config, MemberUrl url)
+    private static void configureUnixSocket(WebServerConfig.Builder config, MemberUrl url)
             throws IOException {
         Files.deleteIfExists(url.socketPath());
         config.bindAddress(UnixDomainSocketAddress.of(url.socketPath()));
@@ -165,7 +166,8 @@ public final class HttpListener implements AutoCloseable {
         return tls.orElseThrow().listenerContext("rejected connection on client endpoint");
     }
 
-    private static void bindPort(WebServerConfig.Builder config, MemberUrl url, boolean reusePort) {
+    private static void configureTcpPort(
+            WebServerConfig.Builder config, MemberUrl url, boolean reusePort) {
         InetSocketAddress address = url.address();
         config.address(address.getAddress()).port(address.getPort());
         if (reusePort) config.putListenerSocketOption(StandardSocketOptions.SO_REUSEPORT, true);
@@ -187,7 +189,7 @@ public final class HttpListener implements AutoCloseable {
         throw new IOException("see the previous log line for the cause, then restart the member");
     }
 
-    static WebServerConfig.Builder builder(HttpRouting.Builder routing) {
+    static WebServerConfig.Builder webServerBuilder(HttpRouting.Builder routing) {
         return WebServer.builder()
                 // The server controls when listeners close, not a JVM shutdown hook.
                 .shutdownHook(false)
@@ -200,7 +202,7 @@ public final class HttpListener implements AutoCloseable {
 
     /** Loads Helidon's classes by building a web server that is never started. */
     public static void preloadClasses() {
-        builder(HttpRouting.builder()).build();
+        webServerBuilder(HttpRouting.builder()).build();
     }
 
     /** Returns the bound URL. If port 0 was requested, it has the assigned port. */
@@ -218,7 +220,12 @@ public final class HttpListener implements AutoCloseable {
     private static ConfigException bindError(MemberUrl url, IOException failure) {
         String network = url.isUnixSocket() ? "unix" : "tcp";
         return new ConfigException(
-                "listen " + network + " " + displayAddress(url) + ": bind: " + reason(failure),
+                "listen "
+                        + network
+                        + " "
+                        + displayAddress(url)
+                        + ": bind: "
+                        + bindFailureReason(failure),
                 failure);
     }
 
@@ -227,7 +234,7 @@ public final class HttpListener implements AutoCloseable {
         return MemberUrl.hostPort(url.address().getAddress().getHostAddress(), url.port());
     }
 
-    private static String reason(IOException failure) {
+    private static String bindFailureReason(IOException failure) {
         String message = String.valueOf(failure.getMessage());
         String reason = message.toLowerCase(Locale.ROOT);
         if (failure instanceof BindException && reason.startsWith("address already in use")) {

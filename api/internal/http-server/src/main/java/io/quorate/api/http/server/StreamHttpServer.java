@@ -29,21 +29,21 @@ import java.util.concurrent.Executors;
  * address. It binds no address itself, so clients cannot bypass the acceptor's checks. Thread-safe.
  */
 public final class StreamHttpServer implements AutoCloseable {
-    private final Limit unlimited = FixedLimit.create();
+    private final Limit concurrencyLimit = FixedLimit.create();
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final ReadHeaderTimeout headerTimeout =
             new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
     private final Router router;
     private final DefaultListenerContext listenerContext;
-    private final Http1ConnectionSelector http1;
+    private final Http1ConnectionSelector http1Selector;
 
     /** Creates a server for the given routes. */
     public StreamHttpServer(HttpRouting.Builder routing) {
         this.router = Router.builder().addRouting(routing).build();
         this.listenerContext =
                 new DefaultListenerContext(
-                        HttpListener.builder(routing).buildPrototype(), executor);
-        this.http1 =
+                        HttpListener.webServerBuilder(routing).buildPrototype(), executor);
+        this.http1Selector =
                 Http1ConnectionSelector.builder()
                         .config(Http1Config.builder().addReceiveListener(headerTimeout).build())
                         .build();
@@ -59,10 +59,11 @@ public final class StreamHttpServer implements AutoCloseable {
      */
     public void serve(InputStream in, OutputStream out) throws IOException {
         try {
-            http1.connection(
+            http1Selector
+                    .connection(
                             new StreamConnectionContext(
                                     new StreamSocket(in, out), listenerContext, router))
-                    .handle(unlimited);
+                    .handle(concurrencyLimit);
         } catch (CloseConnectionException e) {
             // The client disconnected, or the last response had Connection: close.
         } catch (UncheckedIOException e) {

@@ -63,7 +63,8 @@ class HttpListenerFuzzTest {
     private static final Limit UNLIMITED = FixedLimit.create();
     private static final ReadHeaderTimeout HEADER_TIMEOUT =
             new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
-    private static final ServerConnectionSelector HELIDON = SingleRequestContext.HTTP1;
+    private static final ServerConnectionSelector HELIDON_SELECTOR =
+            SingleRequestContext.HELIDON_HTTP1_SELECTOR;
     private static final ResponseHead OK = new ResponseHead(200, HeaderFields.of());
     private static final ScheduledThreadPoolExecutor TIMER =
             new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().factory());
@@ -76,27 +77,27 @@ class HttpListenerFuzzTest {
     private final Router router = Router.builder().addRouting(routing).build();
     private final StreamHttpServer.DefaultListenerContext listenerContext =
             new StreamHttpServer.DefaultListenerContext(
-                    HttpListener.builder(routing).buildPrototype(),
+                    HttpListener.webServerBuilder(routing).buildPrototype(),
                     Executors.newVirtualThreadPerTaskExecutor(),
                     Context.create(),
                     MediaContext.create(),
                     ContentEncodingContext.create(),
                     DirectHandlers.create());
-    private final ServerConnectionSelector http1 =
+    private final ServerConnectionSelector http1Selector =
             new Http1Selector(HttpHandler.NONE, HEADER_TIMEOUT);
-    private final ServerConnectionSelector http2 =
+    private final ServerConnectionSelector http2Selector =
             new Http2ConnectionSelector(null, Optional.empty());
     private final ProtocolSelector protocolSelector =
-            new ProtocolSelector(Optional.empty(), "", List.of(http1, http2));
+            new ProtocolSelector(Optional.empty(), "", List.of(http1Selector, http2Selector));
 
     /** The number of requests that Helidon has routed since our parser accepted the last one. */
     private int helidonRequestCount;
 
-    private boolean smuggled;
+    private boolean requestSmuggled;
 
     /** Paths of even length read the body and stream the response; the others ignore the body. */
     private void route(ServerRequest request, ServerResponse response) throws IOException {
-        smuggled |= ++helidonRequestCount > 1;
+        requestSmuggled |= ++helidonRequestCount > 1;
         if (request.path().rawPath().length() % 2 != 0) {
             response.send("ignored");
             return;
@@ -110,14 +111,17 @@ class HttpListenerFuzzTest {
     }
 
     /**
-     * The input is the bytes of an HTTP/1 connection. The requests must not depend on how reads
-     * split it, and Helidon must never find a second request inside one.
+     * The input is the bytes of an HTTP/1 connection. The parsed requests must not depend on how
+     * the input is split into reads, and Helidon must never find a second request inside a single
+     * request.
      */
-    @FuzzTarget(saveGenerated = false)
+    @FuzzTarget(saveGeneratedInputs = false)
     void http1(byte[] input) throws InterruptedException {
-        smuggled = false;
-        assertEquals(serve(input, 8192), serve(input, 1 + input.length % 7));
-        assertFalse(smuggled, "Helidon parsed one request as two");
+        requestSmuggled = false;
+        assertEquals(
+                serveAndRecordEvents(input, 8192),
+                serveAndRecordEvents(input, 1 + input.length % 7));
+        assertFalse(requestSmuggled, "Helidon parsed one request as two");
     }
 
     static List<String> http1Seeds() {
@@ -134,16 +138,18 @@ class HttpListenerFuzzTest {
     }
 
     @Test
-    void helidonIsStoppedAtASecondRequest() {
+    void secondRequestClosesConnectionBeforeRouting() {
         byte[] twoRequests =
                 "GET / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(2).getBytes(StandardCharsets.US_ASCII);
         var connection =
-                HELIDON.connection(new SingleRequestContext(context(twoRequests, 8192)) {});
+                HELIDON_SELECTOR.connection(
+                        new SingleRequestContext(newConnectionContext(twoRequests, 8192)) {});
         assertThrows(CloseConnectionException.class, () -> connection.handle(UNLIMITED));
         assertEquals(1, helidonRequestCount);
     }
 
-    private List<String> serve(byte[] input, int readSize) throws InterruptedException {
+    private List<String> serveAndRecordEvents(byte[] input, int readSize)
+            throws InterruptedException {
         List<String> events = new ArrayList<>();
         HttpHandler handler =
                 new HttpHandler() {
@@ -163,7 +169,11 @@ class HttpListenerFuzzTest {
                         });
                     }
                 };
-        new Http1ServerConnection(context(input, readSize), handler, HELIDON, HEADER_TIMEOUT)
+        new Http1ServerConnection(
+                        newConnectionContext(input, readSize),
+                        handler,
+                        HELIDON_SELECTOR,
+                        HEADER_TIMEOUT)
                 .handle(UNLIMITED);
         return events;
     }
@@ -173,10 +183,10 @@ class HttpListenerFuzzTest {
      * translated to HTTP/1.1 for Helidon, which must see at most one request, and the stream must
      * end.
      */
-    @FuzzTarget(saveGenerated = false)
+    @FuzzTarget(saveGeneratedInputs = false)
     void http2Page(byte[] input) {
         helidonRequestCount = 0;
-        smuggled = false;
+        requestSmuggled = false;
         HttpHandler handler =
                 new HttpHandler() {
                     @Override
@@ -190,10 +200,12 @@ class HttpListenerFuzzTest {
                         return new BufferingListener(body -> {
                             HelidonHttp2Bridge bridge =
                                     new HelidonHttp2Bridge(
-                                            context(new byte[0], 1), request, response);
+                                            newConnectionContext(new byte[0], 1),
+                                            request,
+                                            response);
                             if (body.length > 0) bridge.onBody(body, 0, body.length);
                             bridge.onRequestEnd();
-                            bridge.serve(HELIDON, UNLIMITED);
+                            bridge.serve(HELIDON_SELECTOR, UNLIMITED);
                         });
                     }
                 };
@@ -207,20 +219,25 @@ class HttpListenerFuzzTest {
                                 Deadline.getSystemTicker(),
                                 TrafficListener.NONE)
                         .open(new DiscardingSink(), Attributes.EMPTY, handler);
-        int end = 0;
-        while (end < input.length && input[end] != (byte) 0xff) end++;
-        int body = Math.min(end + 1, input.length);
+        int headerBlockEnd = 0;
+        while (headerBlockEnd < input.length && input[headerBlockEnd] != (byte) 0xff) {
+            headerBlockEnd++;
+        }
+        int body = Math.min(headerBlockEnd + 1, input.length);
         ByteBuffer frames = ByteBuffer.allocate(input.length + 64);
         frames.put(Http2ConnectionSelector.PREFACE.getBytes(StandardCharsets.US_ASCII));
         frames.putInt(4).put((byte) 0).putInt(0);
-        frames.putInt(end << 8 | 1).put((byte) 4).putInt(1).put(input, 0, end);
+        frames.putInt(headerBlockEnd << 8 | 1)
+                .put((byte) 4)
+                .putInt(1)
+                .put(input, 0, headerBlockEnd);
         frames.putInt(input.length - body << 8).put((byte) 1).putInt(1);
         frames.put(input, body, input.length - body);
         try {
             connection.receive(frames.array(), 0, frames.position());
             while (!tasks.isEmpty()) tasks.poll().run();
             assertEquals(0, connection.activeCallCount(), "the response did not end");
-            assertFalse(smuggled, "Helidon parsed one request as two");
+            assertFalse(requestSmuggled, "Helidon parsed one request as two");
         } finally {
             connection.disconnected();
             TIMER.getQueue().clear();
@@ -263,15 +280,15 @@ class HttpListenerFuzzTest {
     void protocolSelection(byte[] input) {
         String text = new String(input, StandardCharsets.ISO_8859_1);
         String requestLine = "PRI * HTTP/2.0";
-        var reader = context(input, 1 + input.length % 7).dataReader();
+        var reader = newConnectionContext(input, 1 + input.length % 7).dataReader();
         if (text.startsWith(Http2ConnectionSelector.PREFACE)) {
-            assertEquals(http2, protocolSelector.detectProtocol(reader));
+            assertEquals(http2Selector, protocolSelector.detectProtocol(reader));
         } else if (text.startsWith(requestLine) || requestLine.startsWith(text)) {
             assertThrows(
                     CloseConnectionException.class, () -> protocolSelector.detectProtocol(reader));
             return;
         } else {
-            assertEquals(http1, protocolSelector.detectProtocol(reader));
+            assertEquals(http1Selector, protocolSelector.detectProtocol(reader));
         }
         assertEquals(input[0], reader.read(), "protocol detection must not consume bytes");
     }
@@ -281,7 +298,7 @@ class HttpListenerFuzzTest {
                 Http2ConnectionSelector.PREFACE, "PRI * HTTP/2.0\r\n\r\nXX", "PUT / HTTP/1.1");
     }
 
-    private ConnectionContext context(byte[] input, int readSize) {
+    private ConnectionContext newConnectionContext(byte[] input, int readSize) {
         InputStream in =
                 new ByteArrayInputStream(input) {
                     @Override

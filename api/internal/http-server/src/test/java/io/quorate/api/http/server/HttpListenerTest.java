@@ -43,7 +43,7 @@ final class HttpListenerTest {
      */
     @Test
     void tcpNoDelayIsEnabled() {
-        var config = HttpListener.builder(HttpRouting.builder()).buildPrototype();
+        var config = HttpListener.webServerBuilder(HttpRouting.builder()).buildPrototype();
         assertTrue(config.connectionOptions().tcpNoDelay());
     }
 
@@ -137,8 +137,9 @@ final class HttpListenerTest {
         private GrpcEndpoint endpoint;
 
         GrpcOnlyServer(Path directory) throws Exception {
-            var pair = SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);
-            tls = new TlsContexts(TlsConfig.of(pair), TlsPolicy.DEFAULT);
+            var certificateAndKey =
+                    SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);
+            tls = new TlsContexts(TlsConfig.forSelfSigned(certificateAndKey), TlsPolicy.DEFAULT);
             listener =
                     HttpListener.start(
                             MemberUrl.parse("https://127.0.0.1:0"),
@@ -146,10 +147,10 @@ final class HttpListenerTest {
                             Optional.empty(),
                             Optional.of(tls),
                             false,
-                            this::install);
+                            this::installGrpcEndpoint);
         }
 
-        private void install(WebServerConfig.Builder config) {
+        private void installGrpcEndpoint(WebServerConfig.Builder config) {
             endpoint =
                     GrpcEndpoint.install(
                             config, List.of(), GrpcServerSettings.DEFAULTS, TrafficListener.NONE);

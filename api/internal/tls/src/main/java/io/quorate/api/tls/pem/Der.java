@@ -54,7 +54,7 @@ public final class Der {
      *
      * @throws IOException if the input is truncated
      */
-    static Optional<byte[]> findField(byte[] sequence, int tag) throws IOException {
+    static Optional<byte[]> findFieldContent(byte[] sequence, int tag) throws IOException {
         return fields(fields(sequence).getFirst().content).stream()
                 .filter(field -> field.tag == tag)
                 .map(Field::content)

@@ -49,16 +49,16 @@ public final class Pem {
     private static final int OCTET_STRING = 4;
     private static final int SEQUENCE = 0x30;
 
-    private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
+    private static final List<String> KEY_ALGORITHMS = List.of("RSA", "EC", "EdDSA");
 
     private static final byte[] VERSION_0 = {2, 1, 0};
 
-    /** SEQUENCE { rsaEncryption, NULL } */
+    /** The DER encoding of {@code SEQUENCE { rsaEncryption, NULL }}. */
     private static final byte[] RSA_ALGORITHM_ID = {
         0x30, 13, 6, 9, 0x2a, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xf7, 13, 1, 1, 1, 5, 0
     };
 
-    /** id-ecPublicKey */
+    /** The DER encoding of the object identifier {@code id-ecPublicKey}. */
     private static final byte[] EC_PUBLIC_KEY_OID = {
         6, 7, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 2, 1
     };
@@ -91,8 +91,8 @@ public final class Pem {
     }
 
     /** Returns the DER encoding of each certificate in a file; possibly none. */
-    public static List<byte[]> encodedCertificates(byte[] file) {
-        return parseBlocks(file).stream()
+    public static List<byte[]> encodedCertificates(byte[] content) {
+        return parseBlocks(content).stream()
                 .filter(block -> CERTIFICATE_LABELS.contains(block.label()))
                 .map(Block::der)
                 .toList();
@@ -134,9 +134,9 @@ public final class Pem {
      * @throws IOException if there is no public key
      * @throws GeneralSecurityException if the key type is unsupported
      */
-    public static PublicKey publicKey(String fileName, byte[] file)
+    public static PublicKey publicKey(String fileName, byte[] content)
             throws IOException, GeneralSecurityException {
-        for (Block block : parseBlocks(file)) {
+        for (Block block : parseBlocks(content)) {
             switch (block.label()) {
                 case "PUBLIC KEY" -> {
                     return decodePublicKey(fileName, block.der());
@@ -164,9 +164,9 @@ public final class Pem {
      * @throws IOException if there is no private key
      * @throws GeneralSecurityException if the key type is unsupported
      */
-    public static Optional<PublicKey> derivePublicKey(String fileName, byte[] file)
+    public static Optional<PublicKey> derivePublicKey(String fileName, byte[] content)
             throws IOException, GeneralSecurityException {
-        byte[] pkcs8 = toPkcs8(fileName, file);
+        byte[] pkcs8 = toPkcs8(fileName, content);
         return switch (decodePrivateKey(fileName, pkcs8)) {
             case RSAPrivateCrtKey rsa ->
                     Optional.of(
@@ -174,17 +174,18 @@ public final class Pem {
                                     .generatePublic(
                                             new RSAPublicKeySpec(
                                                     rsa.getModulus(), rsa.getPublicExponent())));
-            case ECPrivateKey ec -> publicPoint(fileName, pkcs8);
+            case ECPrivateKey ec -> readEcPublicKey(fileName, pkcs8);
             case EdECPrivateKey ed -> Optional.of(derivePublicKey(ed));
             default -> Optional.empty();
         };
     }
 
     /** Reads the public point from the optional field [1] of SEC 1 (RFC 5915). */
-    private static Optional<PublicKey> publicPoint(String fileName, byte[] pkcs8)
+    private static Optional<PublicKey> readEcPublicKey(String fileName, byte[] pkcs8)
             throws IOException, GeneralSecurityException {
-        byte[] algorithm = Der.findField(pkcs8, 0x30).orElseThrow();
-        Optional<byte[]> point = Der.findField(Der.findField(pkcs8, 4).orElseThrow(), 0xa1);
+        byte[] algorithm = Der.findFieldContent(pkcs8, 0x30).orElseThrow();
+        Optional<byte[]> point =
+                Der.findFieldContent(Der.findFieldContent(pkcs8, 4).orElseThrow(), 0xa1);
         return point.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
@@ -200,15 +201,15 @@ public final class Pem {
     private static PublicKey derivePublicKey(EdECPrivateKey key) throws GeneralSecurityException {
         byte[] seed = key.getBytes().orElseThrow();
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EdDSA");
-        generator.initialize(key.getParams(), new FixedRandom(seed));
+        generator.initialize(key.getParams(), new FixedBytesRandom(seed));
         return generator.generateKeyPair().getPublic();
     }
 
-    private static final class FixedRandom extends SecureRandom {
+    private static final class FixedBytesRandom extends SecureRandom {
         private static final long serialVersionUID = 1;
         private final byte[] fixedBytes;
 
-        FixedRandom(byte[] bytes) {
+        FixedBytesRandom(byte[] bytes) {
             fixedBytes = bytes;
         }
 
@@ -232,8 +233,8 @@ public final class Pem {
      * Splits a file like Go's {@code pem.Decode}: boundaries count only at the start of a line, so
      * a block can be commented out, and malformed blocks are skipped.
      */
-    private static List<Block> parseBlocks(byte[] file) {
-        String text = new String(file, StandardCharsets.ISO_8859_1);
+    private static List<Block> parseBlocks(byte[] content) {
+        String text = new String(content, StandardCharsets.ISO_8859_1);
         List<Block> blocks = new ArrayList<>();
         String label = null;
         List<String> body = new ArrayList<>();
@@ -268,8 +269,8 @@ public final class Pem {
     }
 
     /** Returns the first private key in a file, converted to PKCS #8. */
-    private static byte[] toPkcs8(String fileName, byte[] file) throws IOException {
-        for (Block block : parseBlocks(file)) {
+    private static byte[] toPkcs8(String fileName, byte[] content) throws IOException {
+        for (Block block : parseBlocks(content)) {
             // The file may also contain certificates and curve parameters.
             if (!(" " + block.label()).endsWith(" PRIVATE KEY")) continue;
             if (block.encrypted()) {
@@ -280,7 +281,8 @@ public final class Pem {
             return switch (fields.size() < 2 ? 0 : fields.get(1).tag()) {
                 case SEQUENCE -> block.der();
                 case INTEGER -> wrapInPkcs8(RSA_ALGORITHM_ID, block.der());
-                case OCTET_STRING -> wrapInPkcs8(ecAlgorithm(fileName, block.der()), block.der());
+                case OCTET_STRING ->
+                        wrapInPkcs8(ecAlgorithmIdentifier(fileName, block.der()), block.der());
                 default ->
                         throw new IOException(
                                 "tls: failed to parse private key: "
@@ -306,29 +308,30 @@ public final class Pem {
      * Reads an RSA key with more than two primes (RFC 8017, appendix A.1.2), which Go accepts and
      * the JDK does not parse. The modulus and the private exponent suffice for signing.
      */
-    private static Optional<RSAPrivateKeySpec> multiPrimeRsa(byte[] pkcs8) {
-        List<Der.Field> outer = sequenceFields(pkcs8);
-        if (outer.size() < 3
-                || !Arrays.equals(Der.sequence(outer.get(1).content()), RSA_ALGORITHM_ID)) {
+    private static Optional<RSAPrivateKeySpec> parseMultiPrimeRsaKey(byte[] pkcs8) {
+        List<Der.Field> pkcs8Fields = sequenceFields(pkcs8);
+        if (pkcs8Fields.size() < 3
+                || !Arrays.equals(Der.sequence(pkcs8Fields.get(1).content()), RSA_ALGORITHM_ID)) {
             return Optional.empty();
         }
-        List<Der.Field> key = sequenceFields(outer.get(2).content());
-        if (key.size() < 4 || !Arrays.equals(key.getFirst().content(), new byte[] {1})) {
+        List<Der.Field> keyFields = sequenceFields(pkcs8Fields.get(2).content());
+        if (keyFields.size() < 4
+                || !Arrays.equals(keyFields.getFirst().content(), new byte[] {1})) {
             return Optional.empty();
         }
         return Optional.of(
                 new RSAPrivateKeySpec(
-                        new BigInteger(1, key.get(1).content()),
-                        new BigInteger(1, key.get(3).content())));
+                        new BigInteger(1, keyFields.get(1).content()),
+                        new BigInteger(1, keyFields.get(3).content())));
     }
 
     private static PrivateKey decodePrivateKey(String fileName, byte[] pkcs8)
             throws GeneralSecurityException {
-        Optional<RSAPrivateKeySpec> multiPrime = multiPrimeRsa(pkcs8);
-        if (multiPrime.isPresent()) {
-            return KeyFactory.getInstance("RSA").generatePrivate(multiPrime.get());
+        Optional<RSAPrivateKeySpec> multiPrimeKeySpec = parseMultiPrimeRsaKey(pkcs8);
+        if (multiPrimeKeySpec.isPresent()) {
+            return KeyFactory.getInstance("RSA").generatePrivate(multiPrimeKeySpec.get());
         }
-        for (String algorithm : ALGORITHMS) {
+        for (String algorithm : KEY_ALGORITHMS) {
             try {
                 return KeyFactory.getInstance(algorithm)
                         .generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
@@ -341,7 +344,7 @@ public final class Pem {
 
     private static PublicKey decodePublicKey(String fileName, byte[] der)
             throws GeneralSecurityException {
-        for (String algorithm : ALGORITHMS) {
+        for (String algorithm : KEY_ALGORITHMS) {
             try {
                 return KeyFactory.getInstance(algorithm)
                         .generatePublic(new X509EncodedKeySpec(der));
@@ -363,9 +366,9 @@ public final class Pem {
      * Reads the curve from the optional field [0] of SEC 1 (RFC 5915), which all common tools
      * write.
      */
-    private static byte[] ecAlgorithm(String fileName, byte[] sec1) throws IOException {
+    private static byte[] ecAlgorithmIdentifier(String fileName, byte[] sec1) throws IOException {
         byte[] curve =
-                Der.findField(sec1, 0xa0)
+                Der.findFieldContent(sec1, 0xa0)
                         .orElseThrow(() ->
                                 new IOException(
                                         fileName

@@ -39,7 +39,7 @@ public final class ChainVerifier {
     private static final String ID_CE = "2.5.29.";
 
     /** Extensions that are either checked here or purely informational. */
-    private static final Set<String> KNOWN_EXTENSIONS =
+    private static final Set<String> KNOWN_EXTENSION_OIDS =
             Set.of(
                     ID_CE + "15",
                     ID_CE + "17",
@@ -50,8 +50,8 @@ public final class ChainVerifier {
                     ID_CE + "35",
                     ID_CE + "37");
 
-    private static final String ANY_USAGE = "2.5.29.37.0";
-    private static final int KEY_CERT_SIGN = 5;
+    private static final String ANY_EXTENDED_KEY_USAGE = "2.5.29.37.0";
+    private static final int KEY_CERT_SIGN_BIT = 5;
 
     /** Go's limit, which bounds the CPU time that a large set of certificates can consume. */
     private static final int MAX_SIGNATURE_CHECKS = 100;
@@ -59,7 +59,7 @@ public final class ChainVerifier {
     private static final int MAX_RSA_BITS = 8192;
     private static final int MIN_RSA_BITS = 1024;
 
-    private final Collection<X509Certificate> trusted;
+    private final Collection<X509Certificate> trustedCertificates;
     private final Usage usage;
     private final Instant now;
     private int signatureChecks;
@@ -68,7 +68,7 @@ public final class ChainVerifier {
     private @Nullable CertificateException chainError;
 
     /** Why the first candidate issuer was rejected. Appended to the error as a hint. */
-    private String hint = "";
+    private String rejectedIssuerHint = "";
 
     /** The required extended key usage. */
     public enum Usage {
@@ -82,8 +82,9 @@ public final class ChainVerifier {
         }
     }
 
-    public ChainVerifier(Collection<X509Certificate> trusted, Usage usage, Instant now) {
-        this.trusted = trusted;
+    public ChainVerifier(
+            Collection<X509Certificate> trustedCertificates, Usage usage, Instant now) {
+        this.trustedCertificates = trustedCertificates;
         this.usage = usage;
         this.now = now;
     }
@@ -99,18 +100,18 @@ public final class ChainVerifier {
             throws CertificateException {
         for (X509Certificate certificate : presentedChain) checkParsable(certificate);
         X509Certificate leaf = presentedChain.getFirst();
-        checkCertificate(leaf);
+        checkExtensionsAndValidity(leaf);
         Optional<String> mismatch = HostNameMatcher.findMismatch(leaf, hosts);
         if (mismatch.isPresent()) throw new InvalidCertificateException(mismatch.get(), leaf);
         boolean valid =
-                trusted.contains(leaf)
+                trustedCertificates.contains(leaf)
                         ? isValidChain(List.of(leaf))
                         : buildChain(
                                 List.of(leaf), presentedChain.subList(1, presentedChain.size()));
         if (valid) return;
         if (chainError != null) throw chainError;
         throw new InvalidCertificateException(
-                "x509: certificate signed by unknown authority" + hint, leaf);
+                "x509: certificate signed by unknown authority" + rejectedIssuerHint, leaf);
     }
 
     /** Rejects certificates that Go's parser or TLS stack would reject. */
@@ -133,7 +134,7 @@ public final class ChainVerifier {
      */
     private boolean buildChain(List<X509Certificate> chain, List<X509Certificate> intermediates)
             throws CertificateException {
-        for (X509Certificate root : trusted) {
+        for (X509Certificate root : trustedCertificates) {
             if (isValidIssuer(root, chain, true) && isValidChain(append(chain, root))) return true;
         }
         for (X509Certificate intermediate : intermediates) {
@@ -152,7 +153,8 @@ public final class ChainVerifier {
     }
 
     /**
-     * Returns whether a candidate signed the last certificate of the chain and was permitted to.
+     * Returns whether a candidate signed the last certificate of the chain and was authorized to
+     * sign it.
      */
     private boolean isValidIssuer(
             X509Certificate candidate, List<X509Certificate> chain, boolean isRoot)
@@ -171,11 +173,11 @@ public final class ChainVerifier {
         try {
             checkIsCa(candidate, chain.size() - 1, isRoot);
             checkSignature(subject, candidate);
-            checkCertificate(candidate);
+            checkExtensionsAndValidity(candidate);
             return true;
         } catch (InvalidCertificateException e) {
-            if (hint.isEmpty()) {
-                hint =
+            if (rejectedIssuerHint.isEmpty()) {
+                rejectedIssuerHint =
                         " (possibly because of \"%s\" while trying to verify candidate authority certificate \"%s\")"
                                 .formatted(e.reason(), CommonName.of(candidate).orElse(""));
             }
@@ -192,7 +194,7 @@ public final class ChainVerifier {
             throws InvalidCertificateException {
         int maxPathLength = candidate.getBasicConstraints();
         boolean[] usages = candidate.getKeyUsage();
-        boolean lacksCertSign = usages != null && anySet(usages) && !usages[KEY_CERT_SIGN];
+        boolean lacksCertSign = usages != null && anySet(usages) && !usages[KEY_CERT_SIGN_BIT];
         // Version 1 certificates have no extensions, so they are CAs only if they are trusted
         // roots.
         if (maxPathLength < 0 && candidate.getVersion() >= 3 || lacksCertSign) {
@@ -242,10 +244,11 @@ public final class ChainVerifier {
      * Performs the checks that do not depend on the chain: critical extensions and the validity
      * period.
      */
-    private void checkCertificate(X509Certificate certificate) throws InvalidCertificateException {
+    private void checkExtensionsAndValidity(X509Certificate certificate)
+            throws InvalidCertificateException {
         Set<String> criticalOids = certificate.getCriticalExtensionOIDs();
         if (criticalOids != null) {
-            boolean allKnown = KNOWN_EXTENSIONS.containsAll(criticalOids);
+            boolean allKnown = KNOWN_EXTENSION_OIDS.containsAll(criticalOids);
             boolean namesHandled =
                     !criticalOids.contains(ID_CE + "17")
                             || HostNameMatcher.hasSupportedNames(certificate);
@@ -269,9 +272,11 @@ public final class ChainVerifier {
 
     private boolean isValidChain(List<X509Certificate> chain) {
         try {
-            for (X509Certificate certificate : chain) checkUsage(certificate, chain.getFirst());
+            for (X509Certificate certificate : chain) {
+                checkExtendedKeyUsage(certificate, chain.getFirst());
+            }
             for (int i = 1; i < chain.size(); i++) {
-                NameConstraints.of(chain.get(i)).check(chain.subList(0, i));
+                NameConstraints.of(chain.get(i)).checkNames(chain.subList(0, i));
             }
             return true;
         } catch (CertificateException e) {
@@ -280,11 +285,11 @@ public final class ChainVerifier {
         }
     }
 
-    private void checkUsage(X509Certificate certificate, X509Certificate leaf)
+    private void checkExtendedKeyUsage(X509Certificate certificate, X509Certificate leaf)
             throws CertificateException {
         List<String> usages = certificate.getExtendedKeyUsage();
         if (usages == null || usages.isEmpty()) return;
-        if (usages.contains(usage.oid) || usages.contains(ANY_USAGE)) return;
+        if (usages.contains(usage.oid) || usages.contains(ANY_EXTENDED_KEY_USAGE)) return;
         throw new InvalidCertificateException(
                 "x509: certificate specifies an incompatible key usage", leaf);
     }

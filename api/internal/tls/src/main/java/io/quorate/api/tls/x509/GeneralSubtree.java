@@ -47,10 +47,10 @@ public record GeneralSubtree(int kind, byte[] value) {
      * that constraints can match.
      */
     static String hostOf(int kind, String name) {
-        String result = name;
-        if (kind == EMAIL) result = name.substring(name.lastIndexOf('@') + 1);
-        if (kind == URI) result = uriHost(name);
-        return result.endsWith(".") ? "" : result.toLowerCase(Locale.ROOT);
+        String host = name;
+        if (kind == EMAIL) host = name.substring(name.lastIndexOf('@') + 1);
+        if (kind == URI) host = uriHost(name);
+        return host.endsWith(".") ? "" : host.toLowerCase(Locale.ROOT);
     }
 
     private static String uriHost(String url) {
@@ -79,9 +79,9 @@ public record GeneralSubtree(int kind, byte[] value) {
         return host.endsWith(domain.startsWith(".") ? domain : "." + domain);
     }
 
-    private boolean containsAddress(String text) {
+    private boolean containsAddress(String host) {
         byte[] address =
-                HostNameMatcher.parseAddress(text).map(InetAddress::getAddress).orElse(new byte[0]);
+                HostNameMatcher.parseAddress(host).map(InetAddress::getAddress).orElse(new byte[0]);
         if (value.length != 2 * address.length) return false;
         for (int i = 0; i < address.length; i++) {
             int mask = value[address.length + i];

@@ -26,10 +26,10 @@ public final class HostNameMatcher {
      * Matches dot-separated DNS labels. The group is possessive, because a greedy group takes a
      * stack frame per repetition and could overflow the stack.
      */
-    private static final String LABELS = "[a-z0-9_][a-z0-9_-]*(?:\\.[a-z0-9_][a-z0-9_-]*)*+";
+    private static final String LABELS_REGEX = "[a-z0-9_][a-z0-9_-]*(?:\\.[a-z0-9_][a-z0-9_-]*)*+";
 
-    private static final Pattern HOST_NAME = Pattern.compile(LABELS);
-    private static final Pattern HOST_PATTERN = Pattern.compile("(\\*\\.)?" + LABELS);
+    private static final Pattern HOST_NAME = Pattern.compile(LABELS_REGEX);
+    private static final Pattern HOST_PATTERN = Pattern.compile("(\\*\\.)?" + LABELS_REGEX);
 
     private HostNameMatcher() {}
 
@@ -46,14 +46,14 @@ public final class HostNameMatcher {
     }
 
     public static List<String> dnsNames(X509Certificate certificate) {
-        return names(certificate, DNS_NAME);
+        return namesOfType(certificate, DNS_NAME);
     }
 
-    public static List<String> addresses(X509Certificate certificate) {
-        return names(certificate, IP_ADDRESS);
+    public static List<String> ipAddresses(X509Certificate certificate) {
+        return namesOfType(certificate, IP_ADDRESS);
     }
 
-    private static List<String> names(X509Certificate certificate, int kind) {
+    private static List<String> namesOfType(X509Certificate certificate, int kind) {
         List<String> values = new ArrayList<>();
         try {
             for (SubjectAlternativeNames.Name name : SubjectAlternativeNames.of(certificate)) {
@@ -71,10 +71,10 @@ public final class HostNameMatcher {
      */
     public static boolean matchesHost(X509Certificate certificate, String host) {
         if (isAddress(host)) {
-            return addresses(certificate).stream()
+            return ipAddresses(certificate).stream()
                     .anyMatch(address -> isSameAddress(address, host));
         }
-        return dnsNames(certificate).stream().anyMatch(pattern -> matches(pattern, host));
+        return dnsNames(certificate).stream().anyMatch(pattern -> matchesPattern(pattern, host));
     }
 
     private static boolean isSameAddress(String a, String b) {
@@ -86,7 +86,7 @@ public final class HostNameMatcher {
      * Matches a name against a pattern. A wildcard must be the entire first label (RFC 6125
      * §6.4.3). A string that is not a valid host name matches only itself.
      */
-    private static boolean matches(String pattern, String host) {
+    private static boolean matchesPattern(String pattern, String host) {
         String lowerPattern = pattern.toLowerCase(Locale.ROOT);
         String name = host.toLowerCase(Locale.ROOT);
         String bareHost = stripTrailingDot(name);
@@ -106,7 +106,7 @@ public final class HostNameMatcher {
     /** Returns whether the certificate has a subject alternative name of a supported type. */
     static boolean hasSupportedNames(X509Certificate certificate) {
         return GeneralSubtree.SUPPORTED_TYPES.keySet().stream()
-                .anyMatch(kind -> !names(certificate, kind).isEmpty());
+                .anyMatch(kind -> !namesOfType(certificate, kind).isEmpty());
     }
 
     /**
@@ -122,12 +122,12 @@ public final class HostNameMatcher {
         String host = hosts.getLast();
         String commonName = CommonName.of(certificate).orElse("");
         if (certificate.getExtensionValue(SubjectAlternativeNames.OID) == null
-                && matches(commonName, host)) {
+                && matchesPattern(commonName, host)) {
             return Optional.of(
                     "x509: certificate relies on legacy Common Name field, use SANs instead");
         }
         boolean isAddress = isAddress(host);
-        List<String> validNames = isAddress ? addresses(certificate) : dnsNames(certificate);
+        List<String> validNames = isAddress ? ipAddresses(certificate) : dnsNames(certificate);
         if (validNames.isEmpty()) {
             return Optional.of(
                     (isAddress
@@ -151,10 +151,11 @@ public final class HostNameMatcher {
      *
      * @return the error message, or an empty string if the certificate matches
      */
-    public static String checkClientAddress(X509Certificate certificate, InetAddress remote) {
-        List<String> addresses = addresses(certificate);
+    public static String clientAddressError(
+            X509Certificate certificate, InetAddress remoteAddress) {
+        List<String> addresses = ipAddresses(certificate);
         List<String> names = dnsNames(certificate);
-        String host = remote.getHostAddress();
+        String host = remoteAddress.getHostAddress();
         if (addresses.isEmpty() && names.isEmpty()) return "";
         if (addresses.stream().anyMatch(address -> isSameAddress(address, host))) return "";
         if (names.isEmpty()) {
@@ -163,14 +164,14 @@ public final class HostNameMatcher {
                     + ", not "
                     + host;
         }
-        if (resolvesTo(names, remote)) return "";
+        if (anyNameMatchesAddress(names, remoteAddress)) return "";
         String quotedNames =
                 names.stream().map(name -> '"' + name + '"').collect(Collectors.joining(" "));
         return "tls: \"" + host + "\" does not match any of DNSNames [" + quotedNames + "]";
     }
 
-    private static boolean resolvesTo(List<String> names, InetAddress remote) {
-        String reverseName = remote.getCanonicalHostName();
+    private static boolean anyNameMatchesAddress(List<String> names, InetAddress remoteAddress) {
+        String reverseName = remoteAddress.getCanonicalHostName();
         for (String name : names) {
             boolean wildcard = name.startsWith("*.");
             if (wildcard ? reverseName.endsWith(name.substring(1)) : reverseName.equals(name)) {
@@ -181,7 +182,7 @@ public final class HostNameMatcher {
             // The JDK would resolve an empty name to the loopback address.
             if (name.isEmpty() || name.startsWith("*.")) continue;
             try {
-                if (HostLookup.addresses(name).contains(remote)) return true;
+                if (HostLookup.addresses(name).contains(remoteAddress)) return true;
             } catch (UnknownHostException e) {
                 // Another name may still match.
             }

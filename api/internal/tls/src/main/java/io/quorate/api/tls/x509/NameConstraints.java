@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  * subject alternative names, so any CA may issue a certificate without such names. The JDK, in
  * contrast, would check that certificate's common name as a host name.
  *
- * @param permitted the permitted subtrees; if any has the type of a name, the name must be in one
- *     of those
+ * @param permitted the permitted subtrees; a name must be in one of the subtrees of its type,
+ *     unless there are none of that type
  * @param excluded the subtrees that must not contain any name
  */
 public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtree> excluded) {
@@ -36,10 +36,10 @@ public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtre
         List<GeneralSubtree> excluded = new ArrayList<>();
         try {
             byte[] octets = Der.fields(extension).getFirst().content();
-            for (Der.Field list : Der.fields(Der.fields(octets).getFirst().content())) {
+            for (Der.Field subtreeList : Der.fields(Der.fields(octets).getFirst().content())) {
                 List<GeneralSubtree> subtrees =
-                        list.tag() == PERMITTED_SUBTREES_TAG ? permitted : excluded;
-                for (Der.Field subtree : Der.fields(list.content())) {
+                        subtreeList.tag() == PERMITTED_SUBTREES_TAG ? permitted : excluded;
+                for (Der.Field subtree : Der.fields(subtreeList.content())) {
                     subtrees.add(GeneralSubtree.of(Der.fields(subtree.content()).getFirst()));
                 }
             }
@@ -64,7 +64,7 @@ public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtre
      *
      * @throws CertificateException if a name violates the constraints
      */
-    public void check(List<X509Certificate> certificates) throws CertificateException {
+    public void checkNames(List<X509Certificate> certificates) throws CertificateException {
         if (permitted.isEmpty() && excluded.isEmpty()) return;
         for (X509Certificate certificate : certificates) {
             for (SubjectAlternativeNames.Name name : SubjectAlternativeNames.of(certificate)) {
@@ -84,10 +84,11 @@ public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtre
         String description = GeneralSubtree.SUPPORTED_TYPES.get(kind) + " \"" + name + "\"";
         String host = GeneralSubtree.hostOf(kind, name);
         if (host.isEmpty()) return description + " cannot be matched against constraints";
-        List<GeneralSubtree> sameType =
+        List<GeneralSubtree> permittedOfSameType =
                 permitted.stream().filter(subtree -> subtree.kind() == kind).toList();
-        if (!sameType.isEmpty()
-                && sameType.stream().noneMatch(subtree -> subtree.contains(name, host))) {
+        if (!permittedOfSameType.isEmpty()
+                && permittedOfSameType.stream()
+                        .noneMatch(subtree -> subtree.contains(name, host))) {
             return description + " is not permitted by any constraint";
         }
         for (GeneralSubtree subtree : excluded) {

@@ -16,7 +16,7 @@ import java.util.Map;
  * Thread-safe.
  *
  * <p>While the file is missing or invalid, the most recent valid certificates remain in effect.
- * This is no less secure, and keeps the member connected to its peers.
+ * This trusts no additional CA, and keeps the member connected to its peers.
  */
 public final class ReloadingCaFile {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
@@ -39,7 +39,8 @@ public final class ReloadingCaFile {
         this.trustManager = new GoTrustManager(Pem.certificates(file, content));
     }
 
-    public synchronized GoTrustManager current() {
+    /** Rereads the file and returns a trust manager for the most recent valid certificates. */
+    public synchronized GoTrustManager currentTrustManager() {
         try {
             byte[] latestContent = Pem.read(file);
             if (Arrays.equals(latestContent, content)) {

@@ -64,17 +64,21 @@ final class SystemRoots {
     static List<X509Certificate> load(
             Map<String, String> environment, List<String> bundles, List<String> directories)
             throws GeneralSecurityException {
-        String file = environment.getOrDefault("SSL_CERT_FILE", "");
-        String path = environment.getOrDefault("SSL_CERT_DIR", "");
-        // Directories usually repeat the bundle; each certificate is parsed once.
+        String certFileVariable = environment.getOrDefault("SSL_CERT_FILE", "");
+        String certDirVariable = environment.getOrDefault("SSL_CERT_DIR", "");
+        // Directories usually repeat the certificates of the bundle, so duplicates are removed
+        // before parsing.
         Set<ByteBuffer> encodedRoots = new LinkedHashSet<>();
-        for (String bundle : file.isEmpty() ? bundles : List.of(file)) {
-            Optional<List<ByteBuffer>> certificates = read(bundle);
+        for (String bundle : certFileVariable.isEmpty() ? bundles : List.of(certFileVariable)) {
+            Optional<List<ByteBuffer>> certificates = readCertificates(bundle);
             certificates.ifPresent(encodedRoots::addAll);
             if (certificates.isPresent()) break;
         }
-        for (String directory : path.isEmpty() ? directories : List.of(path.split(":"))) {
-            for (String entry : listFiles(directory)) read(entry).ifPresent(encodedRoots::addAll);
+        for (String directory :
+                certDirVariable.isEmpty() ? directories : List.of(certDirVariable.split(":"))) {
+            for (String entry : listFiles(directory)) {
+                readCertificates(entry).ifPresent(encodedRoots::addAll);
+            }
         }
         List<X509Certificate> roots = new ArrayList<>();
         for (ByteBuffer der : encodedRoots) {
@@ -84,12 +88,12 @@ final class SystemRoots {
                 // The other certificates are still usable.
             }
         }
-        return roots.isEmpty() && file.isEmpty() && path.isEmpty()
+        return roots.isEmpty() && certFileVariable.isEmpty() && certDirVariable.isEmpty()
                 ? jvmRoots()
                 : List.copyOf(roots);
     }
 
-    private static Optional<List<ByteBuffer>> read(String file) {
+    private static Optional<List<ByteBuffer>> readCertificates(String file) {
         try {
             List<byte[]> certificates = Pem.encodedCertificates(Pem.read(Path.of(file)));
             return Optional.of(certificates.stream().map(ByteBuffer::wrap).toList());

@@ -27,33 +27,35 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 final class PemTest {
-    private static final PrivateKey RSA = TestCertificateBuilder.keys("RSA", 1024).getPrivate();
-    private static final ECPrivateKey EC =
+    private static final PrivateKey RSA_KEY = TestCertificateBuilder.keys("RSA", 1024).getPrivate();
+    private static final ECPrivateKey EC_KEY =
             (ECPrivateKey) TestCertificateBuilder.keys("EC", 256).getPrivate();
-    private static final String CERTIFICATE =
+    private static final String CERTIFICATE_PEM =
             new TestCertificateBuilder("a").selfSign().certificatePem();
 
     @ParameterizedTest
     @ValueSource(
             strings = {"PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", "ECDSA PRIVATE KEY"})
-    void keyFormatIsDetectedWhateverTheLabel(String label) throws Exception {
-        byte[] pkcs1 = Der.findField(RSA.getEncoded(), 4).orElseThrow();
+    void keyFormatIsDetectedRegardlessOfLabel(String label) throws Exception {
+        byte[] pkcs1 = Der.findFieldContent(RSA_KEY.getEncoded(), 4).orElseThrow();
         byte[] sec1 =
                 Der.sequence(
                         TestDer.integer(BigInteger.ONE),
-                        Der.octetString(EC.getS().toByteArray()),
+                        Der.octetString(EC_KEY.getS().toByteArray()),
                         Der.tagged(0xa0, TestDer.oid("1.2.840.10045.3.1.7")));
 
-        assertArrayEquals(RSA.getEncoded(), parseKey(Pem.block(label, pkcs1)).getEncoded());
+        assertArrayEquals(RSA_KEY.getEncoded(), parseKey(Pem.block(label, pkcs1)).getEncoded());
         assertArrayEquals(
-                RSA.getEncoded(), parseKey(Pem.block(label, RSA.getEncoded())).getEncoded());
-        assertEquals(EC.getS(), ((ECPrivateKey) parseKey(Pem.block(label, sec1))).getS());
+                RSA_KEY.getEncoded(),
+                parseKey(Pem.block(label, RSA_KEY.getEncoded())).getEncoded());
+        assertEquals(EC_KEY.getS(), ((ECPrivateKey) parseKey(Pem.block(label, sec1))).getS());
         assertEquals(
-                EC.getS(), ((ECPrivateKey) parseKey(Pem.block(label, EC.getEncoded()))).getS());
+                EC_KEY.getS(),
+                ((ECPrivateKey) parseKey(Pem.block(label, EC_KEY.getEncoded()))).getS());
     }
 
     @Test
-    void rsaKeyWithThreePrimesSigns() throws Exception {
+    void threePrimeRsaKeyProducesValidSignature() throws Exception {
         Random random = new Random(1);
         List<BigInteger> primes =
                 Stream.generate(() -> BigInteger.probablePrime(400, random)).limit(3).toList();
@@ -66,11 +68,11 @@ final class PemTest {
         BigInteger r = primes.get(2);
         byte[] pkcs1 =
                 Der.sequence(
-                        integers(BigInteger.ONE, n, e, d, p, q),
-                        integers(d.mod(orders.get(0)), d.mod(orders.get(1)), q.modInverse(p)),
+                        encodeIntegers(BigInteger.ONE, n, e, d, p, q),
+                        encodeIntegers(d.mod(orders.get(0)), d.mod(orders.get(1)), q.modInverse(p)),
                         Der.sequence(
                                 Der.sequence(
-                                        integers(
+                                        encodeIntegers(
                                                 r,
                                                 d.mod(orders.get(2)),
                                                 p.multiply(q).modInverse(r)))));
@@ -85,11 +87,12 @@ final class PemTest {
 
     @Test
     void encryptedAndUnknownKeysHaveSpecificErrors() {
-        String legacy =
+        String legacyEncryptedPem =
                 Pem.block("RSA PRIVATE KEY", new byte[32])
                         .replaceFirst(
                                 "\n", "\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\n");
-        for (String file : List.of(legacy, Pem.block("ENCRYPTED PRIVATE KEY", new byte[32]))) {
+        for (String file :
+                List.of(legacyEncryptedPem, Pem.block("ENCRYPTED PRIVATE KEY", new byte[32]))) {
             assertEquals(
                     "key is encrypted; decrypt it with openssl pkey",
                     assertThrows(IOException.class, () -> parseKey(file)).getMessage());
@@ -103,29 +106,33 @@ final class PemTest {
 
     @Test
     void commentedOutCertificateIsIgnored() {
-        assertEquals(0, countCertificates(CERTIFICATE.replaceAll("(?m)^", "# ")));
-        assertEquals(0, countCertificates("#" + CERTIFICATE));
+        assertEquals(0, countCertificates(CERTIFICATE_PEM.replaceAll("(?m)^", "# ")));
+        assertEquals(0, countCertificates("#" + CERTIFICATE_PEM));
     }
 
     @Test
     void malformedBlocksAreSkipped() {
-        String invalid = "-----BEGIN CERTIFICATE-----\nA\n-----END CERTIFICATE-----\n";
-        String unfinished = "-----BEGIN CERTIFICATE-----\nAAAA\n";
-        assertEquals(1, countCertificates(invalid + unfinished + CERTIFICATE));
+        String invalidBlock = "-----BEGIN CERTIFICATE-----\nA\n-----END CERTIFICATE-----\n";
+        String unterminatedBlock = "-----BEGIN CERTIFICATE-----\nAAAA\n";
+        assertEquals(1, countCertificates(invalidBlock + unterminatedBlock + CERTIFICATE_PEM));
     }
 
     @Test
     void certificatesAreFoundAmongTextHeadersAndWindowsLineEndings() {
         assertEquals(
-                2, countCertificates("subject=a\n" + CERTIFICATE + "\nsubject=b\n" + CERTIFICATE));
-        assertEquals(1, countCertificates("\ufeff" + CERTIFICATE.replace("\n", " \r\n")));
-        assertEquals(1, countCertificates(CERTIFICATE.replaceFirst("\n", "\nComment: ours\n\n")));
+                2,
+                countCertificates(
+                        "subject=a\n" + CERTIFICATE_PEM + "\nsubject=b\n" + CERTIFICATE_PEM));
+        assertEquals(1, countCertificates("\ufeff" + CERTIFICATE_PEM.replace("\n", " \r\n")));
+        assertEquals(
+                1, countCertificates(CERTIFICATE_PEM.replaceFirst("\n", "\nComment: ours\n\n")));
         assertEquals(
                 1,
-                countCertificates(CERTIFICATE.replace("CERTIFICATE", "X509 CERTIFICATE").strip()));
+                countCertificates(
+                        CERTIFICATE_PEM.replace("CERTIFICATE", "X509 CERTIFICATE").strip()));
     }
 
-    private static byte[] integers(BigInteger... values) {
+    private static byte[] encodeIntegers(BigInteger... values) {
         var out = new ByteArrayOutputStream();
         for (BigInteger value : values) out.writeBytes(TestDer.integer(value));
         return out.toByteArray();
@@ -135,10 +142,12 @@ final class PemTest {
         return Pem.privateKey("key", file.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Counts the certificates in a file, and asserts that each equals {@link #CERTIFICATE}. */
+    /** Counts the certificates in a file, and asserts that each equals {@link #CERTIFICATE_PEM}. */
     private static int countCertificates(String file) {
         List<byte[]> certificates = Pem.encodedCertificates(file.getBytes(StandardCharsets.UTF_8));
-        for (byte[] der : certificates) assertEquals(CERTIFICATE, Pem.block("CERTIFICATE", der));
+        for (byte[] der : certificates) {
+            assertEquals(CERTIFICATE_PEM, Pem.block("CERTIFICATE", der));
+        }
         return certificates.size();
     }
 }

@@ -25,7 +25,7 @@ import java.util.List;
 
 /** Fuzz targets for PEM, DER and certificate validation. */
 class TlsFuzzTest {
-    @FuzzTarget(rejects = {IOException.class, GeneralSecurityException.class})
+    @FuzzTarget(allowedExceptions = {IOException.class, GeneralSecurityException.class})
     void certificate(byte[] input) throws IOException, GeneralSecurityException {
         byte[] file = Pem.block("CERTIFICATE", input).getBytes(UTF_8);
         X509Certificate certificate = Pem.certificates(Path.of("a.pem"), file).getFirst();
@@ -33,7 +33,7 @@ class TlsFuzzTest {
         CommonName.of(certificate);
         SignatureAlgorithms.findError(certificate);
         HostNameMatcher.findMismatch(certificate, List.of("192.0.2.2", "b.example.org"));
-        NameConstraints.of(certificate).check(chain);
+        NameConstraints.of(certificate).checkNames(chain);
         new ChainVerifier(chain, ChainVerifier.Usage.SERVER, certificate.getNotBefore().toInstant())
                 .verify(chain, List.of("a.example.com"));
     }
@@ -41,7 +41,7 @@ class TlsFuzzTest {
     static List<byte[]> certificateSeeds() {
         byte[] names =
                 Der.sequence(
-                        TestCertificateBuilder.dns("*.example.com"),
+                        TestCertificateBuilder.dnsName("*.example.com"),
                         Der.tagged(0x81, "a@example.com".getBytes(UTF_8)),
                         Der.tagged(0x86, "https://a.example.com/".getBytes(UTF_8)),
                         Der.tagged(0x87, new byte[] {10, 0, 0, 1}));
@@ -52,24 +52,24 @@ class TlsFuzzTest {
                         .keyUsage(TestCertificateBuilder.CERT_SIGN)
                         .extendedKeyUsage(TestCertificateBuilder.SERVER_AUTH);
         builder.extension("2.5.29.17", false, names)
-                .permitted(TestCertificateBuilder.dns("example.com"), network);
+                .permittedSubtrees(TestCertificateBuilder.dnsName("example.com"), network);
         return List.of(
                 builder.selfSign().der(),
                 new TestCertificateBuilder("b").hosts("a.example.com").selfSign().der());
     }
 
     /** The input is a PEM file, or the DER encoding of a key if it starts with a sequence. */
-    @FuzzTarget(rejects = {IOException.class, GeneralSecurityException.class})
+    @FuzzTarget(allowedExceptions = {IOException.class, GeneralSecurityException.class})
     void key(byte[] input) throws IOException, GeneralSecurityException {
-        boolean der = input.length > 0 && input[0] == 0x30;
-        byte[] file = der ? Pem.block("PRIVATE KEY", input).getBytes(UTF_8) : input;
+        boolean isDer = input.length > 0 && input[0] == 0x30;
+        byte[] file = isDer ? Pem.block("PRIVATE KEY", input).getBytes(UTF_8) : input;
         if (new String(file, ISO_8859_1).contains("PUBLIC")) Pem.publicKey("a.pem", file);
         else Pem.derivePublicKey("a.pem", file);
     }
 
     static List<byte[]> keySeeds() throws IOException {
-        KeyPair ec = TestCertificateBuilder.keys("EC", 256);
-        byte[] rsa = TestCertificateBuilder.keys("RSA", 1024).getPrivate().getEncoded();
+        KeyPair ecKeyPair = TestCertificateBuilder.keys("EC", 256);
+        byte[] rsaPkcs8 = TestCertificateBuilder.keys("RSA", 1024).getPrivate().getEncoded();
         byte[] sec1 =
                 Der.sequence(
                         new byte[] {2, 1, 1},
@@ -79,20 +79,20 @@ class TlsFuzzTest {
                                 0xa1,
                                 Der.tagged(
                                         3,
-                                        Der.findField(ec.getPublic().getEncoded(), 3)
+                                        Der.findFieldContent(ecKeyPair.getPublic().getEncoded(), 3)
                                                 .orElseThrow())));
         return List.of(
-                rsa,
-                Der.findField(rsa, 4).orElseThrow(),
+                rsaPkcs8,
+                Der.findFieldContent(rsaPkcs8, 4).orElseThrow(),
                 sec1,
                 TestCertificateBuilder.keys("Ed25519", 0).getPrivate().getEncoded(),
-                Pem.block("PRIVATE KEY", ec.getPrivate().getEncoded()).getBytes(UTF_8),
-                Pem.block("PUBLIC KEY", ec.getPublic().getEncoded()).getBytes(UTF_8));
+                Pem.block("PRIVATE KEY", ecKeyPair.getPrivate().getEncoded()).getBytes(UTF_8),
+                Pem.block("PUBLIC KEY", ecKeyPair.getPublic().getEncoded()).getBytes(UTF_8));
     }
 
     @Test
     void nameWithManyLabelsDoesNotOverflowTheStack() throws GeneralSecurityException {
-        byte[] names = Der.sequence(TestCertificateBuilder.dns("a.".repeat(10_000) + "a"));
+        byte[] names = Der.sequence(TestCertificateBuilder.dnsName("a.".repeat(10_000) + "a"));
         byte[] der =
                 new TestCertificateBuilder("a")
                         .extension("2.5.29.17", false, names)

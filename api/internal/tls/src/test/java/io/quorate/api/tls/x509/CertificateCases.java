@@ -27,13 +27,13 @@ final class CertificateCases {
             "x509: a root or intermediate certificate is not authorized to sign for this name: ";
     private static final String UNHANDLED_EXTENSION = "x509: unhandled critical extension";
 
-    private static final KeyPair RSA = TestCertificateBuilder.keys("RSA", 2048);
-    private static final KeyPair SMALL_RSA = TestCertificateBuilder.keys("RSA", 512);
+    private static final KeyPair RSA_KEY_PAIR = TestCertificateBuilder.keys("RSA", 2048);
+    private static final KeyPair SMALL_RSA_KEY_PAIR = TestCertificateBuilder.keys("RSA", 512);
 
     private final List<Case> testCases = new ArrayList<>();
     private final IssuedCertificate root = new TestCertificateBuilder("root").ca().selfSign();
     private final IssuedCertificate rsaRoot =
-            new TestCertificateBuilder("rsa root").keys(RSA).ca().selfSign();
+            new TestCertificateBuilder("rsa root").keys(RSA_KEY_PAIR).ca().selfSign();
     private final IssuedCertificate intermediate =
             new TestCertificateBuilder("between").ca().signWith(root);
 
@@ -72,10 +72,10 @@ final class CertificateCases {
     }
 
     private void addServerCase(String name, String expectedError, IssuedCertificate... presented) {
-        add(name, "localhost", expectedError, List.of(presented), List.of(root));
+        addCase(name, "localhost", expectedError, List.of(presented), List.of(root));
     }
 
-    private void add(
+    private void addCase(
             String name,
             String host,
             String expectedError,
@@ -96,13 +96,13 @@ final class CertificateCases {
                 "key usage from the Kubernetes documentation",
                 "",
                 localhostCertificate().keyUsage(kubernetesKeyUsage).signWith(root));
-        add(
+        addCase(
                 "key usage from the Kubernetes documentation, RSA",
                 "localhost",
                 "",
                 List.of(
                         localhostCertificate()
-                                .keys(RSA)
+                                .keys(RSA_KEY_PAIR)
                                 .keyUsage(kubernetesKeyUsage)
                                 .signWith(rsaRoot)),
                 List.of(rsaRoot));
@@ -152,7 +152,7 @@ final class CertificateCases {
                         .ca()
                         .extendedKeyUsage(TestCertificateBuilder.CLIENT_AUTH)
                         .selfSign();
-        add(
+        addCase(
                 "serverAuth not permitted by the root",
                 "localhost",
                 INCOMPATIBLE_USAGE,
@@ -164,84 +164,96 @@ final class CertificateCases {
         addServerCase(
                 "SHA-1 with ECDSA",
                 INSECURE_ALGORITHM + "ECDSA-SHA1",
-                localhostCertificate().signature("SHA1withECDSA").signWith(root));
+                localhostCertificate().signatureAlgorithm("SHA1withECDSA").signWith(root));
         addRsaCase(
                 "SHA-1 with RSA",
                 INSECURE_ALGORITHM + "SHA1-RSA",
-                localhostCertificate().signature("SHA1withRSA"));
+                localhostCertificate().signatureAlgorithm("SHA1withRSA"));
         addRsaCase(
                 "MD5",
                 INSECURE_ALGORITHM + "MD5-RSA",
-                localhostCertificate().signature("MD5withRSA"));
+                localhostCertificate().signatureAlgorithm("MD5withRSA"));
         addRsaCase(
                 "SHA-224",
                 "algorithm unimplemented",
-                localhostCertificate().signature("SHA224withRSA"));
+                localhostCertificate().signatureAlgorithm("SHA224withRSA"));
         addRsaCase("PSS", "", localhostCertificate().pss(32));
         addRsaCase(
                 "PSS with a short salt", "algorithm unimplemented", localhostCertificate().pss(20));
-        IssuedCertificate weakIntermediate =
-                new TestCertificateBuilder("weak").ca().signature("SHA1withECDSA").signWith(root);
+        IssuedCertificate sha1Intermediate =
+                new TestCertificateBuilder("weak")
+                        .ca()
+                        .signatureAlgorithm("SHA1withECDSA")
+                        .signWith(root);
         addServerCase(
                 "SHA-1 intermediate",
                 UNKNOWN_AUTHORITY,
-                localhostCertificate().signWith(weakIntermediate),
-                weakIntermediate);
-        IssuedCertificate oldRoot =
-                new TestCertificateBuilder("old").ca().signature("SHA1withECDSA").selfSign();
-        add(
+                localhostCertificate().signWith(sha1Intermediate),
+                sha1Intermediate);
+        IssuedCertificate sha1Root =
+                new TestCertificateBuilder("old")
+                        .ca()
+                        .signatureAlgorithm("SHA1withECDSA")
+                        .selfSign();
+        addCase(
                 "SHA-1 root",
                 "localhost",
                 "",
-                List.of(localhostCertificate().signWith(oldRoot)),
-                List.of(oldRoot));
+                List.of(localhostCertificate().signWith(sha1Root)),
+                List.of(sha1Root));
         IssuedCertificate ed25519Root =
                 new TestCertificateBuilder("ed")
                         .keys(TestCertificateBuilder.keys("Ed25519", 0))
                         .ca()
                         .selfSign();
-        add(
+        addCase(
                 "Ed25519",
                 "localhost",
                 "",
                 List.of(localhostCertificate().signWith(ed25519Root)),
                 List.of(ed25519Root));
         IssuedCertificate smallKeyRoot =
-                new TestCertificateBuilder("small").keys(SMALL_RSA).ca().selfSign();
-        add(
+                new TestCertificateBuilder("small").keys(SMALL_RSA_KEY_PAIR).ca().selfSign();
+        addCase(
                 "512-bit issuer key",
                 "localhost",
                 "512-bit keys are insecure",
                 List.of(localhostCertificate().signWith(smallKeyRoot)),
                 List.of(smallKeyRoot));
-        IssuedCertificate hugeKeyCertificate =
-                new TestCertificateBuilder("huge").keys(hugeKey()).signWith(root);
+        IssuedCertificate oversizedKeyCertificate =
+                new TestCertificateBuilder("huge").keys(oversizedKeyPair()).signWith(root);
         addServerCase(
                 "unrelated certificate with more than 8192 bits",
                 "RSA key larger than 8192 bits",
                 localhostCertificate().signWith(root),
-                hugeKeyCertificate);
+                oversizedKeyCertificate);
     }
 
     private void addRsaCase(String name, String expectedError, TestCertificateBuilder builder) {
-        add(name, "localhost", expectedError, List.of(builder.signWith(rsaRoot)), List.of(rsaRoot));
+        addCase(
+                name,
+                "localhost",
+                expectedError,
+                List.of(builder.signWith(rsaRoot)),
+                List.of(rsaRoot));
     }
 
     /** Returns an oversized public key, which is never used for signing. */
-    private static KeyPair hugeKey() {
+    private static KeyPair oversizedKeyPair() {
         try {
             BigInteger modulus = BigInteger.ONE.shiftLeft(8200).add(BigInteger.ONE);
             var key = new RSAPublicKeySpec(modulus, BigInteger.valueOf(65537));
-            return new KeyPair(KeyFactory.getInstance("RSA").generatePublic(key), RSA.getPrivate());
+            return new KeyPair(
+                    KeyFactory.getInstance("RSA").generatePublic(key), RSA_KEY_PAIR.getPrivate());
         } catch (GeneralSecurityException e) {
             throw new AssertionError(e);
         }
     }
 
     private void addHostCases() {
-        String legacyCommonName =
+        String legacyCommonNameError =
                 "x509: certificate relies on legacy Common Name field, use SANs instead";
-        addHostCase("localhost", legacyCommonName, new TestCertificateBuilder("localhost"));
+        addHostCase("localhost", legacyCommonNameError, new TestCertificateBuilder("localhost"));
         addHostCase(
                 "localhost",
                 "is not valid for any names, but wanted to match localhost",
@@ -267,7 +279,7 @@ final class CertificateCases {
                         .extension(
                                 "2.5.29.17",
                                 false,
-                                Der.sequence(TestCertificateBuilder.dns("127.0.0.1"))));
+                                Der.sequence(TestCertificateBuilder.dnsName("127.0.0.1"))));
         addHostCase("::1", "", new TestCertificateBuilder("a").hosts("::1"));
         addHostCase("a.example.com", "", new TestCertificateBuilder("a").hosts("*.example.com"));
         addHostCase("A.example.com", "", new TestCertificateBuilder("a").hosts("a.EXAMPLE.com"));
@@ -286,19 +298,20 @@ final class CertificateCases {
         addHostCase(
                 "a_b.example.com", "", new TestCertificateBuilder("a").hosts("a_b.example.com"));
         addHostCase("a.example.com.", "", new TestCertificateBuilder("a").hosts("a.example.com"));
-        addHostCase("localhost", "", withUri("no-scheme"));
+        addHostCase("localhost", "", localhostCertificateWithUri("no-scheme"));
     }
 
     /** Returns a certificate for localhost that also has a URI as an alternative name. */
-    private static TestCertificateBuilder withUri(String uri) {
+    private static TestCertificateBuilder localhostCertificateWithUri(String uri) {
         byte[] names =
                 Der.sequence(
-                        TestCertificateBuilder.dns("localhost"), Der.tagged(0x86, uri.getBytes()));
+                        TestCertificateBuilder.dnsName("localhost"),
+                        Der.tagged(0x86, uri.getBytes()));
         return new TestCertificateBuilder("a").extension("2.5.29.17", false, names);
     }
 
     private void addHostCase(String host, String expectedError, TestCertificateBuilder builder) {
-        add(
+        addCase(
                 "host " + host + ", " + testCases.size(),
                 host,
                 expectedError,
@@ -312,7 +325,7 @@ final class CertificateCases {
                 "not yet valid", EXPIRED, localhostCertificate().validDays(1, 9).signWith(root));
         IssuedCertificate expiredRoot =
                 new TestCertificateBuilder("gone").ca().validDays(-9, -1).selfSign();
-        add(
+        addCase(
                 "expired root",
                 "localhost",
                 EXPIRED,
@@ -331,57 +344,57 @@ final class CertificateCases {
         IssuedCertificate leaf = localhostCertificate().signWith(intermediate);
         addServerCase("one intermediate", "", leaf, intermediate);
         addServerCase("missing intermediate", UNKNOWN_AUTHORITY, leaf);
-        add("trusted intermediate", "localhost", "", List.of(leaf), List.of(intermediate));
+        addCase("trusted intermediate", "localhost", "", List.of(leaf), List.of(intermediate));
         IssuedCertificate secondIntermediate =
                 new TestCertificateBuilder("deep").ca().signWith(intermediate);
-        IssuedCertificate unrelated = new TestCertificateBuilder("stranger").selfSign();
+        IssuedCertificate unrelatedCertificate = new TestCertificateBuilder("stranger").selfSign();
         addServerCase(
                 "intermediates in arbitrary order",
                 "",
                 localhostCertificate().signWith(secondIntermediate),
-                unrelated,
+                unrelatedCertificate,
                 intermediate,
                 secondIntermediate);
-        add(
+        addCase(
                 "untrusted issuer",
                 "localhost",
                 UNKNOWN_AUTHORITY,
                 List.of(localhostCertificate().signWith(root)),
-                List.of(unrelated));
-        IssuedCertificate sameName = new TestCertificateBuilder("root").ca().selfSign();
-        add(
+                List.of(unrelatedCertificate));
+        IssuedCertificate sameNameRoot = new TestCertificateBuilder("root").ca().selfSign();
+        addCase(
                 "different CA with the same name",
                 "localhost",
                 UNKNOWN_AUTHORITY,
                 List.of(localhostCertificate().signWith(root)),
-                List.of(sameName));
-        add(
+                List.of(sameNameRoot));
+        addCase(
                 "two CAs with the same name",
                 "localhost",
                 "",
                 List.of(localhostCertificate().signWith(root)),
-                List.of(sameName, root));
+                List.of(sameNameRoot, root));
         IssuedCertificate selfSignedLeaf = localhostCertificate().selfSign();
-        add(
+        addCase(
                 "trusted self-signed leaf",
                 "localhost",
                 "",
                 List.of(selfSignedLeaf),
                 List.of(selfSignedLeaf));
-        IssuedCertificate expired = localhostCertificate().validDays(-9, -1).selfSign();
-        add(
+        IssuedCertificate expiredLeaf = localhostCertificate().validDays(-9, -1).selfSign();
+        addCase(
                 "expired trusted self-signed leaf",
                 "localhost",
                 EXPIRED,
-                List.of(expired),
-                List.of(expired));
+                List.of(expiredLeaf),
+                List.of(expiredLeaf));
         IssuedCertificate nonCaIssuer = new TestCertificateBuilder("plain").signWith(root);
         addServerCase(
                 "issuer is not a CA",
                 CANNOT_SIGN,
                 localhostCertificate().signWith(nonCaIssuer),
                 nonCaIssuer);
-        IssuedCertificate crlOnly =
+        IssuedCertificate crlSignOnlyCa =
                 new TestCertificateBuilder("mute")
                         .ca()
                         .keyUsage(TestCertificateBuilder.CRL_SIGN)
@@ -389,31 +402,35 @@ final class CertificateCases {
         addServerCase(
                 "issuer has only cRLSign",
                 CANNOT_SIGN,
-                localhostCertificate().signWith(crlOnly),
-                crlOnly);
-        IssuedCertificate signer =
+                localhostCertificate().signWith(crlSignOnlyCa),
+                crlSignOnlyCa);
+        IssuedCertificate certSignCa =
                 new TestCertificateBuilder("signer")
                         .ca()
                         .keyUsage(TestCertificateBuilder.CERT_SIGN)
                         .signWith(root);
         addServerCase(
-                "issuer has keyCertSign", "", localhostCertificate().signWith(signer), signer);
-        IssuedCertificate pathLengthZero = new TestCertificateBuilder("last").ca(0).signWith(root);
+                "issuer has keyCertSign",
+                "",
+                localhostCertificate().signWith(certSignCa),
+                certSignCa);
+        IssuedCertificate zeroPathLengthCa =
+                new TestCertificateBuilder("last").ca(0).signWith(root);
         IssuedCertificate excessIntermediate =
-                new TestCertificateBuilder("beyond").ca().signWith(pathLengthZero);
+                new TestCertificateBuilder("beyond").ca().signWith(zeroPathLengthCa);
         addServerCase(
                 "path length at the limit",
                 "",
-                localhostCertificate().signWith(pathLengthZero),
-                pathLengthZero);
+                localhostCertificate().signWith(zeroPathLengthCa),
+                zeroPathLengthCa);
         addServerCase(
                 "path length exceeded",
                 "too many intermediates",
                 localhostCertificate().signWith(excessIntermediate),
                 excessIntermediate,
-                pathLengthZero);
+                zeroPathLengthCa);
         IssuedCertificate v1Root = new TestCertificateBuilder("first").version(1).selfSign();
-        add(
+        addCase(
                 "version 1 root",
                 "localhost",
                 "",
@@ -445,84 +462,94 @@ final class CertificateCases {
         addConstrainedCases(
                 "permitted",
                 "",
-                new TestCertificateBuilder("c").permitted(TestCertificateBuilder.dns("localhost")),
+                new TestCertificateBuilder("c")
+                        .permittedSubtrees(TestCertificateBuilder.dnsName("localhost")),
                 localhostCertificate());
         addConstrainedCases(
                 "leading dot",
                 "",
                 new TestCertificateBuilder("c")
-                        .permitted(
-                                TestCertificateBuilder.dns(".example.com"),
-                                TestCertificateBuilder.dns("localhost")),
+                        .permittedSubtrees(
+                                TestCertificateBuilder.dnsName(".example.com"),
+                                TestCertificateBuilder.dnsName("localhost")),
                 new TestCertificateBuilder("m").hosts("localhost", "a.example.com"));
         addConstrainedCases(
                 "not permitted",
                 NAME_NOT_AUTHORIZED,
                 new TestCertificateBuilder("c")
-                        .permitted(TestCertificateBuilder.dns("example.com")),
+                        .permittedSubtrees(TestCertificateBuilder.dnsName("example.com")),
                 localhostCertificate());
         addConstrainedCases(
                 "one of two not permitted",
                 NAME_NOT_AUTHORIZED,
-                new TestCertificateBuilder("c").permitted(TestCertificateBuilder.dns("localhost")),
+                new TestCertificateBuilder("c")
+                        .permittedSubtrees(TestCertificateBuilder.dnsName("localhost")),
                 new TestCertificateBuilder("m").hosts("localhost", "b.example"));
         addConstrainedCases(
                 "excluded",
                 NAME_NOT_AUTHORIZED,
-                new TestCertificateBuilder("c").excluded(TestCertificateBuilder.dns("localhost")),
+                new TestCertificateBuilder("c")
+                        .excludedSubtrees(TestCertificateBuilder.dnsName("localhost")),
                 localhostCertificate());
         addConstrainedCases(
                 "another excluded",
                 "",
-                new TestCertificateBuilder("c").excluded(TestCertificateBuilder.dns("calhost")),
+                new TestCertificateBuilder("c")
+                        .excludedSubtrees(TestCertificateBuilder.dnsName("calhost")),
                 localhostCertificate());
         addConstrainedCases(
                 "wildcard covers an excluded name",
                 NAME_NOT_AUTHORIZED,
                 new TestCertificateBuilder("c")
-                        .excluded(TestCertificateBuilder.dns("a.example.com")),
+                        .excludedSubtrees(TestCertificateBuilder.dnsName("a.example.com")),
                 new TestCertificateBuilder("m").hosts("localhost", "*.example.com"));
         addConstrainedCases(
                 "address permitted",
                 "",
-                new TestCertificateBuilder("c").permitted(network("10.0.0.0", "255.0.0.0")),
+                new TestCertificateBuilder("c")
+                        .permittedSubtrees(ipRangeConstraint("10.0.0.0", "255.0.0.0")),
                 new TestCertificateBuilder("m").hosts("localhost", "10.1.2.3"));
         addConstrainedCases(
                 "address not permitted",
                 NAME_NOT_AUTHORIZED,
-                new TestCertificateBuilder("c").permitted(network("10.0.0.0", "255.0.0.0")),
+                new TestCertificateBuilder("c")
+                        .permittedSubtrees(ipRangeConstraint("10.0.0.0", "255.0.0.0")),
                 new TestCertificateBuilder("m").hosts("localhost", "11.1.2.3"));
         addConstrainedCases(
                 "URI with an underscore permitted",
                 "",
-                new TestCertificateBuilder("c").permitted(Der.tagged(0x86, ".example".getBytes())),
-                withUri("spiffe://trust_domain.example/etcd"));
-        byte[] subject = Der.tagged(0xa4, Der.sequence());
+                new TestCertificateBuilder("c")
+                        .permittedSubtrees(Der.tagged(0x86, ".example".getBytes())),
+                localhostCertificateWithUri("spiffe://trust_domain.example/etcd"));
+        byte[] directoryName = Der.tagged(0xa4, Der.sequence());
         addConstrainedCases(
                 "directory name constraint",
                 UNHANDLED_EXTENSION,
-                new TestCertificateBuilder("c").permitted(subject),
+                new TestCertificateBuilder("c").permittedSubtrees(directoryName),
                 localhostCertificate());
     }
 
     private void addConstrainedCases(
             String name,
             String expectedError,
-            TestCertificateBuilder ca,
-            TestCertificateBuilder builder) {
-        IssuedCertificate constrainedCa = ca.ca().signWith(root);
+            TestCertificateBuilder caBuilder,
+            TestCertificateBuilder leafBuilder) {
+        IssuedCertificate constrainedCa = caBuilder.ca().signWith(root);
         addServerCase(
-                "names: " + name, expectedError, builder.signWith(constrainedCa), constrainedCa);
-        IssuedCertificate constrainedRoot = ca.selfSign();
-        add(
+                "names: " + name,
+                expectedError,
+                leafBuilder.signWith(constrainedCa),
+                constrainedCa);
+        IssuedCertificate constrainedRoot = caBuilder.selfSign();
+        addCase(
                 "name constraints on the root: " + name,
                 "localhost",
                 expectedError,
-                List.of(builder.signWith(constrainedRoot)),
+                List.of(leafBuilder.signWith(constrainedRoot)),
                 List.of(constrainedRoot));
     }
 
-    private static byte[] network(String address, String mask) {
+    private static byte[] ipRangeConstraint(String address, String mask) {
         try {
             return Der.tagged(
                     0x87,
@@ -560,19 +587,20 @@ final class CertificateCases {
                         .extendedKeyUsage(TestCertificateBuilder.SERVER_AUTH));
         addClientCase(EXPIRED, new TestCertificateBuilder("alice").validDays(-9, -1));
         addClientCase(
-                INSECURE_ALGORITHM, new TestCertificateBuilder("alice").signature("SHA1withECDSA"));
+                INSECURE_ALGORITHM,
+                new TestCertificateBuilder("alice").signatureAlgorithm("SHA1withECDSA"));
         IssuedCertificate constrainedRoot =
                 new TestCertificateBuilder("local")
                         .ca()
-                        .permitted(TestCertificateBuilder.dns("example.com"))
+                        .permittedSubtrees(TestCertificateBuilder.dnsName("example.com"))
                         .selfSign();
-        add(
+        addCase(
                 "client without SANs under name constraints",
                 "",
                 "",
                 List.of(new TestCertificateBuilder("alice").signWith(constrainedRoot)),
                 List.of(constrainedRoot));
-        add(
+        addCase(
                 "client with an untrusted issuer",
                 "",
                 UNKNOWN_AUTHORITY,
@@ -581,7 +609,7 @@ final class CertificateCases {
     }
 
     private void addClientCase(String expectedError, TestCertificateBuilder builder) {
-        add(
+        addCase(
                 "client " + testCases.size(),
                 "",
                 expectedError,

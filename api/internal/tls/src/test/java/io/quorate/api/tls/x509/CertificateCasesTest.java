@@ -53,9 +53,9 @@ final class CertificateCasesTest {
         List<String> lines = new ArrayList<>();
         for (Case testCase : CASES) {
             Path path = Files.createDirectory(caseDirectory(testCase));
-            Files.writeString(path.resolve("cert.pem"), pem(testCase.presented()));
+            Files.writeString(path.resolve("cert.pem"), toPem(testCase.presented()));
             Files.writeString(path.resolve("key.pem"), testCase.presented().getFirst().keyPem());
-            Files.writeString(path.resolve("ca.pem"), pem(testCase.trusted()));
+            Files.writeString(path.resolve("ca.pem"), toPem(testCase.trusted()));
             lines.add(
                     path.getFileName() + " " + (testCase.host().isEmpty() ? "-" : testCase.host()));
         }
@@ -66,7 +66,7 @@ final class CertificateCasesTest {
         return directory.resolve(String.valueOf(CASES.indexOf(testCase)));
     }
 
-    private static String pem(List<IssuedCertificate> certificates) {
+    private static String toPem(List<IssuedCertificate> certificates) {
         return certificates.stream()
                 .map(IssuedCertificate::certificatePem)
                 .collect(Collectors.joining());
@@ -81,7 +81,10 @@ final class CertificateCasesTest {
     @Tag("TL-02")
     @Tag("TL-04")
     void verdictMatchesGo(Case testCase) throws Exception {
-        String result = testCase.host().isEmpty() ? verifyClient(testCase) : verifyServer(testCase);
+        String result =
+                testCase.host().isEmpty()
+                        ? clientVerificationError(testCase)
+                        : serverVerificationError(testCase);
         assertTrue(
                 testCase.expectedError().isEmpty()
                         ? result.isEmpty()
@@ -89,20 +92,20 @@ final class CertificateCasesTest {
                 result);
     }
 
-    /** Validates the expectations in the table against Go itself. */
+    /** Validates the expected results in {@link CertificateCases} against Go itself. */
     @Test
-    void expectedVerdictsMatchRealGo() throws Exception {
-        Optional<Path> go =
+    void expectedVerdictsMatchGoImplementation() throws Exception {
+        Optional<Path> goExecutable =
                 Stream.concat(
                                 Stream.of(System.getenv("PATH").split(":")),
                                 Stream.of("/usr/local/go/bin"))
                         .map(path -> Path.of(path, "go"))
                         .filter(Files::isExecutable)
                         .findFirst();
-        assumeTrue(go.isPresent(), "Go is not installed");
+        assumeTrue(goExecutable.isPresent(), "Go is not installed");
         ProcessBuilder processBuilder =
                 new ProcessBuilder(
-                        go.get().toString(),
+                        goExecutable.get().toString(),
                         "run",
                         Path.of("src/test/go/verify.go").toAbsolutePath().toString(),
                         directory.toString());
@@ -141,7 +144,7 @@ final class CertificateCasesTest {
      * Returns the client's error for a server that presents the case's certificates, or an empty
      * string.
      */
-    private static String verifyServer(Case testCase) throws Exception {
+    private static String serverVerificationError(Case testCase) throws Exception {
         TlsContexts server =
                 new TlsContexts(tlsConfig(testCase, Optional.empty()), TlsPolicy.DEFAULT);
         Optional<Path> trustedCa = Optional.of(caseDirectory(testCase).resolve("ca.pem"));
@@ -149,7 +152,7 @@ final class CertificateCasesTest {
                 ClientSslContexts.create(trustedCa, Optional.empty(), Optional.empty(), false);
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             CompletableFuture<String> serverResult =
-                    CompletableFuture.supplyAsync(() -> accept(listener, server));
+                    CompletableFuture.supplyAsync(() -> acceptAndHandshake(listener, server));
             String result = connect(listener.getLocalPort(), client, testCase.host());
             serverResult.join();
             return result;
@@ -160,7 +163,7 @@ final class CertificateCasesTest {
      * Returns the server's error for a client that presents the case's certificates, or an empty
      * string.
      */
-    private static String verifyClient(Case testCase) throws Exception {
+    private static String clientVerificationError(Case testCase) throws Exception {
         // The server's own certificate is irrelevant.
         TlsConfig config =
                 tlsConfig(CASES.getFirst(), Optional.of(caseDirectory(testCase).resolve("ca.pem")));
@@ -173,7 +176,7 @@ final class CertificateCasesTest {
                         true);
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             CompletableFuture<String> serverResult =
-                    CompletableFuture.supplyAsync(() -> accept(listener, server));
+                    CompletableFuture.supplyAsync(() -> acceptAndHandshake(listener, server));
             connect(listener.getLocalPort(), client, "localhost");
             return serverResult.join();
         }
@@ -196,17 +199,18 @@ final class CertificateCasesTest {
         }
     }
 
-    private static String accept(ServerSocket listener, TlsContexts tls) {
+    private static String acceptAndHandshake(ServerSocket listener, TlsContexts serverContexts) {
         try (Socket plainSocket = listener.accept();
                 SSLSocket tlsSocket =
                         (SSLSocket)
-                                tls.newServerContext()
+                                serverContexts
+                                        .newServerContext()
                                         .getSocketFactory()
                                         .createSocket(
                                                 plainSocket,
                                                 new ByteArrayInputStream(new byte[0]),
                                                 true)) {
-            tlsSocket.setSSLParameters(tls.serverParameters());
+            tlsSocket.setSSLParameters(serverContexts.serverParameters());
             tlsSocket.startHandshake();
             tlsSocket.getOutputStream().write(1);
             return "";

@@ -15,47 +15,50 @@ import java.util.List;
 import java.util.Map;
 
 final class SystemRootsTest {
-    @TempDir Path root;
+    @TempDir Path directory;
 
     @BeforeEach
     void writeCertificates() throws Exception {
         for (String name : List.of("first", "second", "file", "certs/a", "one/b", "two/c")) {
-            Path file = root.resolve(name);
+            Path file = directory.resolve(name);
             Files.createDirectories(file.getParent());
             Files.writeString(
                     file, new TestCertificateBuilder(name).ca().selfSign().certificatePem());
         }
-        Files.createSymbolicLink(root.resolve("certs/link"), root.resolve("first"));
-        Files.createSymbolicLink(root.resolve("certs/dangling"), root.resolve("missing"));
-        Files.writeString(root.resolve("certs/invalid"), Pem.block("CERTIFICATE", new byte[3]));
+        Files.createSymbolicLink(directory.resolve("certs/link"), directory.resolve("first"));
+        Files.createSymbolicLink(directory.resolve("certs/dangling"), directory.resolve("missing"));
+        Files.writeString(
+                directory.resolve("certs/invalid"), Pem.block("CERTIFICATE", new byte[3]));
     }
 
     @Test
     void firstExistingBundleAndAllDirectoriesAreRead() throws Exception {
-        assertEquals(List.of("first", "certs/a"), roots(Map.of()));
+        assertEquals(List.of("first", "certs/a"), loadRootCommonNames(Map.of()));
     }
 
     @Test
     void certFileReplacesOnlyTheBundles() throws Exception {
         assertEquals(
-                List.of("file", "certs/a", "first"), roots(Map.of("SSL_CERT_FILE", path("file"))));
+                List.of("file", "certs/a", "first"),
+                loadRootCommonNames(Map.of("SSL_CERT_FILE", path("file"))));
     }
 
     @Test
     void certDirReplacesOnlyTheDirectories() throws Exception {
         assertEquals(
                 List.of("first", "one/b", "two/c"),
-                roots(
+                loadRootCommonNames(
                         Map.of(
                                 "SSL_CERT_DIR",
                                 path("one") + "::" + path("missing") + ":" + path("two"))));
     }
 
     @Test
-    void variablesWithMissingPathsYieldNoRoots() throws Exception {
+    void environmentVariablesWithMissingPathsYieldNoRoots() throws Exception {
         assertEquals(
                 List.of(),
-                roots(Map.of("SSL_CERT_FILE", path("missing"), "SSL_CERT_DIR", path("missing"))));
+                loadRootCommonNames(
+                        Map.of("SSL_CERT_FILE", path("missing"), "SSL_CERT_DIR", path("missing"))));
     }
 
     @Test
@@ -64,10 +67,10 @@ final class SystemRootsTest {
     }
 
     private String path(String name) {
-        return root.resolve(name).toString();
+        return directory.resolve(name).toString();
     }
 
-    private List<String> roots(Map<String, String> environment) throws Exception {
+    private List<String> loadRootCommonNames(Map<String, String> environment) throws Exception {
         List<String> bundles = List.of(path("missing"), path("first"), path("second"));
         return SystemRoots.load(environment, bundles, List.of(path("certs"))).stream()
                 .map(certificate -> CommonName.of(certificate).orElseThrow())

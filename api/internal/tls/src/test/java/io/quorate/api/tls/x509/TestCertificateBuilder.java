@@ -30,15 +30,15 @@ public final class TestCertificateBuilder {
     public static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
     static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 
-    private static final byte[] NULL = {5, 0};
-    private static final Map<String, byte[]> ALGORITHMS =
+    private static final byte[] ASN1_NULL = {5, 0};
+    private static final Map<String, byte[]> SIGNATURE_ALGORITHM_IDS =
             Map.ofEntries(
-                    rsa("MD5withRSA", 4),
-                    rsa("SHA1withRSA", 5),
-                    rsa("SHA256withRSA", 11),
-                    rsa("SHA224withRSA", 14),
-                    ecdsa("SHA1withECDSA", "1"),
-                    ecdsa("SHA256withECDSA", "3.2"),
+                    rsaAlgorithmEntry("MD5withRSA", 4),
+                    rsaAlgorithmEntry("SHA1withRSA", 5),
+                    rsaAlgorithmEntry("SHA256withRSA", 11),
+                    rsaAlgorithmEntry("SHA224withRSA", 14),
+                    ecdsaAlgorithmEntry("SHA1withECDSA", "1"),
+                    ecdsaAlgorithmEntry("SHA256withECDSA", "3.2"),
                     Map.entry("Ed25519", Der.sequence(TestDer.oid("1.3.101.112"))));
 
     private static int nextSerial = 0x1000;
@@ -50,8 +50,8 @@ public final class TestCertificateBuilder {
     private int saltBytes;
     private int version = 3;
     private BigInteger serial = BigInteger.valueOf(nextSerial++);
-    private int fromDays = -1;
-    private int toDays = 9;
+    private int notBeforeDays = -1;
+    private int notAfterDays = 9;
 
     /** A signed certificate with its key pair and its encoded subject name. */
     public record IssuedCertificate(byte[] name, KeyPair keys, byte[] der) {
@@ -68,11 +68,12 @@ public final class TestCertificateBuilder {
         this.name = name;
     }
 
-    private static Map.Entry<String, byte[]> rsa(String name, int number) {
-        return Map.entry(name, Der.sequence(TestDer.oid("1.2.840.113549.1.1." + number), NULL));
+    private static Map.Entry<String, byte[]> rsaAlgorithmEntry(String name, int number) {
+        return Map.entry(
+                name, Der.sequence(TestDer.oid("1.2.840.113549.1.1." + number), ASN1_NULL));
     }
 
-    private static Map.Entry<String, byte[]> ecdsa(String name, String number) {
+    private static Map.Entry<String, byte[]> ecdsaAlgorithmEntry(String name, String number) {
         return Map.entry(name, Der.sequence(TestDer.oid("1.2.840.10045.4." + number)));
     }
 
@@ -93,7 +94,7 @@ public final class TestCertificateBuilder {
     }
 
     /** Sets the signature algorithm. The default uses SHA-256. */
-    TestCertificateBuilder signature(String signatureAlgorithm) {
+    TestCertificateBuilder signatureAlgorithm(String signatureAlgorithm) {
         algorithm = signatureAlgorithm;
         return this;
     }
@@ -101,7 +102,7 @@ public final class TestCertificateBuilder {
     /** Signs with RSASSA-PSS, SHA-256 and the given salt length. */
     TestCertificateBuilder pss(int saltLength) {
         saltBytes = saltLength;
-        return signature("RSASSA-PSS");
+        return signatureAlgorithm("RSASSA-PSS");
     }
 
     TestCertificateBuilder version(int number) {
@@ -116,8 +117,8 @@ public final class TestCertificateBuilder {
 
     /** Sets the validity period, in days relative to now. */
     TestCertificateBuilder validDays(int from, int to) {
-        fromDays = from;
-        toDays = to;
+        notBeforeDays = from;
+        notAfterDays = to;
         return this;
     }
 
@@ -143,7 +144,7 @@ public final class TestCertificateBuilder {
 
     public TestCertificateBuilder keyUsage(int bits) {
         return extension(
-                "2.5.29.15", true, TestDer.bits(Integer.numberOfTrailingZeros(bits), bits));
+                "2.5.29.15", true, TestDer.bitString(Integer.numberOfTrailingZeros(bits), bits));
     }
 
     public TestCertificateBuilder extendedKeyUsage(String... oids) {
@@ -156,16 +157,16 @@ public final class TestCertificateBuilder {
     public TestCertificateBuilder hosts(String... hosts) {
         List<byte[]> encodedValues = new ArrayList<>();
         for (String host : hosts) {
-            encodedValues.add(HostNameMatcher.isAddress(host) ? address(host) : dns(host));
+            encodedValues.add(HostNameMatcher.isAddress(host) ? ipAddress(host) : dnsName(host));
         }
         return extension("2.5.29.17", false, Der.sequence(encodedValues.toArray(byte[][]::new)));
     }
 
-    public static byte[] dns(String name) {
+    public static byte[] dnsName(String name) {
         return Der.tagged(0x82, name.getBytes());
     }
 
-    private static byte[] address(String literal) {
+    private static byte[] ipAddress(String literal) {
         try {
             return Der.tagged(0x87, InetAddress.getByName(literal).getAddress());
         } catch (IOException e) {
@@ -174,12 +175,12 @@ public final class TestCertificateBuilder {
     }
 
     /** Adds name constraints with the given permitted subtrees. */
-    public TestCertificateBuilder permitted(byte[]... names) {
+    public TestCertificateBuilder permittedSubtrees(byte[]... names) {
         return extension("2.5.29.30", true, Der.sequence(subtrees(0xa0, names)));
     }
 
     /** Adds name constraints with the given excluded subtrees. */
-    TestCertificateBuilder excluded(byte[]... names) {
+    TestCertificateBuilder excludedSubtrees(byte[]... names) {
         return extension("2.5.29.30", true, Der.sequence(subtrees(0xa1, names)));
     }
 
@@ -209,8 +210,8 @@ public final class TestCertificateBuilder {
                             algorithmIdentifier,
                             issuer.name,
                             Der.sequence(
-                                    TestDer.time(now.plusDays(fromDays)),
-                                    TestDer.time(now.plusDays(toDays))),
+                                    TestDer.time(now.plusDays(notBeforeDays)),
+                                    TestDer.time(now.plusDays(notAfterDays))),
                             distinguishedName(),
                             keys.getPublic().getEncoded(),
                             extensions.isEmpty()
@@ -230,7 +231,8 @@ public final class TestCertificateBuilder {
     }
 
     private byte[] distinguishedName() {
-        return Der.sequence(TestDer.set(Der.sequence(TestDer.oid("2.5.4.3"), TestDer.utf8(name))));
+        return Der.sequence(
+                TestDer.set(Der.sequence(TestDer.oid("2.5.4.3"), TestDer.utf8String(name))));
     }
 
     private byte[] signatureAlgorithmIdentifier(KeyPair signer)
@@ -243,7 +245,7 @@ public final class TestCertificateBuilder {
                         default -> "Ed25519";
                     };
         }
-        if (saltBytes == 0) return ALGORITHMS.get(algorithm);
+        if (saltBytes == 0) return SIGNATURE_ALGORITHM_IDS.get(algorithm);
         AlgorithmParameters parameters = AlgorithmParameters.getInstance("RSASSA-PSS");
         parameters.init(pssParameters());
         return Der.sequence(TestDer.oid("1.2.840.113549.1.1.10"), parameters.getEncoded());

@@ -15,7 +15,7 @@ import io.quorate.etcdctl.connection.RpcException;
 
 /** The {@code auth} commands. */
 public final class AuthCommands {
-    private static final String ROOT = "root";
+    private static final String ROOT_NAME = "root";
     private static final String NO_ROOT_ROLE_MESSAGE =
             "etcdserver: root user does not have root role";
 
@@ -53,10 +53,13 @@ public final class AuthCommands {
                 if (!e.hasDescription(NO_ROOT_ROLE_MESSAGE)) throw e;
                 client.write(
                         AuthGrpc.getRoleAddMethod(),
-                        AuthRoleAddRequest.newBuilder().setName(ROOT).build());
+                        AuthRoleAddRequest.newBuilder().setName(ROOT_NAME).build());
                 client.write(
                         AuthGrpc.getUserGrantRoleMethod(),
-                        AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build());
+                        AuthUserGrantRoleRequest.newBuilder()
+                                .setUser(ROOT_NAME)
+                                .setRole(ROOT_NAME)
+                                .build());
                 enable(client);
             }
         }

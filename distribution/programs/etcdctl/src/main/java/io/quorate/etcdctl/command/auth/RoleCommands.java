@@ -42,7 +42,7 @@ public final class RoleCommands {
                 Command.leaf(
                         "grant-permission [options] <role name> <permission type> <key> [endkey]",
                         "Grants a key to a role",
-                        RoleCommands::grant,
+                        RoleCommands::grantPermission,
                         Flag.bool("prefix", "grant a prefix permission"),
                         Flag.bool(
                                 "from-key",
@@ -51,7 +51,7 @@ public final class RoleCommands {
                 Command.leaf(
                         "revoke-permission <role name> <key> [endkey]",
                         "Revokes a key from a role",
-                        RoleCommands::revoke,
+                        RoleCommands::revokePermission,
                         Flag.bool("prefix", "revoke a prefix permission"),
                         Flag.bool(
                                 "from-key",
@@ -59,7 +59,7 @@ public final class RoleCommands {
                                         + " given key using byte compare")));
     }
 
-    private static String roleArgument(Invocation invocation) {
+    private static String requireRoleArgument(Invocation invocation) {
         if (invocation.arguments().size() != 1) {
             throw ExitException.badArguments(
                     "role "
@@ -70,7 +70,7 @@ public final class RoleCommands {
     }
 
     private static void add(Invocation invocation) {
-        String role = roleArgument(invocation);
+        String role = requireRoleArgument(invocation);
         CommandContext context = CommandContext.create(invocation);
         try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
@@ -85,7 +85,7 @@ public final class RoleCommands {
     }
 
     private static void delete(Invocation invocation) {
-        String role = roleArgument(invocation);
+        String role = requireRoleArgument(invocation);
         CommandContext context = CommandContext.create(invocation);
         try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
@@ -100,7 +100,7 @@ public final class RoleCommands {
     }
 
     private static void get(Invocation invocation) {
-        String role = roleArgument(invocation);
+        String role = requireRoleArgument(invocation);
         CommandContext context = CommandContext.create(invocation);
         try (EtcdctlClient client = context.connectWithoutTimeout()) {
             context.printer()
@@ -131,9 +131,9 @@ public final class RoleCommands {
     // ---- permissions
 
     /** A key range. The end is empty for a single key, and a zero byte for no upper bound. */
-    private record Range(ByteString key, ByteString end) {}
+    private record KeyRange(ByteString key, ByteString end) {}
 
-    private static void grant(Invocation invocation) {
+    private static void grantPermission(Invocation invocation) {
         List<String> args = invocation.arguments();
         if (args.size() < 3) {
             throw ExitException.badArguments(
@@ -149,7 +149,7 @@ public final class RoleCommands {
                             throw ExitException.badArguments(
                                     "invalid permission type: " + args.get(1));
                 };
-        Range range = parseRange(args.subList(2, args.size()), invocation.flags());
+        KeyRange range = parseRange(args.subList(2, args.size()), invocation.flags());
         AuthRoleGrantPermissionRequest request =
                 AuthRoleGrantPermissionRequest.newBuilder()
                         .setName(ByteStrings.decodeUtf8(args.getFirst()))
@@ -168,14 +168,14 @@ public final class RoleCommands {
         }
     }
 
-    private static void revoke(Invocation invocation) {
+    private static void revokePermission(Invocation invocation) {
         List<String> args = invocation.arguments();
         if (args.size() < 2) {
             throw ExitException.badArguments(
                     "role revoke-permission command requires role name and key [endkey] as its"
                             + " argument");
         }
-        Range range = parseRange(args.subList(1, args.size()), invocation.flags());
+        KeyRange range = parseRange(args.subList(1, args.size()), invocation.flags());
         AuthRoleRevokePermissionRequest request =
                 AuthRoleRevokePermissionRequest.newBuilder()
                         .setRole(ByteStrings.decodeUtf8(args.getFirst()))
@@ -200,13 +200,14 @@ public final class RoleCommands {
         return "Permission of range " + range + " is revoked from role " + role;
     }
 
-    private static Range parseRange(List<String> args, FlagValues flags) {
+    private static KeyRange parseRange(List<String> args, FlagValues flags) {
         boolean prefix = flags.getBoolean("prefix");
         boolean fromKey = flags.getBoolean("from-key");
         ByteString key = KeyRanges.fromLatin1(args.getFirst());
         if (key.isEmpty()) {
             if (prefix && fromKey) throw mutuallyExclusiveFlagsError();
-            return new Range(KeyRanges.ZERO, prefix || fromKey ? KeyRanges.ZERO : ByteString.EMPTY);
+            return new KeyRange(
+                    KeyRanges.ZERO, prefix || fromKey ? KeyRanges.ZERO : ByteString.EMPTY);
         }
         if (args.size() > 1) {
             if (prefix) {
@@ -215,11 +216,11 @@ public final class RoleCommands {
             if (fromKey) {
                 throw ExitException.badArguments("unexpected endkey argument with --from-key flag");
             }
-            return new Range(key, KeyRanges.fromLatin1(args.get(1)));
+            return new KeyRange(key, KeyRanges.fromLatin1(args.get(1)));
         }
         if (prefix && fromKey) throw mutuallyExclusiveFlagsError();
-        if (prefix) return new Range(key, KeyRanges.prefixEnd(key));
-        return new Range(key, fromKey ? KeyRanges.ZERO : ByteString.EMPTY);
+        if (prefix) return new KeyRange(key, KeyRanges.prefixEnd(key));
+        return new KeyRange(key, fromKey ? KeyRanges.ZERO : ByteString.EMPTY);
     }
 
     private static ExitException mutuallyExclusiveFlagsError() {

@@ -84,25 +84,25 @@ public final class UserCommands {
     // ---- passwords
 
     private static void add(Invocation invocation) {
-        String name =
+        String userArgument =
                 requireArguments(
                                 invocation,
                                 1,
                                 "user add command requires user name as its argument")
                         .getFirst();
         AuthUserAddRequest.Builder request = AuthUserAddRequest.newBuilder();
-        String passwordFlag = invocation.flags().getString("new-user-password");
+        String passwordFromFlag = invocation.flags().getString("new-user-password");
         boolean noPassword = invocation.flags().getBoolean("no-password");
-        int colon = name.indexOf(':');
-        String user = name;
-        if (!noPassword && !passwordFlag.isEmpty()) {
-            request.setPassword(decodeUtf8(passwordFlag));
-        } else if (!noPassword && colon >= 0) {
-            user = name.substring(0, colon);
+        int colonIndex = userArgument.indexOf(':');
+        String user = userArgument;
+        if (!noPassword && !passwordFromFlag.isEmpty()) {
+            request.setPassword(decodeUtf8(passwordFromFlag));
+        } else if (!noPassword && colonIndex >= 0) {
+            user = userArgument.substring(0, colonIndex);
             if (user.isEmpty()) throw ExitException.badArguments("empty user name is not allowed");
-            request.setPassword(decodeUtf8(name.substring(colon + 1)));
+            request.setPassword(decodeUtf8(userArgument.substring(colonIndex + 1)));
         } else if (!noPassword) {
-            request.setPassword(decodeUtf8(readPassword(invocation, name)));
+            request.setPassword(decodeUtf8(readPassword(invocation, userArgument)));
         }
         request.setName(decodeUtf8(user))
                 .setOptions(UserAddOptions.newBuilder().setNoPassword(noPassword));
@@ -188,7 +188,10 @@ public final class UserCommands {
         }
     }
 
-    /** Prints the permissions of each role. The first line is the same in every output format. */
+    /**
+     * Prints the user name, which is formatted the same in every output format, followed by the
+     * permissions of each role.
+     */
     private static void printRoleDetails(
             CommandContext context, EtcdctlClient client, String user, List<String> roles) {
         context.terminal().println("User: " + user);

@@ -48,7 +48,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** The {@code check perf} and {@code check datascale} commands. */
 public final class CheckCommands {
-    private static final int PERF_SECONDS = 60;
+    private static final int PERF_DURATION_SECONDS = 60;
     private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(30);
     private static final String MEMORY_METRIC = "process_resident_memory_bytes";
 
@@ -70,8 +70,8 @@ public final class CheckCommands {
                 Command.leaf(
                         "perf [options]",
                         "Check the performance of the etcd cluster",
-                        CheckCommands::perf,
-                        checkFlags(
+                        CheckCommands::runPerfCheck,
+                        workloadFlags(
                                 "The performance check's workload model. Accepted workloads:"
                                         + " s(small), m(medium), l(large), xl(xLarge). Different"
                                         + " workload models use different configurations in terms"
@@ -86,8 +86,8 @@ public final class CheckCommands {
                                 "datascale [options]",
                                 "Check the memory usage of holding data for different workloads on"
                                         + " a given server endpoint.",
-                                CheckCommands::datascale,
-                                checkFlags(
+                                CheckCommands::runDatascaleCheck,
+                                workloadFlags(
                                         "The datascale check's workload model. Accepted workloads:"
                                                 + " s(small), m(medium), l(large), xl(xLarge)",
                                         "/etcdctl-check-datascale/",
@@ -97,11 +97,11 @@ public final class CheckCommands {
                                         + " endpoints are provided, first endpoint will be used."));
     }
 
-    private static Flag[] checkFlags(
-            String loadUsage, String prefix, String prefixUsage, String... choices) {
+    private static Flag[] workloadFlags(
+            String loadUsage, String defaultPrefix, String prefixUsage, String... loadChoices) {
         return new Flag[] {
-            Flag.of("load", FlagType.STRING, "s", loadUsage).withChoices(choices),
-            Flag.of("prefix", FlagType.STRING, prefix, prefixUsage),
+            Flag.of("load", FlagType.STRING, "s", loadUsage).withChoices(loadChoices),
+            Flag.of("prefix", FlagType.STRING, defaultPrefix, prefixUsage),
             Flag.bool("auto-compact", "Compact storage with last revision after test is finished."),
             Flag.bool("auto-defrag", "Defragment storage after test is finished.")
         };
@@ -150,13 +150,13 @@ public final class CheckCommands {
     }
 
     private static RequestStats runPuts(
-            CommandContext context, Workload workload, PutSource puts, Runnable afterEach) {
+            CommandContext context, Workload workload, PutSource putSource, Runnable afterEachPut) {
         RequestStats stats = new RequestStats();
         List<EtcdctlClient> clients = new ArrayList<>();
         for (int i = 0; i < workload.clientCount; i++) clients.add(context.connectWithoutTimeout());
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             for (EtcdctlClient client : clients) {
-                executor.execute(() -> runPuts(client, puts, stats, afterEach));
+                executor.execute(() -> runPuts(client, putSource, stats, afterEachPut));
             }
         }
         clients.forEach(EtcdctlClient::close);
@@ -164,8 +164,8 @@ public final class CheckCommands {
     }
 
     private static void runPuts(
-            EtcdctlClient client, PutSource puts, RequestStats stats, Runnable afterEach) {
-        for (Optional<PutRequest> put = puts.next(); put.isPresent(); put = puts.next()) {
+            EtcdctlClient client, PutSource putSource, RequestStats stats, Runnable afterEachPut) {
+        for (Optional<PutRequest> put = putSource.next(); put.isPresent(); put = putSource.next()) {
             long start = System.nanoTime();
             try {
                 client.delegate()
@@ -174,7 +174,7 @@ public final class CheckCommands {
             } catch (StatusRuntimeException e) {
                 stats.recordFailure(new RpcException(e.getStatus()).getMessage());
             }
-            afterEach.run();
+            afterEachPut.run();
         }
     }
 
@@ -242,12 +242,12 @@ public final class CheckCommands {
         }
     }
 
-    private static EtcdctlClient cleanupClient(CommandContext context) {
+    private static EtcdctlClient connectWithCleanupTimeout(CommandContext context) {
         ClientConfig config = context.config();
         return new EtcdctlClient(
                 config.withTimeouts(config.connectTimeout(), CLEANUP_TIMEOUT),
                 context.terminal(),
-                CommandContext.LOGGER);
+                CommandContext.CLIENT_LOGGER_NAME);
     }
 
     /** Prints the failed requests by error message, and returns whether there were any. */
@@ -279,7 +279,7 @@ public final class CheckCommands {
         RateLimitedPuts(String prefix, Workload workload, AtomicBoolean interrupted) {
             this.prefix = KeyRanges.fromLatin1(prefix);
             this.intervalNanos = 1_000_000_000L / workload.writesPerSecond;
-            this.endNanos = nextNanos + Duration.ofSeconds(PERF_SECONDS).toNanos();
+            this.endNanos = nextNanos + Duration.ofSeconds(PERF_DURATION_SECONDS).toNanos();
             this.interrupted = interrupted;
         }
 
@@ -302,16 +302,16 @@ public final class CheckCommands {
         }
     }
 
-    private static void perf(Invocation invocation) {
+    private static void runPerfCheck(Invocation invocation) {
         Workload workload = Workload.of(invocation.flags());
         String prefix = invocation.flags().getString("prefix");
         CommandContext context = CommandContext.create(invocation);
         Terminal terminal = invocation.terminal();
         AtomicBoolean interrupted = new AtomicBoolean();
         Signals.onTermination(() -> interrupted.set(true));
-        try (EtcdctlClient client = cleanupClient(context)) {
+        try (EtcdctlClient client = connectWithCleanupTimeout(context)) {
             requireEmptyPrefix(client, prefix, "'");
-            ProgressBar bar = new ProgressBar(terminal, PERF_SECONDS);
+            ProgressBar bar = new ProgressBar(terminal, PERF_DURATION_SECONDS);
             Thread ticker = Thread.ofVirtual().start(() -> tickEverySecond(bar));
             RequestStats.Summary summary =
                     runPuts(
@@ -330,7 +330,7 @@ public final class CheckCommands {
 
     private static void tickEverySecond(ProgressBar bar) {
         try {
-            for (int second = 0; second < PERF_SECONDS; second++) {
+            for (int second = 0; second < PERF_DURATION_SECONDS; second++) {
                 Thread.sleep(Duration.ofSeconds(1));
                 bar.step();
             }
@@ -340,7 +340,7 @@ public final class CheckCommands {
     }
 
     private static void cleanUp(
-            EtcdctlClient client, String prefix, boolean compact, Terminal terminal) {
+            EtcdctlClient client, String prefix, boolean autoCompact, Terminal terminal) {
         long revision;
         try {
             revision = deletePrefix(client, prefix).getHeader().getRevision();
@@ -349,7 +349,7 @@ public final class CheckCommands {
                     "FAIL: Cleanup failed during key deletion: ERROR(" + e.getMessage() + ")");
             return;
         }
-        if (compact) compact(client, revision, terminal);
+        if (autoCompact) compact(client, revision, terminal);
     }
 
     private static void printVerdict(
@@ -362,12 +362,12 @@ public final class CheckCommands {
         } else {
             terminal.println("PASS: Throughput is " + writesPerSecond + " writes/s");
         }
-        String slowest = formatDecimal(6, summary.maxLatencySeconds()) + "s";
+        String maxLatency = formatDecimal(6, summary.maxLatencySeconds()) + "s";
         if (summary.maxLatencySeconds() > MAX_LATENCY_SECONDS) {
-            terminal.println("Slowest request took too long: " + slowest);
+            terminal.println("Slowest request took too long: " + maxLatency);
             passed = false;
         } else {
-            terminal.println("PASS: Slowest request took " + slowest);
+            terminal.println("PASS: Slowest request took " + maxLatency);
         }
         String stddev = formatDecimal(6, summary.stddevSeconds()) + "s";
         if (summary.stddevSeconds() > MAX_STDDEV_SECONDS) {
@@ -382,7 +382,7 @@ public final class CheckCommands {
 
     // ---- datascale
 
-    private static void datascale(Invocation invocation) {
+    private static void runDatascaleCheck(Invocation invocation) {
         Workload workload = Workload.of(invocation.flags());
         String prefix = invocation.flags().getString("prefix");
         CommandContext context = CommandContext.create(invocation);
@@ -390,7 +390,7 @@ public final class CheckCommands {
         String endpoint = context.endpoints().getFirst();
         try (EtcdctlClient client = context.connectWithoutTimeout()) {
             requireEmptyPrefix(client, prefix, "");
-            double memoryBefore = residentMemory(context, endpoint, "before");
+            double memoryBefore = residentMemoryOrExit(context, endpoint, "before");
             terminal.println(
                     "Start data scale check for work load ["
                             + workload.keyCount
@@ -399,7 +399,7 @@ public final class CheckCommands {
                             + " concurrent clients].");
             terminal.flush();
             RequestStats.Summary summary = writeKeys(context, workload, prefix);
-            double memoryAfter = residentMemory(context, endpoint, "after");
+            double memoryAfter = residentMemoryOrExit(context, endpoint, "after");
             long revision = deletePrefix(client, prefix).getHeader().getRevision();
             if (invocation.flags().getBoolean("auto-compact")) compact(client, revision, terminal);
             if (invocation.flags().getBoolean("auto-defrag")) defragment(context);
@@ -415,11 +415,11 @@ public final class CheckCommands {
             CommandContext context, Workload workload, String prefix) {
         ByteString keyPrefix = KeyRanges.fromLatin1(prefix);
         ByteString value = ByteString.copyFrom(new byte[512]);
-        AtomicLong remaining = new AtomicLong(workload.keyCount);
+        AtomicLong remainingKeys = new AtomicLong(workload.keyCount);
         SplittableRandom random = new SplittableRandom();
-        PutSource puts =
+        PutSource putSource =
                 () -> {
-                    if (remaining.getAndDecrement() <= 0) return Optional.empty();
+                    if (remainingKeys.getAndDecrement() <= 0) return Optional.empty();
                     ByteString key;
                     synchronized (random) {
                         key = randomKey(keyPrefix, 512, random);
@@ -427,7 +427,7 @@ public final class CheckCommands {
                     return Optional.of(PutRequest.newBuilder().setKey(key).setValue(value).build());
                 };
         ProgressBar bar = new ProgressBar(context.terminal(), workload.keyCount);
-        RequestStats stats = runPuts(context, workload, puts, bar::step);
+        RequestStats stats = runPuts(context, workload, putSource, bar::step);
         bar.finish();
         return stats.summary();
     }
@@ -437,7 +437,8 @@ public final class CheckCommands {
      *
      * @param phase "before" or "after", for the error message
      */
-    private static double residentMemory(CommandContext context, String endpoint, String phase) {
+    private static double residentMemoryOrExit(
+            CommandContext context, String endpoint, String phase) {
         try {
             Optional<Double> bytes = fetchResidentMemory(context, endpoint);
             if (bytes.isPresent()) return bytes.get();
@@ -465,7 +466,7 @@ public final class CheckCommands {
         TlsLayer tls =
                 context.config()
                         .tls()
-                        .map(files -> TlsLayer.of(files::context, files.serverName()))
+                        .map(tlsConfig -> TlsLayer.of(tlsConfig::context, tlsConfig.serverName()))
                         .orElse(TlsLayer.DEFAULT);
         Duration timeout = Duration.ofSeconds(30);
         try (var client = new HttpClient(tls, timeout, 1)) {

@@ -75,7 +75,8 @@ final class MigrationCheck {
         List<MemberStatus> voters = new ArrayList<>();
         for (Member member : listMembers()) {
             fetchStatus(member).ifPresent(voters::add);
-            member.getPeerURLsList().forEach(url -> checkPeerUrl(url).ifPresent(problems::add));
+            member.getPeerURLsList()
+                    .forEach(url -> findPeerUrlProblem(url).ifPresent(problems::add));
         }
         problems.addAll(findProblems(voters));
         if (problems.isEmpty()) compareHashes(voters);
@@ -96,10 +97,10 @@ final class MigrationCheck {
     private Optional<MemberStatus> fetchStatus(Member member) {
         String name = (member.getName() + " (" + Long.toHexString(member.getID()) + ")").strip();
         if (member.getClientURLsCount() == 0) {
-            return addProblem(name + " has not started; start it or remove it");
+            return addProblemAndReturnEmpty(name + " has not started; start it or remove it");
         }
         if (member.getIsLearner()) {
-            return addProblem(name + " is a learner; promote it or remove it");
+            return addProblemAndReturnEmpty(name + " is a learner; promote it or remove it");
         }
         String failure = "";
         for (String endpoint : member.getClientURLsList()) {
@@ -116,10 +117,11 @@ final class MigrationCheck {
                 failure = e.getMessage();
             }
         }
-        return addProblem(name + " is unreachable (" + failure + "); restart it or remove it");
+        return addProblemAndReturnEmpty(
+                name + " is unreachable (" + failure + "); restart it or remove it");
     }
 
-    private Optional<MemberStatus> addProblem(String text) {
+    private Optional<MemberStatus> addProblemAndReturnEmpty(String text) {
         problems.add(text);
         return Optional.empty();
     }
@@ -128,8 +130,8 @@ final class MigrationCheck {
      * Returns a problem description if the peer URL is one that etcd accepts but {@code rafthttp}
      * cannot dial.
      */
-    static Optional<String> checkPeerUrl(String url) {
-        if (MemberUrl.tryParse(url).filter(parsed -> !parsed.isUnixSocket()).isPresent()) {
+    static Optional<String> findPeerUrlProblem(String url) {
+        if (MemberUrl.tryParse(url).filter(parsedUrl -> !parsedUrl.isUnixSocket()).isPresent()) {
             return Optional.empty();
         }
         return Optional.of(
@@ -159,19 +161,20 @@ final class MigrationCheck {
             }
             // Skip the version check for Quorate members, which adapt to the cluster version.
             if (status.getVersion().equals(EtcdRelease.VERSION)) continue;
-            Matcher version = VERSION_PATTERN.matcher(status.getVersion());
+            Matcher versionMatcher = VERSION_PATTERN.matcher(status.getVersion());
             String description = member.name() + " runs etcd " + status.getVersion();
-            if (!version.matches() || !MIN_PATCH_BY_MINOR.containsKey(version.group(1))) {
+            if (!versionMatcher.matches()
+                    || !MIN_PATCH_BY_MINOR.containsKey(versionMatcher.group(1))) {
                 problems.add(
                         description
                                 + "; live migration supports only 3.5 to 3.7, so move to one of"
                                 + " those versions or restore a snapshot");
                 continue;
             }
-            String minor = version.group(1);
+            String minor = versionMatcher.group(1);
             minorVersions.add(minor);
             int minPatch = requireNonNull(MIN_PATCH_BY_MINOR.get(minor));
-            if (Integer.parseInt(version.group(2)) < minPatch) {
+            if (Integer.parseInt(versionMatcher.group(2)) < minPatch) {
                 problems.add(
                         "%s, which applies some transactions differently; upgrade it to %s.%d or later"
                                 .formatted(description, minor, minPatch));
@@ -205,18 +208,18 @@ final class MigrationCheck {
     private boolean tryCompareHashes(List<MemberStatus> members) {
         long revision = 0;
         Set<Long> compactRevisions = new HashSet<>();
-        Map<String, String> hashes = new TreeMap<>();
+        Map<String, String> hashByMember = new TreeMap<>();
         for (MemberStatus member : members) {
             try (EtcdctlClient client = context.connectToMember(member.endpoint())) {
-                // After a linearizable read, this member has applied at least the first member's
-                // revision.
+                // After a linearizable read, this member has applied at least the revision that the
+                // first member reported.
                 RangeRequest readRequest =
                         RangeRequest.newBuilder().setKey(KeyRanges.fromLatin1("health")).build();
                 long memberRevision =
                         client.read(KVGrpc.getRangeMethod(), readRequest).getHeader().getRevision();
                 if (revision == 0) revision = memberRevision;
-                // Prefer revision 0: for the compact revision, etcd may return a hash cached before
-                // the compaction.
+                // Request revision 0 (the latest) where possible: if the requested revision is the
+                // compact revision, etcd may return a hash cached before the compaction.
                 var request =
                         HashKVRequest.newBuilder()
                                 .setRevision(memberRevision == revision ? 0 : revision);
@@ -230,16 +233,16 @@ final class MigrationCheck {
                                     request.setRevision(revision).build());
                 }
                 compactRevisions.add(hashResponse.getCompactRevision());
-                hashes.put(member.name(), Integer.toUnsignedString(hashResponse.getHash()));
+                hashByMember.put(member.name(), Integer.toUnsignedString(hashResponse.getHash()));
             }
         }
         if (compactRevisions.size() > 1) return false;
-        if (Set.copyOf(hashes.values()).size() == 1) {
+        if (Set.copyOf(hashByMember.values()).size() == 1) {
             println("all members have the same keys at revision " + revision);
         } else {
             problems.add(
                     "hash mismatch at revision %d: %s; remove the member whose hash differs"
-                            .formatted(revision, hashes));
+                            .formatted(revision, hashByMember));
         }
         return true;
     }

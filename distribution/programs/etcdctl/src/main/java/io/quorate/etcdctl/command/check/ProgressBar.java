@@ -10,15 +10,15 @@ final class ProgressBar {
     private static final int WIDTH = 60;
 
     private final Terminal terminal;
-    private final long total;
+    private final long totalSteps;
     private final long startNanos = System.nanoTime();
     private long completedSteps;
     private int shownPermille = -1;
 
-    /** Creates and draws a bar that is full after {@code total} steps. */
-    ProgressBar(Terminal terminal, long total) {
+    /** Creates and draws a bar that is full after {@code totalSteps} steps. */
+    ProgressBar(Terminal terminal, long totalSteps) {
         this.terminal = terminal;
-        this.total = total;
+        this.totalSteps = totalSteps;
         redraw();
     }
 
@@ -29,39 +29,39 @@ final class ProgressBar {
     }
 
     private void redraw() {
-        int permille = (int) (completedSteps * 1000 / total);
+        int permille = (int) (completedSteps * 1000 / totalSteps);
         if (permille == shownPermille) return;
         shownPermille = permille;
-        int filled = (int) (completedSteps * WIDTH / total);
-        String arrowHead = filled == 0 || filled == WIDTH ? "" : ">";
+        int filledWidth = (int) (completedSteps * WIDTH / totalSteps);
+        String arrowHead = filledWidth == 0 || filledWidth == WIDTH ? "" : ">";
         String bar =
-                "-".repeat(Math.max(0, filled - arrowHead.length()))
+                "-".repeat(Math.max(0, filledWidth - arrowHead.length()))
                         + arrowHead
-                        + "_".repeat(WIDTH - filled);
+                        + "_".repeat(WIDTH - filledWidth);
         terminal.printErr(
                 "\r"
                         + completedSteps
                         + " / "
-                        + total
+                        + totalSteps
                         + " ["
                         + bar
                         + "] "
-                        + percent()
+                        + formatPercent()
                         + "% "
-                        + speed());
+                        + formatRate());
     }
 
-    private String percent() {
+    private String formatPercent() {
         return BigDecimal.valueOf(completedSteps * 100)
-                .divide(BigDecimal.valueOf(total), 2, RoundingMode.HALF_UP)
+                .divide(BigDecimal.valueOf(totalSteps), 2, RoundingMode.HALF_UP)
                 .toPlainString();
     }
 
-    private String speed() {
-        double seconds = (System.nanoTime() - startNanos) / 1e9;
-        return completedSteps == 0 || seconds == 0
+    private String formatRate() {
+        double elapsedSeconds = (System.nanoTime() - startNanos) / 1e9;
+        return completedSteps == 0 || elapsedSeconds == 0
                 ? "? p/s"
-                : Math.round(completedSteps / seconds) + " p/s";
+                : Math.round(completedSteps / elapsedSeconds) + " p/s";
     }
 
     /** Ends the progress line. */

@@ -36,10 +36,10 @@ final class RequestStats {
     synchronized Summary summary() {
         double elapsedSeconds = (System.nanoTime() - startNanos) / 1e9;
         double sum = 0;
-        double slowest = 0;
+        double maxLatency = 0;
         for (double latency : latenciesSeconds) {
             sum += latency;
-            slowest = Math.max(slowest, latency);
+            maxLatency = Math.max(maxLatency, latency);
         }
         double average = latenciesSeconds.isEmpty() ? 0 : sum / latenciesSeconds.size();
         double sumOfSquares = 0;
@@ -49,6 +49,9 @@ final class RequestStats {
         double stddev =
                 latenciesSeconds.isEmpty() ? 0 : Math.sqrt(sumOfSquares / latenciesSeconds.size());
         return new Summary(
-                latenciesSeconds.size() / elapsedSeconds, slowest, stddev, new TreeMap<>(failures));
+                latenciesSeconds.size() / elapsedSeconds,
+                maxLatency,
+                stddev,
+                new TreeMap<>(failures));
     }
 }

@@ -23,7 +23,7 @@ public final class DowngradeCommands {
                         "validate <TARGET_VERSION>",
                         "Validate downgrade capability before starting downgrade",
                         invocation ->
-                                run(
+                                sendDowngradeRequest(
                                         invocation,
                                         DowngradeAction.VALIDATE,
                                         targetVersionArgument(invocation))),
@@ -31,14 +31,15 @@ public final class DowngradeCommands {
                         "enable <TARGET_VERSION>",
                         "Start a downgrade action to cluster",
                         invocation ->
-                                run(
+                                sendDowngradeRequest(
                                         invocation,
                                         DowngradeAction.ENABLE,
                                         targetVersionArgument(invocation))),
                 Command.leaf(
                         "cancel",
                         "Cancel the ongoing downgrade action to cluster",
-                        invocation -> run(invocation, DowngradeAction.CANCEL, "")));
+                        invocation ->
+                                sendDowngradeRequest(invocation, DowngradeAction.CANCEL, "")));
     }
 
     private static String targetVersionArgument(Invocation invocation) {
@@ -53,7 +54,8 @@ public final class DowngradeCommands {
         return version;
     }
 
-    private static void run(Invocation invocation, DowngradeAction action, String version) {
+    private static void sendDowngradeRequest(
+            Invocation invocation, DowngradeAction action, String version) {
         CommandContext context = CommandContext.create(invocation);
         DowngradeRequest request =
                 DowngradeRequest.newBuilder()

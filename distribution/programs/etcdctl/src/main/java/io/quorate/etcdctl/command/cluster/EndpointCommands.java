@@ -85,7 +85,7 @@ public final class EndpointCommands {
     /**
      * Returns the configured endpoints or, with {@code --cluster}, the client URLs of all members.
      */
-    private static List<String> endpoints(CommandContext context) {
+    private static List<String> targetEndpoints(CommandContext context) {
         if (!context.flags().getBoolean("cluster")) return context.flags().getList("endpoints");
         try (EtcdctlClient client = context.connect()) {
             MemberListRequest request =
@@ -111,7 +111,7 @@ public final class EndpointCommands {
         List<EndpointResults.Health> results = new ArrayList<>();
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             List<CompletableFuture<EndpointResults.Health>> futures =
-                    endpoints(context).stream()
+                    targetEndpoints(context).stream()
                             .map(endpoint ->
                                     CompletableFuture.supplyAsync(
                                             () -> health(context, endpoint), executor))
@@ -175,7 +175,7 @@ public final class EndpointCommands {
         CommandContext context = CommandContext.create(invocation);
         List<EndpointResults.Status> results = new ArrayList<>();
         boolean failed = false;
-        for (String endpoint : endpoints(context)) {
+        for (String endpoint : targetEndpoints(context)) {
             try (EtcdctlClient client = context.connectToMember(endpoint)) {
                 results.add(new EndpointResults.Status(endpoint, status(client)));
             } catch (RpcException e) {
@@ -205,7 +205,7 @@ public final class EndpointCommands {
                 HashKVRequest.newBuilder().setRevision(invocation.flags().getLong("rev")).build();
         List<EndpointResults.HashKv> results = new ArrayList<>();
         String failure = "";
-        for (String endpoint : endpoints(context)) {
+        for (String endpoint : targetEndpoints(context)) {
             try (EtcdctlClient client = context.connectToMember(endpoint)) {
                 results.add(
                         new EndpointResults.HashKv(
@@ -230,7 +230,7 @@ public final class EndpointCommands {
     private static void defrag(Invocation invocation) {
         CommandContext context = CommandContext.create(invocation);
         boolean failed = false;
-        for (String endpoint : endpoints(context)) {
+        for (String endpoint : targetEndpoints(context)) {
             long start = System.nanoTime();
             try (EtcdctlClient client = context.connectToMember(endpoint)) {
                 client.write(

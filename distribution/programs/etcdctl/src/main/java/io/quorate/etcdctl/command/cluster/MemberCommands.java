@@ -86,7 +86,7 @@ public final class MemberCommands {
             throw ExitException.badArguments(tooManyArgumentsMessage(invocation.arguments()));
         }
         String name = invocation.arguments().getFirst();
-        List<String> urls = peerUrls(invocation);
+        List<String> urls = requirePeerUrls(invocation);
         CommandContext context = CommandContext.create(invocation);
         PeerUrls.validate(urls);
         MemberAddRequest request =
@@ -100,7 +100,7 @@ public final class MemberCommands {
         }
         context.printer().memberAdd(response);
         if (context.printer().isSimple()) {
-            printStartupVariables(
+            printNewMemberEnvironment(
                     context.terminal(), name, invocation.flags().getString("peer-urls"), response);
         }
     }
@@ -115,14 +115,14 @@ public final class MemberCommands {
         return message.toString();
     }
 
-    private static List<String> peerUrls(Invocation invocation) {
+    private static List<String> requirePeerUrls(Invocation invocation) {
         String urls = invocation.flags().getString("peer-urls");
         if (urls.isEmpty()) throw ExitException.badArguments("member peer urls not provided");
         return List.of(urls.split(",", -1));
     }
 
     /** Prints the environment variables with which the new member must be started. */
-    private static void printStartupVariables(
+    private static void printNewMemberEnvironment(
             Terminal terminal, String name, String peerUrls, MemberAddResponse response) {
         List<String> initialCluster = new ArrayList<>();
         for (Member member : response.getMembersList()) {
@@ -168,7 +168,7 @@ public final class MemberCommands {
 
     private static void update(Invocation invocation) {
         long id = parseMemberId(invocation);
-        List<String> urls = peerUrls(invocation);
+        List<String> urls = requirePeerUrls(invocation);
         CommandContext context = CommandContext.create(invocation);
         PeerUrls.validate(urls);
         MemberUpdateRequest request =

@@ -61,7 +61,7 @@ public final class SnapshotCommand {
                     .indent(2)
                     .stripTrailing();
 
-    private static final int HASH_BYTES = 32;
+    private static final int CHECKSUM_BYTES = 32;
 
     /** The database size is a multiple of this block size, so any remainder is the checksum. */
     private static final int BLOCK_BYTES = 512;
@@ -70,9 +70,9 @@ public final class SnapshotCommand {
     private final Path file;
     private final Path partFile;
     private final MessageDigest digest;
-    private ByteString tail = ByteString.EMPTY;
-    private long size;
-    private String version = "";
+    private ByteString unhashedTail = ByteString.EMPTY;
+    private long downloadedBytes;
+    private String serverVersion = "";
 
     private SnapshotCommand(CommandContext context, String name) {
         this.context = context;
@@ -105,7 +105,7 @@ public final class SnapshotCommand {
         String name = invocation.arguments().getFirst();
         CommandContext context = CommandContext.create(invocation);
         if (context.endpoints().size() != 1) {
-            throw failure(
+            throw snapshotError(
                     "snapshot must be requested to one selected node, not multiple ["
                             + String.join(" ", context.endpoints())
                             + "]");
@@ -114,17 +114,17 @@ public final class SnapshotCommand {
         try (EtcdctlClient client = context.connectWithoutTimeout()) {
             command.save(client);
         } catch (RpcException e) {
-            throw failure(e.getMessage());
+            throw snapshotError(e.getMessage());
         }
         invocation.terminal().println("Snapshot saved at " + name);
-        if (!command.version.isEmpty()) {
+        if (!command.serverVersion.isEmpty()) {
             invocation
                     .terminal()
-                    .println("Server version " + ByteStrings.encodeUtf8(command.version));
+                    .println("Server version " + ByteStrings.encodeUtf8(command.serverVersion));
         }
     }
 
-    private static ExitException failure(String reason) {
+    private static ExitException snapshotError(String reason) {
         return new ExitException(ExitException.INTERRUPTED, reason);
     }
 
@@ -137,7 +137,7 @@ public final class SnapshotCommand {
                 "info", Instant.now(), "client", "snapshot/SnapshotCommand.java", message);
     }
 
-    private void print(LogLine line) {
+    private void log(LogLine line) {
         context.terminal().printlnErr(line.toString());
     }
 
@@ -146,18 +146,19 @@ public final class SnapshotCommand {
             download(client);
             DurableFiles.publish(partFile, file);
         } catch (IOException e) {
-            throw failure("could not write snapshot: " + ByteStrings.encodeUtf8(String.valueOf(e)));
+            throw snapshotError(
+                    "could not write snapshot: " + ByteStrings.encodeUtf8(String.valueOf(e)));
         } finally {
             deletePartFile();
         }
-        print(newLogLine("saved").with("path", ByteStrings.encodeUtf8(file.toString())));
+        log(newLogLine("saved").with("path", ByteStrings.encodeUtf8(file.toString())));
     }
 
     private void deletePartFile() {
         try {
             Files.deleteIfExists(partFile);
         } catch (IOException e) {
-            print(
+            log(
                     new LogLine(
                                     "error",
                                     Instant.now(),
@@ -173,7 +174,7 @@ public final class SnapshotCommand {
         Duration timeout =
                 context.flags().isSet("command-timeout") ? context.timeout() : Duration.ZERO;
         try (FileChannel channel = openPartFile()) {
-            print(
+            log(
                     newLogLine("created temporary db file")
                             .with("path", ByteStrings.encodeUtf8(partFile.toString())));
             long start = System.nanoTime();
@@ -182,19 +183,19 @@ public final class SnapshotCommand {
                             MaintenanceGrpc.getSnapshotMethod(),
                             SnapshotRequest.getDefaultInstance(),
                             timeout)) {
-                print(newClientLogLine("opened snapshot stream; downloading"));
-                copy(client, chunks, channel);
+                log(newClientLogLine("opened snapshot stream; downloading"));
+                writeChunks(client, chunks, channel);
             }
             verifyChecksum();
-            print(
+            log(
                     newLogLine("fetched snapshot")
                             .with("endpoint", context.endpoints().getFirst())
-                            .with("size", ByteSizes.format(size))
+                            .with("size", ByteSizes.format(downloadedBytes))
                             .with(
                                     "took",
                                     GoFormat.formatDuration(
                                             Duration.ofNanos(System.nanoTime() - start)))
-                            .with("etcd-version", ByteStrings.encodeUtf8(version)));
+                            .with("etcd-version", ByteStrings.encodeUtf8(serverVersion)));
         }
     }
 
@@ -215,45 +216,45 @@ public final class SnapshotCommand {
                     e instanceof NoSuchFileException
                             ? "no such file or directory"
                             : ByteStrings.encodeUtf8(String.valueOf(e.getMessage()));
-            throw failure("could not open " + name + " (open " + name + ": " + reason + ")");
+            throw snapshotError("could not open " + name + " (open " + name + ": " + reason + ")");
         }
     }
 
-    private void copy(
+    private void writeChunks(
             EtcdctlClient client, ResponseStream<SnapshotResponse> chunks, FileChannel channel)
             throws IOException {
         Optional<SnapshotResponse> chunk = client.next(chunks);
-        chunk.ifPresent(firstChunk -> version = firstChunk.getVersion());
-        print(newLogLine("fetching snapshot").with("endpoint", context.endpoints().getFirst()));
+        chunk.ifPresent(firstChunk -> serverVersion = firstChunk.getVersion());
+        log(newLogLine("fetching snapshot").with("endpoint", context.endpoints().getFirst()));
         for (; chunk.isPresent(); chunk = client.next(chunks)) {
             ByteString blob = chunk.get().getBlob();
             for (ByteBuffer buffer : blob.asReadOnlyByteBufferList()) {
                 while (buffer.hasRemaining()) channel.write(buffer);
             }
-            size += blob.size();
+            downloadedBytes += blob.size();
             updateDigest(blob);
         }
-        print(newClientLogLine("completed snapshot read; closing"));
+        log(newClientLogLine("completed snapshot read; closing"));
     }
 
     /** Updates the digest, holding back the last 32 bytes, which may be the checksum. */
     private void updateDigest(ByteString blob) {
-        ByteString pending = tail.concat(blob);
-        int hashableLength = Math.max(0, pending.size() - HASH_BYTES);
+        ByteString pending = unhashedTail.concat(blob);
+        int hashableLength = Math.max(0, pending.size() - CHECKSUM_BYTES);
         for (ByteBuffer buffer : pending.substring(0, hashableLength).asReadOnlyByteBufferList()) {
             digest.update(buffer);
         }
-        tail = ByteString.copyFrom(pending.substring(hashableLength).toByteArray());
+        unhashedTail = ByteString.copyFrom(pending.substring(hashableLength).toByteArray());
     }
 
     private void verifyChecksum() {
-        if (size % BLOCK_BYTES != HASH_BYTES) {
-            throw failure("sha256 checksum not found [bytes: " + size + "]");
+        if (downloadedBytes % BLOCK_BYTES != CHECKSUM_BYTES) {
+            throw snapshotError("sha256 checksum not found [bytes: " + downloadedBytes + "]");
         }
-        if (!MessageDigest.isEqual(digest.digest(), tail.toByteArray())) {
-            throw failure(
+        if (!MessageDigest.isEqual(digest.digest(), unhashedTail.toByteArray())) {
+            throw snapshotError(
                     "sha256 checksum mismatch in the downloaded snapshot ("
-                            + size
+                            + downloadedBytes
                             + " bytes); save it again");
         }
     }

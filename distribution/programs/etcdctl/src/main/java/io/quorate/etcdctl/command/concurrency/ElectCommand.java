@@ -53,7 +53,7 @@ public final class ElectCommand {
         }
         String name = invocation.arguments().getFirst();
         try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            if (listen) new Observer(context, client, name).run();
+            if (listen) new LeaderObserver(context, client, name).run();
             else campaign(context, client, name, invocation.arguments().get(1));
         }
     }
@@ -81,14 +81,14 @@ public final class ElectCommand {
     }
 
     /** Prints each leader and its proposals until interrupted. */
-    private static final class Observer {
+    private static final class LeaderObserver {
         private final CommandContext context;
         private final EtcdctlClient client;
         private final ByteString prefix;
         private Optional<Watch> activeWatch = Optional.empty();
         private boolean stopped;
 
-        Observer(CommandContext context, EtcdctlClient client, String name) {
+        LeaderObserver(CommandContext context, EtcdctlClient client, String name) {
             this.context = context;
             this.client = client;
             this.prefix = KeyRanges.fromLatin1(name + "/");
@@ -165,7 +165,7 @@ public final class ElectCommand {
 
         /** Prints the leader's proposals until its key is deleted. */
         private void printProposals(RangeResponse leader) {
-            print(leader);
+            printLeader(leader);
             WatchCreateRequest leaderKeyRequest =
                     WatchCreateRequest.newBuilder()
                             .setKey(leader.getKvs(0).getKey())
@@ -177,7 +177,7 @@ public final class ElectCommand {
                         response = watch.next()) {
                     for (Event event : response.get().getEventsList()) {
                         if (event.getType() == Event.EventType.DELETE) return;
-                        print(
+                        printLeader(
                                 RangeResponse.newBuilder()
                                         .setHeader(response.get().getHeader())
                                         .addKvs(event.getKv())
@@ -187,7 +187,7 @@ public final class ElectCommand {
             }
         }
 
-        private void print(RangeResponse leader) {
+        private void printLeader(RangeResponse leader) {
             context.printer().get(leader);
             context.terminal().flush();
         }

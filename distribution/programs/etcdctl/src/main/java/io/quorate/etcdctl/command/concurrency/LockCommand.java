@@ -48,7 +48,7 @@ public final class LockCommand {
                         new LogLine(
                                         "warn",
                                         Instant.now(),
-                                        CommandContext.LOGGER,
+                                        CommandContext.CLIENT_LOGGER_NAME,
                                         "client/LockCommand.java",
                                         "WithTTL(): TTL should be > 0, preserving current TTL")
                                 .with("current-session-ttl", DEFAULT_TTL_SECONDS)
@@ -78,7 +78,7 @@ public final class LockCommand {
                 throw new ExitException(ExitException.ERROR, "context canceled");
             }
             if (command.isEmpty()) holdUntilSignal(context, contender, signalReceived);
-            else runLocked(contender, revision.get(), command);
+            else runWhileLocked(contender, revision.get(), command);
         } catch (IllegalStateException expired) {
             throw new ExitException(ExitException.ERROR, "mutex: " + expired.getMessage());
         }
@@ -103,16 +103,17 @@ public final class LockCommand {
     }
 
     /** Runs the command while holding the lock, and exits with its exit code. */
-    private static void runLocked(LockContender contender, long revision, List<String> command) {
-        Map<String, String> variables =
+    private static void runWhileLocked(
+            LockContender contender, long revision, List<String> command) {
+        Map<String, String> environment =
                 Map.of(
                         "ETCD_LOCK_KEY",
                         KeyRanges.toLatin1(contender.key()),
                         "ETCD_LOCK_REV",
                         String.valueOf(revision));
         try {
-            int code = ChildProcess.run(command, variables);
-            if (code != 0) throw new ExitException(code, "exit status " + code);
+            int exitCode = ChildProcess.run(command, environment);
+            if (exitCode != 0) throw new ExitException(exitCode, "exit status " + exitCode);
         } catch (ExecException e) {
             throw new ExitException(ExitException.ERROR, e.getMessage());
         } finally {

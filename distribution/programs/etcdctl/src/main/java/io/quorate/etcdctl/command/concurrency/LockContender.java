@@ -73,7 +73,7 @@ final class LockContender {
      * @return the store revision at acquisition, or empty if {@link #cancel} was called
      */
     Optional<Long> acquire(ByteString value) {
-        TxnResponse txnResponse = client.write(KVGrpc.getTxnMethod(), enqueueTxn(value));
+        TxnResponse txnResponse = client.write(KVGrpc.getTxnMethod(), buildEnqueueTxn(value));
         keyRevision =
                 txnResponse.getSucceeded()
                         ? txnResponse.getHeader().getRevision()
@@ -88,12 +88,14 @@ final class LockContender {
             return Optional.of(txnResponse.getHeader().getRevision());
         }
         if (!awaitPredecessors()) return Optional.empty();
-        RangeResponse ownKey = readKey();
-        if (ownKey.getKvsCount() == 0) throw new IllegalStateException("session is expired");
-        return Optional.of(ownKey.getHeader().getRevision());
+        RangeResponse ownKeyResponse = readKey();
+        if (ownKeyResponse.getKvsCount() == 0) {
+            throw new IllegalStateException("session is expired");
+        }
+        return Optional.of(ownKeyResponse.getHeader().getRevision());
     }
 
-    private TxnRequest enqueueTxn(ByteString value) {
+    private TxnRequest buildEnqueueTxn(ByteString value) {
         RequestOp ownerQuery =
                 RequestOp.newBuilder()
                         .setRequestRange(firstByCreateRevision(RangeRequest.SortOrder.ASCEND))
@@ -140,11 +142,13 @@ final class LockContender {
                         .setMaxCreateRevision(keyRevision - 1)
                         .build();
         while (true) {
-            RangeResponse predecessor = client.read(KVGrpc.getRangeMethod(), predecessorQuery);
-            if (predecessor.getKvsCount() == 0) return true;
+            RangeResponse predecessorResponse =
+                    client.read(KVGrpc.getRangeMethod(), predecessorQuery);
+            if (predecessorResponse.getKvsCount() == 0) return true;
             boolean deleted =
                     awaitDeletion(
-                            predecessor.getKvs(0).getKey(), predecessor.getHeader().getRevision());
+                            predecessorResponse.getKvs(0).getKey(),
+                            predecessorResponse.getHeader().getRevision());
             if (!deleted) return false;
         }
     }

@@ -37,16 +37,18 @@ final class CompareParser {
      * @throws ExitException with code 3 if the line is not a valid comparison
      */
     static Compare parse(String line) {
-        int parenthesis = line.indexOf('(');
-        if (parenthesis < 0) throw invalidInput("malformed comparison: " + line);
+        int parenthesisIndex = line.indexOf('(');
+        if (parenthesisIndex < 0) throw invalidInputError("malformed comparison: " + line);
         CompareParser parser =
                 new CompareParser(
-                        line, line.substring(0, parenthesis), line.substring(parenthesis + 1));
+                        line,
+                        line.substring(0, parenthesisIndex),
+                        line.substring(parenthesisIndex + 1));
         parser.tokenize();
         return parser.buildCompare();
     }
 
-    private static ExitException invalidInput(String message) {
+    private static ExitException invalidInputError(String message) {
         return new ExitException(ExitException.INVALID_INPUT, message);
     }
 
@@ -54,15 +56,15 @@ final class CompareParser {
         key = readQuoted();
         if (!remaining.startsWith(") ")) throw malformedComparisonError();
         remaining = remaining.substring(1).stripLeading();
-        int space = remaining.indexOf(' ');
-        operator = space < 0 ? remaining : remaining.substring(0, space);
-        if (space < 0) throw malformedComparisonError();
-        remaining = remaining.substring(space);
+        int spaceIndex = remaining.indexOf(' ');
+        operator = spaceIndex < 0 ? remaining : remaining.substring(0, spaceIndex);
+        if (spaceIndex < 0) throw malformedComparisonError();
+        remaining = remaining.substring(spaceIndex);
         value = readQuoted();
     }
 
     private ExitException malformedComparisonError() {
-        return invalidInput(
+        return invalidInputError(
                 "malformed comparison: "
                         + line
                         + "; got "
@@ -110,7 +112,7 @@ final class CompareParser {
             case "lease" ->
                     compare.setTarget(Compare.CompareTarget.LEASE).setLease(parseNumber(16));
             default ->
-                    throw invalidInput(
+                    throw invalidInputError(
                             "malformed comparison: " + line + " (unknown target " + target + ")");
         }
         return compare.setResult(parseOperator()).build();
@@ -120,7 +122,7 @@ final class CompareParser {
         try {
             return GoFormat.parseInt(value, radix);
         } catch (InvalidValueException e) {
-            throw invalidInput("invalid txn compare request: " + line);
+            throw invalidInputError("invalid txn compare request: " + line);
         }
     }
 
@@ -131,7 +133,7 @@ final class CompareParser {
             case "<" -> Compare.CompareResult.LESS;
             case ">" -> Compare.CompareResult.GREATER;
             default ->
-                    throw invalidInput(
+                    throw invalidInputError(
                             "malformed comparison: "
                                     + line
                                     + " (unknown operator "

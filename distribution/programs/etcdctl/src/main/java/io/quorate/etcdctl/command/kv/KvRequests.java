@@ -154,16 +154,16 @@ public final class KvRequests {
     }
 
     private static void applyRevisionFilters(RangeRequest.Builder request, FlagValues flags) {
-        long minCreate = flags.getLong("min-create-rev");
-        long maxCreate = flags.getLong("max-create-rev");
-        long minMod = flags.getLong("min-mod-rev");
-        long maxMod = flags.getLong("max-mod-rev");
-        checkMinMax("getMinCreateRev", minCreate, "getMaxCreateRev", maxCreate);
-        checkMinMax("getMinModRev", minMod, "getMaxModRev", maxMod);
-        if (minCreate > 0) request.setMinCreateRevision(minCreate);
-        if (maxCreate > 0) request.setMaxCreateRevision(maxCreate);
-        if (minMod > 0) request.setMinModRevision(minMod);
-        if (maxMod > 0) request.setMaxModRevision(maxMod);
+        long minCreateRevision = flags.getLong("min-create-rev");
+        long maxCreateRevision = flags.getLong("max-create-rev");
+        long minModRevision = flags.getLong("min-mod-rev");
+        long maxModRevision = flags.getLong("max-mod-rev");
+        checkMinMax("getMinCreateRev", minCreateRevision, "getMaxCreateRev", maxCreateRevision);
+        checkMinMax("getMinModRev", minModRevision, "getMaxModRev", maxModRevision);
+        if (minCreateRevision > 0) request.setMinCreateRevision(minCreateRevision);
+        if (maxCreateRevision > 0) request.setMaxCreateRevision(maxCreateRevision);
+        if (minModRevision > 0) request.setMinModRevision(minModRevision);
+        if (maxModRevision > 0) request.setMaxModRevision(maxModRevision);
     }
 
     private static void checkMinMax(String minName, long min, String maxName, long max) {

@@ -80,13 +80,13 @@ public final class TxnCommand {
         TxnRequest request =
                 new TxnCommand(invocation.terminal(), invocation.flags().getBoolean("interactive"))
                         .readRequest();
-        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
             boolean readOnly = isReadOnly(request);
             context.printer()
                     .txn(
                             readOnly
-                                    ? cluster.read(KVGrpc.getTxnMethod(), request)
-                                    : cluster.write(KVGrpc.getTxnMethod(), request));
+                                    ? client.read(KVGrpc.getTxnMethod(), request)
+                                    : client.write(KVGrpc.getTxnMethod(), request));
         }
     }
 
@@ -102,7 +102,7 @@ public final class TxnCommand {
         for (String line = readLine(); !line.isEmpty(); line = readLine()) {
             request.addCompare(CompareParser.parse(line));
         }
-        Program parser = requestParser();
+        Program parser = createRequestParser();
         prompt("success requests (get, put, del):");
         for (String line = readLine(); !line.isEmpty(); line = readLine()) {
             request.addSuccess(parseRequest(parser, line));
@@ -134,13 +134,13 @@ public final class TxnCommand {
      * Returns a program whose {@code put}, {@code get} and {@code del} commands capture their
      * request instead of sending it.
      */
-    private Program requestParser() {
+    private Program createRequestParser() {
         Command put =
                 Command.leaf(
                         KvCommands.put().use(),
                         "",
                         invocation ->
-                                capture(
+                                captureRequest(
                                         RequestOp.newBuilder()
                                                 .setRequestPut(
                                                         KvRequests.buildPutRequest(
@@ -153,7 +153,7 @@ public final class TxnCommand {
                         KvCommands.get().use(),
                         "",
                         invocation ->
-                                capture(
+                                captureRequest(
                                         RequestOp.newBuilder()
                                                 .setRequestRange(
                                                         KvRequests.buildRangeRequest(
@@ -165,7 +165,7 @@ public final class TxnCommand {
                         KvCommands.delete().use(),
                         "",
                         invocation ->
-                                capture(
+                                captureRequest(
                                         RequestOp.newBuilder()
                                                 .setRequestDeleteRange(
                                                         KvRequests.buildDeleteRequest(
@@ -177,7 +177,7 @@ public final class TxnCommand {
                 Command.parent("", "", "", put, get, delete), List.of(), "", terminal, Map.of());
     }
 
-    private void capture(RequestOp.Builder request) {
+    private void captureRequest(RequestOp.Builder request) {
         parsedRequest = Optional.of(request.build());
     }
 

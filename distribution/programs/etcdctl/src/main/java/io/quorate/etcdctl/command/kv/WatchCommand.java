@@ -79,7 +79,7 @@ public final class WatchCommand {
         CommandContext context = CommandContext.create(invocation);
         try (EtcdctlClient client = context.connectForWatch()) {
             new WatchCommand(context, client, invocation.environment())
-                    .watchAndPrint(spec, spec.request());
+                    .watchAndPrint(spec, spec.toCreateRequest());
         } catch (InvalidWatchException e) {
             throw ExitException.badArguments(String.valueOf(e.getMessage()));
         }
@@ -144,7 +144,7 @@ public final class WatchCommand {
             WatchSpec spec =
                     WatchSpec.parse(
                             watchArgs, FlagValues.parse(List.of(FLAGS), watchArgs), environment);
-            WatchCreateRequest request = spec.request();
+            WatchCreateRequest request = spec.toCreateRequest();
             // Create the watch synchronously, so that a progress request on the next line includes
             // it.
             Optional<Watch> createdWatch = openWatch(request);
@@ -236,25 +236,30 @@ public final class WatchCommand {
     }
 
     private void runChildCommand(List<String> command, long revision, Event event) {
-        Map<String, String> variables = new HashMap<>();
-        variables.put("ETCD_WATCH_REVISION", String.valueOf(revision));
-        variables.put("ETCD_WATCH_EVENT_TYPE", GoFormat.quote(event.getType().name()));
-        variables.put("ETCD_WATCH_KEY", GoFormat.quote(KeyRanges.toLatin1(event.getKv().getKey())));
-        variables.put(
+        Map<String, String> childEnvironment = new HashMap<>();
+        childEnvironment.put("ETCD_WATCH_REVISION", String.valueOf(revision));
+        childEnvironment.put("ETCD_WATCH_EVENT_TYPE", GoFormat.quote(event.getType().name()));
+        childEnvironment.put(
+                "ETCD_WATCH_KEY", GoFormat.quote(KeyRanges.toLatin1(event.getKv().getKey())));
+        childEnvironment.put(
                 "ETCD_WATCH_VALUE", GoFormat.quote(KeyRanges.toLatin1(event.getKv().getValue())));
-        String failure;
+        String failureMessage;
         try {
-            int code = ChildProcess.run(command, variables);
-            if (code == 0) return;
-            failure = "exit status " + code;
+            int exitCode = ChildProcess.run(command, childEnvironment);
+            if (exitCode == 0) return;
+            failureMessage = "exit status " + exitCode;
         } catch (ExecException e) {
-            failure = e.getMessage();
+            failureMessage = e.getMessage();
         }
         List<String> quotedArgs = new ArrayList<>();
         for (String arg : command) quotedArgs.add(GoFormat.quote(arg));
         context.terminal()
                 .printlnErr(
-                        "command [" + String.join(" ", quotedArgs) + "] error (" + failure + ")");
+                        "command ["
+                                + String.join(" ", quotedArgs)
+                                + "] error ("
+                                + failureMessage
+                                + ")");
         throw ExitException.silently(ExitException.ERROR);
     }
 }

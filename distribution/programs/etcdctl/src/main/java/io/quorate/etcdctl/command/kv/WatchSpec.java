@@ -17,7 +17,7 @@ import java.util.Map;
  * @param command the command and its arguments, or empty
  */
 record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
-    private static final String BAD_ARGUMENT_COUNT = "bad number of arguments";
+    private static final String BAD_ARGUMENT_COUNT_MESSAGE = "bad number of arguments";
     private static final String SEPARATOR = "--";
 
     /** Thrown when the arguments do not describe a valid key range. */
@@ -41,7 +41,7 @@ record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
         int separatorIndex = args.indexOf(SEPARATOR);
         if (separatorIndex >= 0 && separatorIndex == args.size() - 1) {
             throw ExitException.badArguments(
-                    BAD_ARGUMENT_COUNT + " (found separator --, but no commands)");
+                    BAD_ARGUMENT_COUNT_MESSAGE + " (found separator --, but no commands)");
         }
         List<String> command =
                 separatorIndex < 0 ? List.of() : args.subList(separatorIndex + 1, args.size());
@@ -49,18 +49,18 @@ record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
         if (!key.isEmpty()) {
             if (!keys.isEmpty()) {
                 throw ExitException.badArguments(
-                        BAD_ARGUMENT_COUNT + " (found conflicting environment key)");
+                        BAD_ARGUMENT_COUNT_MESSAGE + " (found conflicting environment key)");
             }
             keys = rangeEnd.isEmpty() ? List.of(key) : List.of(key, rangeEnd);
         }
         if (separatorIndex < 0 && keys.isEmpty()) {
-            throw ExitException.badArguments(BAD_ARGUMENT_COUNT);
+            throw ExitException.badArguments(BAD_ARGUMENT_COUNT_MESSAGE);
         }
         return new WatchSpec(keys, command, flags);
     }
 
-    WatchCreateRequest request() throws InvalidWatchException {
-        if (keys.isEmpty()) throw new InvalidWatchException(BAD_ARGUMENT_COUNT);
+    WatchCreateRequest toCreateRequest() throws InvalidWatchException {
+        if (keys.isEmpty()) throw new InvalidWatchException(BAD_ARGUMENT_COUNT_MESSAGE);
         boolean prefix = flags.getBoolean("prefix");
         WatchCreateRequest.Builder request =
                 WatchCreateRequest.newBuilder()

@@ -30,7 +30,8 @@ public final class DataDirCommand {
         return Command.leaf(
                 "migrate",
                 "Migrates keys in a v2 store to a mvcc store",
-                invocation -> delegate(invocation, List.of(DATA_DIR), "migrate", "--v2-keys"),
+                invocation ->
+                        delegateToEtcdutl(invocation, List.of(DATA_DIR), "migrate", "--v2-keys"),
                 Flag.string(DATA_DIR, "Path to the data directory"),
                 NO_TTL,
                 Flag.string("transformer", "Path to the user-provided transformer program"),
@@ -43,7 +44,7 @@ public final class DataDirCommand {
      *
      * @param requiredFlags the flags that must be set
      */
-    public static void delegate(
+    public static void delegateToEtcdutl(
             Invocation invocation, List<String> requiredFlags, String... command) {
         for (String flag : requiredFlags) {
             if (!invocation.flags().isSet(flag)) {
@@ -63,8 +64,8 @@ public final class DataDirCommand {
         }
         invocation.terminal().flush();
         try {
-            int code = ChildProcess.run(args, Map.of());
-            if (code != 0) throw ExitException.silently(code);
+            int exitCode = ChildProcess.run(args, Map.of());
+            if (exitCode != 0) throw ExitException.silently(exitCode);
         } catch (ExecException e) {
             throw new ExitException(ExitException.ERROR, e.getMessage());
         }

@@ -39,7 +39,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * changes with one transaction per revision.
  */
 public final class MakeMirrorCommand {
-    private static final int BATCH_KEYS = 1000;
+    private static final int KEYS_PER_BATCH = 1000;
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(30);
 
     private final EtcdctlClient source;
@@ -169,7 +169,7 @@ public final class MakeMirrorCommand {
      * @param afterRevision the revision after which to start, or 0 to copy all keys first
      */
     private void run(long afterRevision) {
-        long revision = afterRevision == 0 ? copyAll() : afterRevision;
+        long revision = afterRevision == 0 ? copyAllKeys() : afterRevision;
         WatchCreateRequest watchRequest =
                 WatchCreateRequest.newBuilder()
                         .setKey(rangeStart())
@@ -198,7 +198,7 @@ public final class MakeMirrorCommand {
     }
 
     /** Copies all keys as of one revision and returns that revision. */
-    private long copyAll() {
+    private long copyAllKeys() {
         RangeRequest revisionRequest =
                 RangeRequest.newBuilder().setKey(rangeStart()).setLimit(1).build();
         long revision =
@@ -207,7 +207,7 @@ public final class MakeMirrorCommand {
                 RangeRequest.newBuilder()
                         .setKey(rangeStart())
                         .setRangeEnd(rangeEnd())
-                        .setLimit(BATCH_KEYS)
+                        .setLimit(KEYS_PER_BATCH)
                         .setRevision(revision);
         RangeResponse response;
         do {
@@ -231,8 +231,8 @@ public final class MakeMirrorCommand {
     }
 
     /**
-     * Applies a watch response. It may span several revisions, and one revision may exceed {@code
-     * --max-txn-ops}.
+     * Applies the events of a watch response with one transaction per revision. A revision with
+     * more than {@code --max-txn-ops} events is split across several transactions.
      */
     private void applyEvents(WatchResponse response) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
@@ -240,12 +240,12 @@ public final class MakeMirrorCommand {
         for (Event event : response.getEventsList()) {
             long eventRevision = event.getKv().getModRevision();
             boolean isTxnFull = txn.getSuccessCount() == maxTxnOps;
-            if (revision != 0 && eventRevision > revision || isTxnFull) commit(txn);
+            if (revision != 0 && eventRevision > revision || isTxnFull) commitAndClear(txn);
             revision = eventRevision;
             txn.addSuccess(toRequestOp(event));
             mirroredCount.incrementAndGet();
         }
-        commit(txn);
+        commitAndClear(txn);
     }
 
     private RequestOp toRequestOp(Event event) {
@@ -268,7 +268,7 @@ public final class MakeMirrorCommand {
         };
     }
 
-    private void commit(TxnRequest.Builder txn) {
+    private void commitAndClear(TxnRequest.Builder txn) {
         if (txn.getSuccessCount() == 0) return;
         destination.write(KVGrpc.getTxnMethod(), txn.build());
         txn.clearSuccess();

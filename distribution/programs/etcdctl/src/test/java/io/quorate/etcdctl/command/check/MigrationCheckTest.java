@@ -21,7 +21,7 @@ final class MigrationCheckTest {
     void quorateWithOneSupportedEtcdVersionPasses() {
         assertEquals(
                 List.of(),
-                problems(status("3.5.34"), status("3.5.37"), status(EtcdRelease.VERSION)));
+                findProblems(status("3.5.34"), status("3.5.37"), status(EtcdRelease.VERSION)));
     }
 
     @Test
@@ -40,14 +40,15 @@ final class MigrationCheckTest {
 
     @Test
     void unixSocketPeerUrlIsReported() {
-        assertTrue(MigrationCheck.checkPeerUrl("https://etcd-1.example:2380").isEmpty());
-        assertTrue(MigrationCheck.checkPeerUrl("http://[::1]:2380").isEmpty());
-        assertTrue(MigrationCheck.checkPeerUrl("http://etcd_1:2380").isEmpty());
-        assertTrue(MigrationCheck.checkPeerUrl("unix://etcd:2380").isPresent());
+        assertTrue(MigrationCheck.findPeerUrlProblem("https://etcd-1.example:2380").isEmpty());
+        assertTrue(MigrationCheck.findPeerUrlProblem("http://[::1]:2380").isEmpty());
+        assertTrue(MigrationCheck.findPeerUrlProblem("http://etcd_1:2380").isEmpty());
+        assertTrue(MigrationCheck.findPeerUrlProblem("unix://etcd:2380").isPresent());
     }
 
-    private static void assertSingleProblem(String expected, StatusResponse.Builder... members) {
-        List<String> problems = problems(members);
+    private static void assertSingleProblem(
+            String expected, StatusResponse.Builder... memberStatuses) {
+        List<String> problems = findProblems(memberStatuses);
         assertTrue(
                 problems.size() == 1 && problems.getFirst().contains(expected), problems::toString);
     }
@@ -56,9 +57,9 @@ final class MigrationCheckTest {
         return StatusResponse.newBuilder().setVersion(version).setLeader(1);
     }
 
-    private static List<String> problems(StatusResponse.Builder... members) {
+    private static List<String> findProblems(StatusResponse.Builder... memberStatuses) {
         return MigrationCheck.findProblems(
-                Stream.of(members)
+                Stream.of(memberStatuses)
                         .map(status -> new MigrationCheck.MemberStatus("m", "", status.build()))
                         .toList());
     }

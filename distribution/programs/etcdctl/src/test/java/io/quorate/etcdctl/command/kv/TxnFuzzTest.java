@@ -10,7 +10,7 @@ import java.util.List;
 
 /** Fuzz target for the standard input of {@code txn}, including the flags of its requests. */
 class TxnFuzzTest {
-    @FuzzTarget(rejects = ExitException.class, maxLength = 512)
+    @FuzzTarget(allowedExceptions = ExitException.class, maxLength = 512)
     void transaction(byte[] input) {
         OutputStream discard = OutputStream.nullOutputStream();
         var terminal = new Terminal(new ByteArrayInputStream(input), discard, discard);

@@ -32,12 +32,12 @@ final class TxnSyntaxTest {
     @Test
     @Tag("CT-24")
     void valueTargetParsesBytesAndLeaseTargetParsesHex() {
-        Compare value = CompareParser.parse("val(\"k\") != \"\\xff a\"");
-        assertEquals(Compare.CompareTarget.VALUE, value.getTarget());
-        assertEquals("\u00ff a", KeyRanges.toLatin1(value.getValue()));
-        Compare lease = CompareParser.parse("lease(`k`) < \"1f\"");
-        assertEquals(0x1f, lease.getLease());
-        assertEquals(Compare.CompareResult.LESS, lease.getResult());
+        Compare valueCompare = CompareParser.parse("val(\"k\") != \"\\xff a\"");
+        assertEquals(Compare.CompareTarget.VALUE, valueCompare.getTarget());
+        assertEquals("\u00ff a", KeyRanges.toLatin1(valueCompare.getValue()));
+        Compare leaseCompare = CompareParser.parse("lease(`k`) < \"1f\"");
+        assertEquals(0x1f, leaseCompare.getLease());
+        assertEquals(Compare.CompareResult.LESS, leaseCompare.getResult());
     }
 
     @ParameterizedTest

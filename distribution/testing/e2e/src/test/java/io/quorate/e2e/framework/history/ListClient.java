@@ -26,7 +26,7 @@ import java.util.Random;
  * transaction.
  */
 public final class ListClient {
-    private static final int LISTS = 3;
+    private static final int LIST_COUNT = 3;
     private static final int MAX_ELEMENTS = 40;
 
     private final int clientId;
@@ -48,9 +48,9 @@ public final class ListClient {
 
     public void runOperation() {
         List<String> keys = new ArrayList<>();
-        int first = random.nextInt(LISTS);
-        keys.add(key(first));
-        keys.add(key((first + 1) % LISTS));
+        int firstListIndex = random.nextInt(LIST_COUNT);
+        keys.add(key(firstListIndex));
+        keys.add(key((firstListIndex + 1) % LIST_COUNT));
         long invokedNanos = System.nanoTime();
         TxnResponse readResponse;
         try {
@@ -58,29 +58,29 @@ public final class ListClient {
         } catch (StatusRuntimeException readFailed) {
             return;
         }
-        List<List<String>> reads = parseLists(readResponse);
-        if (reads.stream().anyMatch(list -> list.size() >= MAX_ELEMENTS)) {
+        List<List<String>> listsRead = parseLists(readResponse);
+        if (listsRead.stream().anyMatch(list -> list.size() >= MAX_ELEMENTS)) {
             keySetNumber++;
         }
         List<ListAppendModel.Step> steps = new ArrayList<>();
         keys.forEach(key -> steps.add(new ListAppendModel.Read(key)));
         boolean appendTwo = random.nextInt(3) == 0;
         boolean readOnly = !appendTwo && random.nextInt(3) == 0;
-        TxnRequest.Builder write = TxnRequest.newBuilder();
+        TxnRequest.Builder writeTxn = TxnRequest.newBuilder();
         for (int i = 0; i < (readOnly ? 0 : appendTwo ? 2 : 1); i++) {
             String element = clientId + "." + ++appendCount;
             steps.add(new ListAppendModel.Append(keys.get(i), element));
-            List<String> extended = new ArrayList<>(reads.get(i));
-            extended.add(element);
-            write.addSuccess(put(keys.get(i), String.join(",", extended)));
+            List<String> extendedList = new ArrayList<>(listsRead.get(i));
+            extendedList.add(element);
+            writeTxn.addSuccess(put(keys.get(i), String.join(",", extendedList)));
         }
         for (int i = 0; i < keys.size(); i++) {
-            write.addCompare(compareUnchanged(keys.get(i), readResponse, i));
+            writeTxn.addCompare(compareUnchanged(keys.get(i), readResponse, i));
         }
-        Output result = new Output(reads);
+        Output result = new Output(listsRead);
         if (!readOnly) {
             try {
-                if (!client.kv().txn(write.build()).getSucceeded()) {
+                if (!client.kv().txn(writeTxn.build()).getSucceeded()) {
                     return;
                 }
             } catch (StatusRuntimeException outcomeUnknown) {

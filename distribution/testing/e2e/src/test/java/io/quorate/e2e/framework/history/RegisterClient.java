@@ -29,14 +29,14 @@ import java.util.Random;
  * checker.
  */
 public final class RegisterClient {
-    public static final int KEYS = 4;
+    public static final int KEY_COUNT = 4;
 
     private final int clientId;
     private final Client client;
     private final Random random;
     private final Map<String, List<Operation<Input, Output>>> histories = new HashMap<>();
     // The last value read or written per key, which the next compare-and-swap expects.
-    private final Map<String, String> lastSeen = new HashMap<>();
+    private final Map<String, String> lastSeenValues = new HashMap<>();
     private int valueCounter;
 
     public RegisterClient(int clientId, Client client, Random random) {
@@ -50,7 +50,7 @@ public final class RegisterClient {
     }
 
     public void runOperation() {
-        String key = key(random.nextInt(KEYS));
+        String key = key(random.nextInt(KEY_COUNT));
         Input input = randomInput(key);
         long invokedNanos = System.nanoTime();
         Output output = null;
@@ -61,7 +61,7 @@ public final class RegisterClient {
         }
         record(key, new Operation<>(clientId, input, output, invokedNanos, System.nanoTime()));
         if (output != null) {
-            lastSeen.put(key, output.written() ? writtenValue(input) : output.value());
+            lastSeenValues.put(key, output.written() ? writtenValue(input) : output.value());
         }
     }
 
@@ -93,7 +93,7 @@ public final class RegisterClient {
         return switch (random.nextInt(20)) {
             case 0 -> new RegisterModel.Write(null);
             case 1, 2, 3, 4, 5, 6 -> new RegisterModel.Write(value);
-            case 7, 8, 9, 10 -> new RegisterModel.CompareAndSwap(lastSeen.get(key), value);
+            case 7, 8, 9, 10 -> new RegisterModel.CompareAndSwap(lastSeenValues.get(key), value);
             default -> new RegisterModel.Read();
         };
     }
@@ -107,13 +107,13 @@ public final class RegisterClient {
     }
 
     private Output execute(String key, Input input) {
-        ByteString name = ByteString.copyFromUtf8(key);
+        ByteString keyBytes = ByteString.copyFromUtf8(key);
         return switch (input) {
             case RegisterModel.Read read ->
                     Output.observed(client.kv().get(key).map(this::valueOf).orElse(null));
             case RegisterModel.Write(String value) -> {
                 if (value == null) {
-                    client.kv().delete(DeleteRangeRequest.newBuilder().setKey(name).build());
+                    client.kv().delete(DeleteRangeRequest.newBuilder().setKey(keyBytes).build());
                 } else {
                     client.kv().put(key, value);
                 }
@@ -124,7 +124,9 @@ public final class RegisterClient {
                             client.kv()
                                     .txn(
                                             compareAndSwapRequest(
-                                                    name, Optional.ofNullable(expected), value)));
+                                                    keyBytes,
+                                                    Optional.ofNullable(expected),
+                                                    value)));
         };
     }
 

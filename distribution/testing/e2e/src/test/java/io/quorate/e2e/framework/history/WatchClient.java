@@ -25,12 +25,12 @@ import java.util.TreeMap;
  * Watches all keys from revision 1, resumes across member failures, and records what it receives.
  */
 public final class WatchClient implements Runnable {
-    private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
+    private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
     private static final Request WATCH_REQUEST = new Request(key -> true, 1, true, true, true);
 
     private final Watch watch;
     private final String lastKey;
-    private final List<Response> received = new ArrayList<>();
+    private final List<Response> receivedResponses = new ArrayList<>();
 
     /**
      * Creates the watch.
@@ -42,8 +42,8 @@ public final class WatchClient implements Runnable {
         this.watch =
                 client.watch(
                         WatchCreateRequest.newBuilder()
-                                .setKey(ALL)
-                                .setRangeEnd(ALL)
+                                .setKey(ALL_KEYS)
+                                .setRangeEnd(ALL_KEYS)
                                 .setStartRevision(1)
                                 .setPrevKv(true)
                                 .build());
@@ -58,7 +58,7 @@ public final class WatchClient implements Runnable {
                 return;
             }
             WatchResponse message = next.get();
-            received.add(
+            receivedResponses.add(
                     message.getEventsCount() == 0
                             ? new WatchValidator.Progress(message.getHeader().getRevision())
                             : new WatchValidator.Events(
@@ -94,8 +94,10 @@ public final class WatchClient implements Runnable {
     /** Returns the changes that this watch received, by revision. */
     public Map<Long, List<Change>> changes() {
         Map<Long, List<Change>> changes = new TreeMap<>();
-        for (Response item : received) {
-            if (item instanceof WatchValidator.Events(long header, List<ObservedEvent> events)) {
+        for (Response item : receivedResponses) {
+            if (item
+                    instanceof
+                    WatchValidator.Events(long headerRevision, List<ObservedEvent> events)) {
                 for (ObservedEvent event : events) {
                     changes.computeIfAbsent(event.revision(), r -> new ArrayList<>())
                             .add(new Change(event.key(), event.value()));
@@ -113,6 +115,7 @@ public final class WatchClient implements Runnable {
             validator.recordWrite(revision.getKey(), revision.getValue());
             lastRevision = revision.getKey();
         }
-        return validator.check(List.of(new Session(WATCH_REQUEST, received)), lastRevision);
+        return validator.check(
+                List.of(new Session(WATCH_REQUEST, receivedResponses)), lastRevision);
     }
 }

@@ -30,15 +30,15 @@ final class AuditDispatcher implements AutoCloseable {
     private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
     /** Sentinel that ends the dispatcher thread. */
-    private static final AuditRecord END =
+    private static final AuditRecord SHUTDOWN_SENTINEL =
             new AuditRecord(Instant.EPOCH, "", "", "", "", List.of(), 0, 0, "", "");
 
     private final String name;
     private final AuditListener listener;
     private final BlockingQueue<AuditRecord> queue = new LinkedBlockingQueue<>(MAX_QUEUED_RECORDS);
     private final AtomicLong queuedChars = new AtomicLong();
-    private final AtomicLong dropped = new AtomicLong();
-    private final Counter droppedTotal;
+    private final AtomicLong unreportedDropCount = new AtomicLong();
+    private final Counter droppedCounter;
     private final Thread thread;
 
     /** Confined to the dispatcher thread. */
@@ -47,13 +47,14 @@ final class AuditDispatcher implements AutoCloseable {
     AuditDispatcher(String name, AuditListener listener, MetricRegistry metrics) {
         this.name = name;
         this.listener = listener;
-        this.droppedTotal =
+        this.droppedCounter =
                 metrics.counter(
                         "quorate_audit_left_out_total",
                         "The total number of audit records that were not delivered to a listener.",
                         "listener",
                         name);
-        this.thread = Thread.ofPlatform().daemon().name("audit-" + name).start(this::run);
+        this.thread =
+                Thread.ofPlatform().daemon().name("audit-" + name).start(this::runDeliveryLoop);
     }
 
     /** Enqueues a record, or drops it if the queue is full. Never blocks. */
@@ -74,11 +75,11 @@ final class AuditDispatcher implements AutoCloseable {
     }
 
     private void recordDropped(long count) {
-        dropped.addAndGet(count);
-        droppedTotal.add(count);
+        unreportedDropCount.addAndGet(count);
+        droppedCounter.add(count);
     }
 
-    private void run() {
+    private void runDeliveryLoop() {
         try {
             boolean ended = false;
             while (!ended) {
@@ -86,7 +87,7 @@ final class AuditDispatcher implements AutoCloseable {
                 batch.add(queue.take());
                 queue.drainTo(batch, MAX_BATCH_SIZE - 1);
                 // Requests aborted by the shutdown may be enqueued after the sentinel.
-                ended = batch.removeIf(record -> record == END);
+                ended = batch.removeIf(record -> record == SHUTDOWN_SENTINEL);
                 queuedChars.addAndGet(
                         -batch.stream().mapToLong(AuditDispatcher::sizeInChars).sum());
                 if (!batch.isEmpty()) deliver(batch);
@@ -105,12 +106,12 @@ final class AuditDispatcher implements AutoCloseable {
      * with the next.
      */
     private void deliver(List<AuditRecord> batch) {
-        long droppedBefore = dropped.getAndSet(0);
+        long droppedBefore = unreportedDropCount.getAndSet(0);
         try {
             listener.record(batch, droppedBefore);
             lastBatchFailed = false;
         } catch (Throwable e) {
-            dropped.addAndGet(droppedBefore);
+            unreportedDropCount.addAndGet(droppedBefore);
             recordDropped(batch.size());
             if (!lastBatchFailed) {
                 LOG.log(
@@ -126,7 +127,7 @@ final class AuditDispatcher implements AutoCloseable {
     public void close() {
         try {
             boolean drained =
-                    queue.offer(END, CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                    queue.offer(SHUTDOWN_SENTINEL, CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                             && thread.join(Duration.ofMillis(CLOSE_TIMEOUT_MILLIS));
             if (drained) return;
             LOG.log(

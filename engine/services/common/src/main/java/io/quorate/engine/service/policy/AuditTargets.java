@@ -17,7 +17,7 @@ public final class AuditTargets {
     private static final int MAX_KEY_BYTES = 256;
 
     private final List<Target> targets = new ArrayList<>(1);
-    private int omitted;
+    private int omittedCount;
 
     /** Adds a key. */
     public AuditTargets addKey(byte[] key) {
@@ -42,7 +42,10 @@ public final class AuditTargets {
         return this;
     }
 
-    /** Truncates a client-supplied string to 256 code points, the same length as keys. */
+    /**
+     * Truncates a client-supplied string to 256 code points, matching the limit of 256 bytes for
+     * keys.
+     */
     public static String truncate(String text) {
         if (text.codePointCount(0, text.length()) <= MAX_KEY_BYTES) return text;
         return text.substring(0, text.offsetByCodePoints(0, MAX_KEY_BYTES)) + "...";
@@ -50,7 +53,7 @@ public final class AuditTargets {
 
     private boolean omitIfFull() {
         if (targets.size() < MAX_TARGETS) return false;
-        omitted++;
+        omittedCount++;
         return true;
     }
 
@@ -64,12 +67,12 @@ public final class AuditTargets {
     }
 
     /** Returns the targets that were kept. */
-    public List<Target> list() {
+    public List<Target> targets() {
         return targets;
     }
 
     /** Returns the number of targets that were omitted because of the limit. */
-    public int omitted() {
-        return omitted;
+    public int omittedCount() {
+        return omittedCount;
     }
 }

@@ -48,7 +48,10 @@ public final class AuditTrail implements AutoCloseable {
         for (AuditDispatcher dispatcher : dispatchers) dispatcher.add(record);
     }
 
-    /** Delivers the queued records and closes the listeners, allowing each five seconds. */
+    /**
+     * Delivers the queued records and closes the listeners. For each listener, waits up to five
+     * seconds for queue space and up to five seconds for delivery.
+     */
     @Override
     public void close() {
         for (AuditDispatcher dispatcher : dispatchers) dispatcher.close();

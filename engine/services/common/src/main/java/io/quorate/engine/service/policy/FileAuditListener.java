@@ -22,7 +22,7 @@ public final class FileAuditListener implements AuditListener {
     private final InstantSource clock;
 
     /** Whether a failed write may have left an incomplete line at the end of the file. */
-    private boolean partialLine;
+    private boolean mayHavePartialLine;
 
     /**
      * Opens the file for appending, creating it if necessary.
@@ -47,12 +47,12 @@ public final class FileAuditListener implements AuditListener {
     @Override
     public void record(List<AuditRecord> records, long dropped) throws IOException {
         ByteArrayOutputStream lines = new ByteArrayOutputStream(records.size() * 256);
-        if (partialLine) lines.write('\n');
+        if (mayHavePartialLine) lines.write('\n');
         if (dropped > 0) appendLine(lines, gapRecord(dropped));
         for (AuditRecord record : records) appendLine(lines, record.toJson());
-        partialLine = true;
+        mayHavePartialLine = true;
         file.write(lines.toByteArray());
-        partialLine = false;
+        mayHavePartialLine = false;
     }
 
     /** Returns the line that marks a gap of dropped records at this position. */

@@ -2,8 +2,8 @@ package io.quorate.engine.service.policy;
 
 /**
  * A rate limiter (generic cell rate algorithm, GCRA) with a 100 ms burst. Each consumed unit
- * advances a theoretical arrival time, and a request must wait while that time is more than the
- * burst ahead. An oversized request is admitted and delays later requests. Not thread-safe.
+ * advances a theoretical arrival time, and a request must wait while that time is more than 100 ms
+ * in the future. An oversized request is admitted and delays later requests. Not thread-safe.
  */
 final class RateLimiter {
     /** The burst allowed after an idle period, as time at the configured rate. */

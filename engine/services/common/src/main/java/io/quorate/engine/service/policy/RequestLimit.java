@@ -34,7 +34,7 @@ public record RequestLimit(
         ALL
     }
 
-    private static final String SYNTAX =
+    private static final String SYNTAX_HELP =
             "expected a scope (user:NAME, role:NAME, prefix:KEY_PREFIX or all) followed by limits,"
                     + " for example user:alice calls=100 bytes=4MiB open=10";
 
@@ -47,17 +47,19 @@ public record RequestLimit(
      */
     public static RequestLimit parse(String text) {
         String[] tokens = text.strip().split("\\s+");
-        int colon = tokens[0].indexOf(':');
-        Scope scope = parseScope(colon < 0 ? tokens[0] : tokens[0].substring(0, colon), text);
-        String name = colon < 0 ? "" : decode(tokens[0].substring(colon + 1), text);
-        if (name.isEmpty() != (scope == Scope.ALL)) throw invalid(text);
+        int colonIndex = tokens[0].indexOf(':');
+        Scope scope =
+                parseScope(colonIndex < 0 ? tokens[0] : tokens[0].substring(0, colonIndex), text);
+        String name =
+                colonIndex < 0 ? "" : percentDecode(tokens[0].substring(colonIndex + 1), text);
+        if (name.isEmpty() != (scope == Scope.ALL)) throw invalidLimitError(text);
         Map<String, String> values = new HashMap<>();
         for (int i = 1; i < tokens.length; i++) {
-            int equals = tokens[i].indexOf('=');
-            if (equals < 1) throw invalid(text);
-            values.put(tokens[i].substring(0, equals), tokens[i].substring(equals + 1));
+            int equalsIndex = tokens[i].indexOf('=');
+            if (equalsIndex < 1) throw invalidLimitError(text);
+            values.put(tokens[i].substring(0, equalsIndex), tokens[i].substring(equalsIndex + 1));
         }
-        if (values.isEmpty()) throw invalid(text);
+        if (values.isEmpty()) throw invalidLimitError(text);
         Settings settings = new Settings("limit \"" + tokens[0] + "\"", values);
         RequestLimit limit =
                 new RequestLimit(
@@ -74,19 +76,19 @@ public record RequestLimit(
         for (Scope scope : Scope.values()) {
             if (scope.name().toLowerCase(Locale.ROOT).equals(keyword)) return scope;
         }
-        throw invalid(text);
+        throw invalidLimitError(text);
     }
 
-    private static String decode(String name, String text) {
+    private static String percentDecode(String name, String text) {
         try {
             return URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            throw invalid(text);
+            throw invalidLimitError(text);
         }
     }
 
-    private static IllegalArgumentException invalid(String text) {
-        return new IllegalArgumentException("invalid limit \"" + text + "\": " + SYNTAX);
+    private static IllegalArgumentException invalidLimitError(String text) {
+        return new IllegalArgumentException("invalid limit \"" + text + "\": " + SYNTAX_HELP);
     }
 
     /** Returns the label used in messages and metrics, such as {@code user:alice}. */

@@ -131,7 +131,7 @@ public final class RequestLimiter {
     }
 
     private static Optional<Permit> reject(Bucket bucket, Permit permit) {
-        bucket.rejected.increment();
+        bucket.rejectedCounter.increment();
         permit.close();
         return Optional.empty();
     }
@@ -164,7 +164,7 @@ public final class RequestLimiter {
     private final class LimitState {
         private final RequestLimit limit;
         private final byte[] prefix;
-        private final Counter rejected;
+        private final Counter rejectedCounter;
 
         /** Keyed by user for a per-user limit; otherwise a single entry with an empty key. */
         private final Map<String, Bucket> buckets = new ConcurrentHashMap<>();
@@ -172,7 +172,7 @@ public final class RequestLimiter {
         LimitState(RequestLimit limit, MetricRegistry metrics) {
             this.limit = limit;
             this.prefix = limit.name().getBytes(StandardCharsets.UTF_8);
-            this.rejected =
+            this.rejectedCounter =
                     metrics.counter(
                             "quorate_limited_calls_refused_total",
                             "The total number of requests rejected by a rate or concurrency limit.",
@@ -200,21 +200,21 @@ public final class RequestLimiter {
         Bucket bucket(RequestInfo request) {
             return buckets.computeIfAbsent(
                     isPerUser() ? request.user() : "",
-                    name -> new Bucket(limit, rejected, nanoClock.getAsLong()));
+                    name -> new Bucket(limit, rejectedCounter, nanoClock.getAsLong()));
         }
     }
 
     /** The usage of one limit. Thread-safe. */
     private static final class Bucket {
-        final Counter rejected;
+        final Counter rejectedCounter;
 
         // Each is null if that dimension is unlimited.
         private final @Nullable RateLimiter requestRate;
         private final @Nullable RateLimiter byteRate;
         private final @Nullable Semaphore slots;
 
-        Bucket(RequestLimit limit, Counter rejected, long now) {
-            this.rejected = rejected;
+        Bucket(RequestLimit limit, Counter rejectedCounter, long now) {
+            this.rejectedCounter = rejectedCounter;
             this.requestRate =
                     limit.requestsPerSecond() == 0
                             ? null

@@ -39,8 +39,8 @@ class AuditTrailTest {
                 "",
                 "127.0.0.1:1",
                 "/etcdserverpb.KV/Put",
-                targets.list(),
-                targets.omitted(),
+                targets.targets(),
+                targets.omittedCount(),
                 number,
                 "OK",
                 "");
@@ -116,13 +116,13 @@ class AuditTrailTest {
     void longKeysAndLargeTransactionsAreTruncated() {
         AuditTargets targets = new AuditTargets();
         for (int i = 0; i < 40; i++) targets.addKeyRange(new byte[5000], new byte[] {(byte) 0xff});
-        assertEquals(32, targets.list().size());
-        assertEquals(8, targets.omitted());
+        assertEquals(32, targets.targets().size());
+        assertEquals(8, targets.omittedCount());
         assertEquals(
                 "n".repeat(256) + "...",
-                new AuditTargets().add("user", "n".repeat(5000)).list().getFirst().name());
-        assertEquals("\\x00".repeat(256) + "...", targets.list().getFirst().name());
-        assertEquals("\\xff", targets.list().getFirst().rangeEnd());
+                new AuditTargets().add("user", "n".repeat(5000)).targets().getFirst().name());
+        assertEquals("\\x00".repeat(256) + "...", targets.targets().getFirst().name());
+        assertEquals("\\xff", targets.targets().getFirst().rangeEnd());
     }
 
     @Test

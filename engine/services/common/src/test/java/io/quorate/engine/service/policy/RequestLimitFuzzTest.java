@@ -12,7 +12,7 @@ import java.util.List;
  * Fuzz target for the limit syntax, which also covers number and size parsing in plugin settings.
  */
 class RequestLimitFuzzTest {
-    @FuzzTarget(rejects = IllegalArgumentException.class, maxLength = 256)
+    @FuzzTarget(allowedExceptions = IllegalArgumentException.class, maxLength = 256)
     void limit(byte[] input) {
         RequestLimit limit = RequestLimit.parse(new String(input, UTF_8));
         assertTrue(

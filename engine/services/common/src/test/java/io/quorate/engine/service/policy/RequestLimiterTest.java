@@ -30,9 +30,9 @@ class RequestLimiterTest {
     private long now = -SECOND;
     private long waitedNanos;
 
-    private RequestLimiter newLimiter(String... texts) {
+    private RequestLimiter newLimiter(String... limitSpecs) {
         return new RequestLimiter(
-                Stream.of(texts).map(RequestLimit::parse).toList(),
+                Stream.of(limitSpecs).map(RequestLimit::parse).toList(),
                 metrics,
                 Duration.ofMillis(500),
                 () -> now,
@@ -61,13 +61,13 @@ class RequestLimiterTest {
 
     /** Sends requests sequentially and returns how many were admitted. */
     private static int countAdmitted(RequestLimiter limiter, int count, RequestInfo request) {
-        int admitted = 0;
+        int admittedCount = 0;
         for (int i = 0; i < count; i++) {
             Optional<Permit> permit = limiter.acquire(request);
             permit.ifPresent(Permit::close);
-            if (permit.isPresent()) admitted++;
+            if (permit.isPresent()) admittedCount++;
         }
-        return admitted;
+        return admittedCount;
     }
 
     @Test
@@ -81,7 +81,7 @@ class RequestLimiterTest {
 
     @Test
     void noisyUserIsRejectedWithoutAffectingOthers() throws IOException {
-        int admitted = 0;
+        int admittedCount = 0;
         // Simulates 1,000 requests per second from many threads, so sleeping does not advance the
         // clock.
         RequestLimiter limiter =
@@ -92,17 +92,18 @@ class RequestLimiterTest {
                         () -> now,
                         nanos -> waitedNanos += nanos);
         for (int i = 0; i < 10_000; i++) {
-            admitted += countAdmitted(limiter, 1, request("noisy", "a", 1));
+            admittedCount += countAdmitted(limiter, 1, request("noisy", "a", 1));
             now += SECOND / 1000;
         }
-        assertEquals(1000, admitted, 70);
+        assertEquals(1000, admittedCount, 70);
         waitedNanos = 0;
         assertEquals(500, countAdmitted(limiter, 500, request("quiet", "a", 1)));
         assertEquals(0, waitedNanos);
         StringBuilder exposition = new StringBuilder();
         metrics.writeText(exposition);
         String sample =
-                "quorate_limited_calls_refused_total{limit=\"user:noisy\"} " + (10_000 - admitted);
+                "quorate_limited_calls_refused_total{limit=\"user:noisy\"} "
+                        + (10_000 - admittedCount);
         assertTrue(exposition.toString().contains(sample), exposition.toString());
     }
 
@@ -167,7 +168,7 @@ class RequestLimiterTest {
 
     @Test
     void delayedRequestDoesNotHoldSharedSlot() {
-        List<Integer> admittedMeanwhile = new ArrayList<>();
+        List<Integer> admittedDuringDelay = new ArrayList<>();
         AtomicReference<RequestLimiter> limiter = new AtomicReference<>();
         limiter.set(
                 new RequestLimiter(
@@ -178,12 +179,12 @@ class RequestLimiterTest {
                         Duration.ofMillis(500),
                         () -> now,
                         nanos ->
-                                admittedMeanwhile.add(
+                                admittedDuringDelay.add(
                                         countAdmitted(
                                                 limiter.get(), 1, request("quiet", "a", 1)))));
 
         assertEquals(2, countAdmitted(limiter.get(), 2, request("noisy", "a", 1)));
 
-        assertEquals(List.of(1), admittedMeanwhile);
+        assertEquals(List.of(1), admittedDuringDelay);
     }
 }

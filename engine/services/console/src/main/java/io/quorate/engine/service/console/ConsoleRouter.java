@@ -72,7 +72,7 @@ final class ConsoleRouter {
         var metrics = new MetricsQuery(host.metrics());
         return Map.ofEntries(
                 Map.entry("session", AccountQueries::session),
-                Map.entry("accounts", AccountQueries::list),
+                Map.entry("accounts", AccountQueries::listUsersAndRoles),
                 Map.entry("may", AccountQueries::keyAccess),
                 Map.entry("cluster", context -> cluster.collect()),
                 Map.entry("load", context -> metrics.chartMetrics()),
@@ -103,8 +103,8 @@ final class ConsoleRouter {
                             : null;
             if (handler == null) throw ConsoleException.notFound();
             return new QueryCall(dispatcher, handler, request, responseWriter);
-        } catch (ConsoleException rejection) {
-            return HttpRequestListener.discardingBody(() -> rejection.sendTo(responseWriter));
+        } catch (ConsoleException e) {
+            return HttpRequestListener.discardingBody(() -> e.sendTo(responseWriter));
         }
     }
 

@@ -63,8 +63,8 @@ final class QueryCall implements HttpRequestListener {
             QueryArguments arguments = QueryArguments.parse(body.toString(StandardCharsets.UTF_8));
             responseWriter.send(
                     OK, dispatcher.dispatch(handler, request, arguments, () -> cancelled));
-        } catch (ConsoleException rejection) {
-            rejection.sendTo(responseWriter);
+        } catch (ConsoleException consoleError) {
+            consoleError.sendTo(responseWriter);
         } catch (RuntimeException e) {
             LOG.log(System.Logger.Level.WARNING, "console query failed", e);
             new ConsoleException(500, "internal error; see the server log").sendTo(responseWriter);

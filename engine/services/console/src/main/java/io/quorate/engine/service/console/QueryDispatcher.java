@@ -73,14 +73,15 @@ final class QueryDispatcher {
             audit(request, arguments, caller, 200, "");
             return response;
         } catch (RuntimeException e) {
-            ConsoleException rejection =
+            ConsoleException consoleError =
                     switch (e instanceof CompletionException ? e.getCause() : e) {
-                        case ConsoleException rejected -> rejected;
-                        case EtcdException etcd -> ConsoleException.of(etcd.error());
+                        case ConsoleException consoleException -> consoleException;
+                        case EtcdException etcdException ->
+                                ConsoleException.of(etcdException.error());
                         case null, default -> throw e;
                     };
-            audit(request, arguments, caller, rejection.status, rejection.getMessage());
-            throw rejection;
+            audit(request, arguments, caller, consoleError.status, consoleError.getMessage());
+            throw consoleError;
         }
     }
 
@@ -101,7 +102,7 @@ final class QueryDispatcher {
     private byte[] executeWithLimits(QueryHandler handler, QueryContext context) {
         Optional<RequestLimiter> limiter = host.policies().limits();
         if (limiter.isEmpty()) return JsonEncoder.encode(handler.execute(context));
-        var request = new LimitedQuery(context.user(), context.arguments());
+        var request = new QueryRequestInfo(context.user(), context.arguments());
         try (var permit =
                 limiter.get()
                         .acquire(request)
@@ -136,15 +137,15 @@ final class QueryDispatcher {
                         client.certificate(),
                         client.address(),
                         "POST " + request.path(),
-                        targets.list(),
-                        targets.omitted(),
+                        targets.targets(),
+                        targets.omittedCount(),
                         0,
                         Integer.toString(status),
                         error);
         trail.get().add(record);
     }
 
-    private record LimitedQuery(ConsoleUser consoleUser, QueryArguments arguments)
+    private record QueryRequestInfo(ConsoleUser consoleUser, QueryArguments arguments)
             implements RequestLimiter.RequestInfo {
         @Override
         public String user() {

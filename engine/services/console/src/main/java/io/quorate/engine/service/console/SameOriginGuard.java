@@ -76,8 +76,8 @@ final class SameOriginGuard {
     }
 
     /**
-     * Falls back to {@code Origin}, which browsers send with every POST, because they send {@code
-     * Sec-Fetch-Site} only to secure origins.
+     * Checks {@code Sec-Fetch-Site}. Browsers send that header only to secure origins, so this
+     * falls back to {@code Origin}, which they send with every POST.
      */
     private static boolean isSameOrigin(HttpRequest request) {
         String site = request.header("sec-fetch-site");

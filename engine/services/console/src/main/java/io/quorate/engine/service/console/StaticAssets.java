@@ -23,7 +23,7 @@ import java.util.zip.GZIPOutputStream;
  */
 final class StaticAssets {
     private static final String RESOURCE_ROOT = "/console-pages";
-    private static final Pattern NAME = Pattern.compile("(?:/[a-z]+)?/\\w[\\w.]*\\.(\\w+)");
+    private static final Pattern ASSET_PATH = Pattern.compile("(?:/[a-z]+)?/\\w[\\w.]*\\.(\\w+)");
     private static final Map<String, String> CONTENT_TYPES =
             Map.of(
                     "html", "text/html; charset=utf-8",
@@ -63,8 +63,8 @@ final class StaticAssets {
     }
 
     private static Asset load(String path) {
-        Matcher name = NAME.matcher(path);
-        if (!name.matches() || !CONTENT_TYPES.containsKey(name.group(1))) {
+        Matcher matcher = ASSET_PATH.matcher(path);
+        if (!matcher.matches() || !CONTENT_TYPES.containsKey(matcher.group(1))) {
             throw ConsoleException.notFound();
         }
         try (InputStream in = StaticAssets.class.getResourceAsStream(RESOURCE_ROOT + path)) {
@@ -79,7 +79,7 @@ final class StaticAssets {
             var headers =
                     HeaderFields.of(
                             "Content-Type",
-                            CONTENT_TYPES.get(name.group(1)),
+                            CONTENT_TYPES.get(matcher.group(1)),
                             "Cache-Control",
                             "no-cache",
                             "Vary",

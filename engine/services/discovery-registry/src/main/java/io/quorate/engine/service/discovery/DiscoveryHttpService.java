@@ -94,7 +94,7 @@ public final class DiscoveryHttpService implements HttpService {
      */
     private static boolean isTriggeredByWebPage(ServerRequest request) {
         Method method = request.prologue().method();
-        UnaryOperator<String> headers = PlainResponses.headers(request);
+        UnaryOperator<String> headers = PlainResponses.headerLookup(request);
         return (method.equals(Method.GET) || method.equals(Method.HEAD))
                 && OriginPolicy.isFromBrowser(headers)
                 && !headers.apply("sec-fetch-site").equals("none");
@@ -136,8 +136,10 @@ public final class DiscoveryHttpService implements HttpService {
     static Map<String, String> parseForm(String text) {
         Map<String, String> form = new HashMap<>();
         for (String pair : text.split("&")) {
-            int equals = pair.indexOf('=');
-            if (equals > 0) form.put(pair.substring(0, equals), decodeValue(pair, equals + 1));
+            int equalsIndex = pair.indexOf('=');
+            if (equalsIndex > 0) {
+                form.put(pair.substring(0, equalsIndex), decodeValue(pair, equalsIndex + 1));
+            }
         }
         return form;
     }

@@ -34,7 +34,7 @@ final class DiscoveryService {
      */
     private static final int MAX_MEMBERS = 2 * MAX_CLUSTER_SIZE;
 
-    /** The same as in the public discovery service. */
+    /** The long-poll timeout, which matches that of the public discovery service. */
     private static final Duration LONG_POLL_TIMEOUT = Duration.ofMinutes(1);
 
     private final TokenStore store;
@@ -138,7 +138,7 @@ final class DiscoveryService {
         }
         if (name.isEmpty()) return directoryResponse(token, state);
         return findEntry(name, state)
-                .map(found -> nodeResponse(200, "get", token, found, state.revision()))
+                .map(entry -> nodeResponse(200, "get", token, entry, state.revision()))
                 .orElseGet(() -> notFound(token + "/" + name, state));
     }
 
@@ -161,7 +161,7 @@ final class DiscoveryService {
             change = firstChange(name, store.read(token), waitIndex);
         }
         // Clients retry after an empty response.
-        return change.map(found -> nodeResponse(200, "create", token, found, state.revision()))
+        return change.map(entry -> nodeResponse(200, "create", token, entry, state.revision()))
                 .orElseGet(() -> new Response(200, true, "", state.revision()));
     }
 
@@ -181,23 +181,23 @@ final class DiscoveryService {
         TokenState state = store.read(token);
         if (state.size().isEmpty()) return notFound(token, state);
         if (state.members().size() >= MAX_MEMBERS) return Response.text(403, "too many members\n");
-        boolean create = request.parameter("prevExist").equals("false");
-        if (!store.put(token, name, value, create)) {
-            return error(412, 105, "Key already exists", token + "/" + name, state);
+        boolean mustNotExist = request.parameter("prevExist").equals("false");
+        if (!store.put(token, name, value, mustNotExist)) {
+            return errorResponse(412, 105, "Key already exists", token + "/" + name, state);
         }
         TokenState stateAfterPut = store.read(token);
         return findEntry(name, stateAfterPut)
-                .map(found -> nodeResponse(201, "create", token, found, stateAfterPut.revision()))
+                .map(entry -> nodeResponse(201, "create", token, entry, stateAfterPut.revision()))
                 .orElseGet(() -> notFound(token + "/" + name, stateAfterPut));
     }
 
     private Response delete(String token, String name) {
         if (name.isEmpty() || name.startsWith("_")) return methodNotAllowed();
         TokenState state = store.read(token);
-        Optional<Entry> found = findEntry(name, state);
-        if (found.isEmpty()) return notFound(token + "/" + name, state);
+        Optional<Entry> entry = findEntry(name, state);
+        if (entry.isEmpty()) return notFound(token + "/" + name, state);
         store.delete(token, name);
-        return nodeResponse(200, "delete", token, found.get(), state.revision());
+        return nodeResponse(200, "delete", token, entry.get(), state.revision());
     }
 
     // ---- JSON of the v2 keys API
@@ -213,7 +213,12 @@ final class DiscoveryService {
     private static Response directoryResponse(String token, TokenState state) {
         Entry size = state.size().orElseThrow();
         JsonWriter json = JsonWriter.plain().beginObject().name("action").value("get");
-        json.name("node").beginObject().name("key").value(key(token)).name("dir").value(true);
+        json.name("node")
+                .beginObject()
+                .name("key")
+                .value(registryKey(token))
+                .name("dir")
+                .value(true);
         List<Entry> members = state.members();
         if (!members.isEmpty()) {
             json.name("nodes").beginArray();
@@ -226,20 +231,20 @@ final class DiscoveryService {
     }
 
     private static void writeNode(JsonWriter json, String token, Entry entry) {
-        json.beginObject().name("key").value(key(token + "/" + entry.id()));
+        json.beginObject().name("key").value(registryKey(token + "/" + entry.id()));
         json.name("value").value(entry.value());
         json.name("modifiedIndex").value(entry.modRevision());
         json.name("createdIndex").value(entry.createRevision()).endObject();
     }
 
     private static Response notFound(String path, TokenState state) {
-        return error(404, 100, "Key not found", path, state);
+        return errorResponse(404, 100, "Key not found", path, state);
     }
 
-    private static Response error(
-            int status, int code, String text, String path, TokenState state) {
+    private static Response errorResponse(
+            int status, int code, String message, String path, TokenState state) {
         JsonWriter json = JsonWriter.plain().beginObject().name("errorCode").value(code);
-        json.name("message").value(text).name("cause").value(key(path));
+        json.name("message").value(message).name("cause").value(registryKey(path));
         json.name("index").value(state.revision());
         return new Response(status, true, json.endObject() + "\n", state.revision());
     }
@@ -248,7 +253,7 @@ final class DiscoveryService {
         return Response.text(405, "Method Not Allowed\n");
     }
 
-    private static String key(String path) {
+    private static String registryKey(String path) {
         return "/_etcd/registry/" + path;
     }
 }

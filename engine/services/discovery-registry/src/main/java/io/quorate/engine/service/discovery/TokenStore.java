@@ -49,8 +49,8 @@ public interface TokenStore {
     /**
      * Writes an entry under an existing token.
      *
-     * @param mustNotExist whether to fail if the entry exists
-     * @return false if the write was skipped for that reason
+     * @param mustNotExist whether to skip the write if the entry exists
+     * @return false if {@code mustNotExist} is set and the entry exists
      */
     boolean put(String token, String id, String value, boolean mustNotExist);
 

@@ -22,9 +22,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 class DiscoveryServiceTest {
     private final InMemoryTokenStore store = new InMemoryTokenStore();
-    private final AtomicLong now = new AtomicLong();
+    private final AtomicLong nowNanos = new AtomicLong();
     private final DiscoveryService service =
-            new DiscoveryService(store, new TokenLimits(Duration.ofDays(7), 2), now::get);
+            new DiscoveryService(store, new TokenLimits(Duration.ofDays(7), 2), nowNanos::get);
 
     @Test
     @Tag("DS-10")
@@ -53,12 +53,12 @@ class DiscoveryServiceTest {
     void tokenCreationIsRateLimitedPerAddress() {
         assertEquals(200, send("GET", "/new").status());
         assertEquals(200, send("GET", "/new").status());
-        Response error = send("GET", "/new");
-        assertEquals(429, error.status());
+        Response rateLimitedResponse = send("GET", "/new");
+        assertEquals(429, rateLimitedResponse.status());
         assertEquals(
                 "rate limit exceeded: 10.0.0.1 has created 2 tokens within an hour; retry later\n",
-                error.body());
-        now.addAndGet(Duration.ofHours(1).toNanos());
+                rateLimitedResponse.body());
+        nowNanos.addAndGet(Duration.ofHours(1).toNanos());
         assertEquals(200, send("GET", "/new").status());
     }
 
@@ -71,9 +71,12 @@ class DiscoveryServiceTest {
         assertEquals(201, firstRegistration.status());
         assertEquals(2, firstRegistration.index());
         send("PUT", token + "/a", "prevExist=false", "value=a=http://a:1");
-        Response duplicate = send("PUT", token + "/a", "prevExist=false", "value=x=http://x:1");
-        assertEquals(412, duplicate.status());
-        assertTrue(duplicate.body().startsWith("{\"errorCode\":105,"), duplicate.body());
+        Response duplicateRegistration =
+                send("PUT", token + "/a", "prevExist=false", "value=x=http://x:1");
+        assertEquals(412, duplicateRegistration.status());
+        assertTrue(
+                duplicateRegistration.body().startsWith("{\"errorCode\":105,"),
+                duplicateRegistration.body());
         String listing = send("GET", token).body();
         assertTrue(listing.matches("(?s).*/b\".*/a\".*"), listing);
         assertFalse(listing.contains("_config"), listing);
@@ -87,18 +90,18 @@ class DiscoveryServiceTest {
         String token = createToken();
         send("PUT", token + "/1", "value=a=http://a:1");
         send("PUT", token + "/2", "value=b=http://b:1");
-        assertEquals(2, awaitedIndex(token, "waitIndex=2"));
-        assertEquals(3, awaitedIndex(token, "waitIndex=3"));
-        assertEquals(2, awaitedIndex(token + "/1", "waitIndex=1"));
+        assertEquals(2, watchAndGetModifiedIndex(token, "waitIndex=2"));
+        assertEquals(3, watchAndGetModifiedIndex(token, "waitIndex=3"));
+        assertEquals(2, watchAndGetModifiedIndex(token + "/1", "waitIndex=1"));
         store.onWait = () -> send("PUT", token + "/3", "value=c=http://c:1");
-        assertEquals(4, awaitedIndex(token, "waitIndex=4"));
+        assertEquals(4, watchAndGetModifiedIndex(token, "waitIndex=4"));
         store.onWait = () -> {};
-        Response timedOut = send("GET", token, "wait=true", "recursive=true");
-        assertEquals("", timedOut.body());
-        assertEquals(200, timedOut.status());
+        Response timedOutResponse = send("GET", token, "wait=true", "recursive=true");
+        assertEquals("", timedOutResponse.body());
+        assertEquals(200, timedOutResponse.status());
     }
 
-    private long awaitedIndex(String path, String waitIndexParameter) {
+    private long watchAndGetModifiedIndex(String path, String waitIndexParameter) {
         String body = send("GET", path, "wait=true", "recursive=true", waitIndexParameter).body();
         return Long.parseLong(body.replaceAll("(?s).*\"modifiedIndex\":(\\d+).*", "$1"));
     }
@@ -133,40 +136,45 @@ class DiscoveryServiceTest {
     }
 
     private static Request request(String method, String path, String... parameters) {
-        Map<String, String> byName = new HashMap<>();
+        Map<String, String> parametersByName = new HashMap<>();
         for (String pair : parameters) {
-            int equals = pair.indexOf('=');
-            byName.put(pair.substring(0, equals), pair.substring(equals + 1));
+            int equalsIndex = pair.indexOf('=');
+            parametersByName.put(pair.substring(0, equalsIndex), pair.substring(equalsIndex + 1));
         }
         return new Request(
-                method, path, name -> byName.getOrDefault(name, ""), "10.0.0.1", "http://here");
+                method,
+                path,
+                name -> parametersByName.getOrDefault(name, ""),
+                "10.0.0.1",
+                "http://here");
     }
 
     /** An in-memory store. Instead of blocking, {@code awaitChange} runs {@code onWait}. */
     static final class InMemoryTokenStore implements TokenStore {
-        private final Map<String, Entry> sizes = new HashMap<>();
-        private final Map<String, List<Entry>> members = new HashMap<>();
+        private final Map<String, Entry> sizeByToken = new HashMap<>();
+        private final Map<String, List<Entry>> membersByToken = new HashMap<>();
         private long revision;
         private Runnable onWait = () -> {};
 
         @Override
         public void create(String token, int size, Duration ttl) {
             revision++;
-            sizes.put(token, new Entry("_config/size", String.valueOf(size), revision, revision));
-            members.put(token, new ArrayList<>());
+            sizeByToken.put(
+                    token, new Entry("_config/size", String.valueOf(size), revision, revision));
+            membersByToken.put(token, new ArrayList<>());
         }
 
         @Override
         public TokenState read(String token) {
             return new TokenState(
-                    Optional.ofNullable(sizes.get(token)),
-                    List.copyOf(members.getOrDefault(token, List.of())),
+                    Optional.ofNullable(sizeByToken.get(token)),
+                    List.copyOf(membersByToken.getOrDefault(token, List.of())),
                     revision);
         }
 
         @Override
         public boolean put(String token, String id, String value, boolean create) {
-            List<Entry> entries = members.get(token);
+            List<Entry> entries = membersByToken.get(token);
             if (create && entries.stream().anyMatch(entry -> entry.id().equals(id))) return false;
             revision++;
             entries.add(new Entry(id, value, revision, revision));
@@ -175,7 +183,7 @@ class DiscoveryServiceTest {
 
         @Override
         public void delete(String token, String id) {
-            members.get(token).removeIf(entry -> entry.id().equals(id));
+            membersByToken.get(token).removeIf(entry -> entry.id().equals(id));
         }
 
         @Override

@@ -36,7 +36,7 @@ final class HealthEndpoints implements HttpService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.http");
 
     /** Reads at most one key, without its value. */
-    private static final RangeQuery ANY_KEY =
+    private static final RangeQuery FIRST_KEY_QUERY =
             new RangeQuery(
                     new byte[] {0},
                     new byte[] {0},
@@ -70,7 +70,7 @@ final class HealthEndpoints implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/health", PlainResponses.getOnly(this::handleHealth));
+        rules.any("/health", PlainResponses.allowOnlyGet(this::handleHealth));
         addChecks(
                 rules,
                 "livez",
@@ -119,9 +119,9 @@ final class HealthEndpoints implements HttpService {
         if (!serializable && node.leader() == 0) {
             return "RAFT NO LEADER";
         }
-        String failure =
+        String failureMessage =
                 runCheck(serializable ? this::checkSerializableRead : this::checkLinearizableRead);
-        return failure.isEmpty() ? "" : "RANGE ERROR:" + failure;
+        return failureMessage.isEmpty() ? "" : "RANGE ERROR:" + failureMessage;
     }
 
     private static String healthJson(String health, String reason) {
@@ -129,10 +129,10 @@ final class HealthEndpoints implements HttpService {
                 .formatted(health, reason.replace("\\", "\\\\").replace("\"", "\\\""));
     }
 
-    private void addChecks(HttpRules rules, String checkType, Map<String, Check> checks) {
+    private void addChecks(HttpRules rules, String checkType, Map<String, HealthCheck> checks) {
         rules.any(
                 "/" + checkType,
-                PlainResponses.getOnly((request, response) ->
+                PlainResponses.allowOnlyGet((request, response) ->
                         runChecks(
                                 request,
                                 response,
@@ -141,7 +141,7 @@ final class HealthEndpoints implements HttpService {
         checks.forEach((name, check) ->
                 rules.any(
                         "/" + checkType + "/" + name,
-                        PlainResponses.getOnly((request, response) ->
+                        PlainResponses.allowOnlyGet((request, response) ->
                                 runChecks(request, response, checkType, Map.of(name, check)))));
     }
 
@@ -150,17 +150,17 @@ final class HealthEndpoints implements HttpService {
             ServerRequest request,
             ServerResponse response,
             String checkType,
-            Map<String, Check> checks) {
+            Map<String, HealthCheck> checks) {
         StringBuilder details = new StringBuilder();
         boolean healthy = true;
-        for (Map.Entry<String, Check> check : checks.entrySet()) {
-            String failure = runCheck(check.getValue());
-            healthy &= failure.isEmpty();
-            recordResult(checkType, check.getKey(), failure.isEmpty());
+        for (Map.Entry<String, HealthCheck> check : checks.entrySet()) {
+            String failureMessage = runCheck(check.getValue());
+            healthy &= failureMessage.isEmpty();
+            recordResult(checkType, check.getKey(), failureMessage.isEmpty());
             details.append(
-                    failure.isEmpty()
+                    failureMessage.isEmpty()
                             ? "[+]" + check.getKey() + " ok\n"
-                            : "[-]" + check.getKey() + " failed: " + failure + "\n");
+                            : "[-]" + check.getKey() + " failed: " + failureMessage + "\n");
         }
         if (!healthy) {
             LOG.log(
@@ -189,18 +189,18 @@ final class HealthEndpoints implements HttpService {
         return excluded;
     }
 
-    private static Map<String, Check> withoutExcluded(
-            Set<String> excluded, Map<String, Check> checks) {
-        Map<String, Check> remaining = new LinkedHashMap<>(checks);
-        remaining.keySet().removeAll(excluded);
-        if (remaining.size() + excluded.size() != checks.size()) {
+    private static Map<String, HealthCheck> withoutExcluded(
+            Set<String> excluded, Map<String, HealthCheck> checks) {
+        Map<String, HealthCheck> remainingChecks = new LinkedHashMap<>(checks);
+        remainingChecks.keySet().removeAll(excluded);
+        if (remainingChecks.size() + excluded.size() != checks.size()) {
             LOG.log(
                     Level.WARNING,
                     "some of the excluded health checks {0} do not exist; available checks: {1}",
                     excluded,
                     checks.keySet());
         }
-        return remaining;
+        return remainingChecks;
     }
 
     private void recordResult(String checkType, String name, boolean healthy) {
@@ -226,20 +226,21 @@ final class HealthEndpoints implements HttpService {
     }
 
     @SafeVarargs
-    private static Map<String, Check> orderedChecks(Map.Entry<String, Check>... checks) {
-        Map<String, Check> inOrder = new LinkedHashMap<>();
-        for (Map.Entry<String, Check> check : checks) {
-            inOrder.put(check.getKey(), check.getValue());
+    private static Map<String, HealthCheck> orderedChecks(
+            Map.Entry<String, HealthCheck>... checks) {
+        Map<String, HealthCheck> checksByName = new LinkedHashMap<>();
+        for (Map.Entry<String, HealthCheck> check : checks) {
+            checksByName.put(check.getKey(), check.getValue());
         }
-        return inOrder;
+        return checksByName;
     }
 
     /** A health check, which returns a failure message or an empty string on success. */
-    private interface Check {
+    private interface HealthCheck {
         String run();
     }
 
-    private static String runCheck(Check check) {
+    private static String runCheck(HealthCheck check) {
         try {
             return check.run();
         } catch (StorageException.ClosedException e) {
@@ -263,7 +264,7 @@ final class HealthEndpoints implements HttpService {
 
     private String checkSerializableRead() {
         try {
-            node.state().range(ANY_KEY);
+            node.state().range(FIRST_KEY_QUERY);
             return "";
         } catch (EtcdException e) {
             return e.error().message();

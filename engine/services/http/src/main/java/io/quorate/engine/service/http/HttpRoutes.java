@@ -33,7 +33,7 @@ public final class HttpRoutes {
     private final HttpService leaseEndpoints;
     private final HttpService peerProbeEndpoints;
     private final HttpService debugVarsEndpoint;
-    private final HostAllowlistFilter hosts;
+    private final HostAllowlistFilter hostAllowlistFilter;
     private final CorsFilter corsFilter;
 
     /** Creates the routes for a member that accepts any host name. */
@@ -47,8 +47,8 @@ public final class HttpRoutes {
      * @param node must outlive the routes
      * @param metrics the registry served at {@code /metrics}; process metrics are added to it
      * @param corsOrigins the allowed CORS origins, or {@link #NO_ORIGINS}
-     * @param hosts the names allowed in the Host header on client listeners, without ports, or
-     *     {@link #ANY_HOST}
+     * @param hostAllowlistFilter the names allowed in the Host header on client listeners, without
+     *     ports, or {@link #ANY_HOST}
      * @param commandLine shown without authentication at {@code /debug/vars}, so secrets must be
      *     redacted
      */
@@ -56,18 +56,18 @@ public final class HttpRoutes {
             Node node,
             MetricRegistry metrics,
             Set<String> corsOrigins,
-            Set<String> hosts,
+            Set<String> hostAllowlistFilter,
             List<String> commandLine) {
         ProcessMetrics.register(metrics);
         this.versionEndpoint = new VersionEndpoint(node);
         this.healthEndpoints = new HealthEndpoints(node, metrics);
         this.membersEndpoints = new MembersEndpoints(node);
         this.leaseEndpoints = new LeaseEndpoints(node);
-        this.peerProbeEndpoints = new PeerProbeEndpoints(node, Clock.systemDefaultZone());
+        this.peerProbeEndpoints = new PeerStatusEndpoints(node, Clock.systemDefaultZone());
         this.metricsEndpoint = new MetricsEndpoint(metrics);
         this.debugVarsEndpoint = new DebugVarsEndpoint(node, commandLine);
-        this.hosts = new HostAllowlistFilter(hosts);
-        this.corsFilter = new CorsFilter(corsOrigins, hosts);
+        this.hostAllowlistFilter = new HostAllowlistFilter(hostAllowlistFilter);
+        this.corsFilter = new CorsFilter(corsOrigins, hostAllowlistFilter);
     }
 
     /**
@@ -76,7 +76,7 @@ public final class HttpRoutes {
      */
     public void addClientRoutes(HttpRouting.Builder routing) {
         routing.addFilter(new ConnectionCloseFilter())
-                .addFilter(hosts)
+                .addFilter(hostAllowlistFilter)
                 .addFilter(corsFilter)
                 .register(versionEndpoint)
                 .register(healthEndpoints)

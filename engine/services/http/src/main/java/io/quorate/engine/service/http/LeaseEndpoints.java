@@ -32,9 +32,9 @@ final class LeaseEndpoints implements HttpService {
      */
     private static final int MAX_REQUEST_BYTES = 64 << 10;
 
-    private static final Header PROTOBUF =
+    private static final Header PROTOBUF_CONTENT_TYPE =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/protobuf");
-    private static final Header BINARY =
+    private static final Header BINARY_CONTENT_TYPE =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/octet-stream");
 
     private final Node node;
@@ -45,12 +45,16 @@ final class LeaseEndpoints implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/leases", handler(node::handleLeaseRenewal, PROTOBUF));
-        rules.any("/leases/batch", handler(node::renewLeaseBatch, BINARY));
-        rules.any("/leases/internal", handler(node::handleLeaseTimeToLive, PROTOBUF));
+        rules.any("/leases", postOnlyHandler(node::handleLeaseRenewal, PROTOBUF_CONTENT_TYPE));
+        rules.any(
+                "/leases/batch",
+                postOnlyHandler(node::handleLeaseRenewalBatch, BINARY_CONTENT_TYPE));
+        rules.any(
+                "/leases/internal",
+                postOnlyHandler(node::handleLeaseTimeToLive, PROTOBUF_CONTENT_TYPE));
     }
 
-    private static Handler handler(
+    private static Handler postOnlyHandler(
             Function<byte[], CompletableFuture<byte[]>> operation, Header contentType) {
         return (request, response) -> {
             if (!request.prologue().method().equals(Method.POST)) {
@@ -85,8 +89,8 @@ final class LeaseEndpoints implements HttpService {
             PlainResponses.sendError(
                     request, response, Status.BAD_REQUEST_400, String.valueOf(e.getMessage()));
         } catch (CompletionException e) {
-            if (!(e.getCause() instanceof EtcdException rejection)) throw e;
-            sendError(request, response, rejection.error());
+            if (!(e.getCause() instanceof EtcdException etcdException)) throw e;
+            sendError(request, response, etcdException.error());
         }
     }
 

@@ -40,7 +40,7 @@ final class MembersEndpoints implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/members", PlainResponses.getOnly(this::listMembers));
+        rules.any("/members", PlainResponses.allowOnlyGet(this::listMembers));
         rules.any(PROMOTE_PATH + "{id}", this::promote);
         rules.post("/members/promotable/{id}", this::checkPromotion);
     }
@@ -60,17 +60,17 @@ final class MembersEndpoints implements HttpService {
         response.header(ClusterIdHeader.of(node));
         try {
             requireRoot(request);
-        } catch (EtcdException | CompletionException rejection) {
+        } catch (EtcdException | CompletionException e) {
             // Reveal nothing about users to an unauthorized caller.
             response.status(Status.INTERNAL_SERVER_ERROR_500);
             response.header(PlainResponses.APPLICATION_JSON);
             PlainResponses.send(request, response, "{\"message\":\"Internal Server Error\"}");
             return;
         }
-        respond(
+        runAndSendMembers(
                 request,
                 response,
-                id -> node.reconfigure(new Command.MemberPromote(id), token(request)));
+                id -> node.reconfigure(new Command.MemberPromote(id), authToken(request)));
     }
 
     /**
@@ -79,11 +79,11 @@ final class MembersEndpoints implements HttpService {
      */
     private void checkPromotion(ServerRequest request, ServerResponse response) {
         response.header(ClusterIdHeader.of(node));
-        respond(request, response, node::checkPromotion);
+        runAndSendMembers(request, response, node::checkPromotion);
     }
 
     /** Runs an operation on the member named in the path, and responds with the member list. */
-    private void respond(
+    private void runAndSendMembers(
             ServerRequest request,
             ServerResponse response,
             LongFunction<CompletableFuture<?>> operation) {
@@ -98,15 +98,15 @@ final class MembersEndpoints implements HttpService {
                     Status.NOT_FOUND_404,
                     "member " + id + " not found in cluster");
         } catch (CompletionException e) {
-            if (!(e.getCause() instanceof EtcdException rejection)) throw e;
-            sendError(request, response, rejection.error());
+            if (!(e.getCause() instanceof EtcdException etcdException)) throw e;
+            sendError(request, response, etcdException.error());
         }
     }
 
     private void requireRoot(ServerRequest request) {
         if (!node.state().auth().enabled()) return;
         node.readBarrier().join();
-        String token = token(request);
+        String token = authToken(request);
         Caller caller =
                 token.isEmpty()
                         ? Caller.ANONYMOUS
@@ -115,7 +115,7 @@ final class MembersEndpoints implements HttpService {
     }
 
     /** Returns the token of a request, or an empty string. */
-    private static String token(ServerRequest request) {
+    private static String authToken(ServerRequest request) {
         String token = request.headers().first(HeaderNames.AUTHORIZATION).orElse("");
         return token.startsWith(BEARER_PREFIX) ? token.substring(BEARER_PREFIX.length()) : token;
     }

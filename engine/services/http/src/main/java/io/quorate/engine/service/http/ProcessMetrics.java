@@ -34,17 +34,17 @@ final class ProcessMetrics {
     }
 
     static void register(MetricRegistry metrics) {
-        ProcessMetrics process = new ProcessMetrics(metrics);
+        ProcessMetrics processMetrics = new ProcessMetrics(metrics);
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os) {
-            process.registerSystemMetrics(os);
+            processMetrics.registerSystemMetrics(os);
         }
         if (Files.isReadable(STATUS_FILE)) {
-            process.registerMemoryMetrics();
+            processMetrics.registerMemoryMetrics();
         }
         if (Files.isReadable(NETSTAT_FILE)) {
-            process.registerNetworkMetrics();
+            processMetrics.registerNetworkMetrics();
         }
-        process.registerJvmMetrics();
+        processMetrics.registerJvmMetrics();
     }
 
     private void registerSystemMetrics(UnixOperatingSystemMXBean os) {
@@ -71,11 +71,11 @@ final class ProcessMetrics {
         registerGauge(
                 "process_resident_memory_bytes",
                 "Resident memory size in bytes.",
-                () -> statusBytes("VmRSS:"));
+                () -> readProcStatusBytes("VmRSS:"));
         registerGauge(
                 "process_virtual_memory_bytes",
                 "Virtual memory size in bytes.",
-                () -> statusBytes("VmSize:"));
+                () -> readProcStatusBytes("VmSize:"));
         registerGauge(
                 "process_virtual_memory_max_bytes",
                 "Maximum amount of virtual memory available in bytes.",
@@ -87,11 +87,11 @@ final class ProcessMetrics {
         metrics.counter(
                 "process_network_receive_bytes_total",
                 "Number of bytes received by the process over the network.",
-                () -> networkBytes("InOctets"));
+                () -> readNetstatCounter("InOctets"));
         metrics.counter(
                 "process_network_transmit_bytes_total",
                 "Number of bytes sent by the process over the network.",
-                () -> networkBytes("OutOctets"));
+                () -> readNetstatCounter("OutOctets"));
     }
 
     private void registerJvmMetrics() {
@@ -152,7 +152,7 @@ final class ProcessMetrics {
     }
 
     /** Returns a size from {@code /proc/self/status}, converted from KiB to bytes. */
-    private static double statusBytes(String field) {
+    private static double readProcStatusBytes(String field) {
         try {
             for (String line : Files.readAllLines(STATUS_FILE)) {
                 if (line.startsWith(field)) {
@@ -183,8 +183,11 @@ final class ProcessMetrics {
         return Double.NaN;
     }
 
-    /** Returns a counter from the two {@code IpExt} lines, which hold the names and the values. */
-    private static double networkBytes(String name) {
+    /**
+     * Returns an {@code IpExt} counter from {@code /proc/self/net/netstat}, where one line lists
+     * the names and the next one the values.
+     */
+    private static double readNetstatCounter(String name) {
         try {
             String[] names = null;
             for (String line : Files.readAllLines(NETSTAT_FILE)) {

@@ -18,7 +18,7 @@ final class VersionEndpoint implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/version", PlainResponses.getOnly(this::handleVersion));
+        rules.any("/version", PlainResponses.allowOnlyGet(this::handleVersion));
     }
 
     private void handleVersion(ServerRequest request, ServerResponse response) {

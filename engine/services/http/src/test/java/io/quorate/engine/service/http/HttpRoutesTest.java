@@ -56,7 +56,7 @@ class HttpRoutesTest {
     private static final String HEALTHY_BODY = "{\"health\":\"true\",\"reason\":\"\"}";
 
     private final MetricRegistry metrics = new MetricRegistry();
-    private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    private final CompletableFuture<Throwable> nodeFailure = new CompletableFuture<>();
     private final HttpClient client = HttpClient.newHttpClient();
     private Node node;
     private WebServer webServer;
@@ -66,7 +66,7 @@ class HttpRoutesTest {
         client.close();
         webServer.stop();
         node.close();
-        assertFalse(failure.isDone(), "the member failed");
+        assertFalse(nodeFailure.isDone(), "the member failed");
     }
 
     @Test
@@ -159,8 +159,8 @@ class HttpRoutesTest {
                 503,
                 NO_SNIFF_HEADERS,
                 "{\"health\":\"false\",\"reason\":\"RANGE ERROR:etcdserver: server stopped\"}\n");
-        assertEquals(0, lastResult("linearizable_read"));
-        assertEquals(1, lastResult("non_learner"));
+        assertEquals(0, lastReadinessResult("linearizable_read"));
+        assertEquals(1, lastReadinessResult("non_learner"));
         Counter errors =
                 metrics.counter(
                         "etcd_server_healthchecks_total",
@@ -174,7 +174,7 @@ class HttpRoutesTest {
         assertEquals(2, errors.value());
     }
 
-    private double lastResult(String check) {
+    private double lastReadinessResult(String check) {
         return metrics.gauge("etcd_server_healthcheck", "", "name", check, "type", "readyz")
                 .value();
     }
@@ -230,9 +230,9 @@ class HttpRoutesTest {
             for (String method : List.of("POST", "PUT", "DELETE")) {
                 assertResponse(send(method, path), 405, headers, "Method Not Allowed\n");
             }
-            HttpResponse<String> head = send("HEAD", path);
-            assertEquals(405, head.statusCode());
-            assertEquals("19", head.headers().firstValue("content-length").orElse(""));
+            HttpResponse<String> headResponse = send("HEAD", path);
+            assertEquals(405, headResponse.statusCode());
+            assertEquals("19", headResponse.headers().firstValue("content-length").orElse(""));
         }
     }
 
@@ -364,7 +364,7 @@ class HttpRoutesTest {
                         Set.of("db.example", "::1"),
                         List.of("etcd"))
                 .addClientRoutes(routing);
-        listen(routing);
+        startWebServer(routing);
         assertEquals("200", statusForHost("db.example"));
         assertEquals("200", statusForHost("db.example:2379"));
         assertEquals("200", statusForHost("[::1]:2379"));
@@ -403,7 +403,7 @@ class HttpRoutesTest {
         node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node, metrics, HttpRoutes.NO_ORIGINS).addMetricsRoutes(routing);
-        listen(routing);
+        startWebServer(routing);
         assertEquals(200, get("/metrics").statusCode());
         assertEquals(200, get("/health").statusCode());
         assertEquals(200, get("/readyz").statusCode());
@@ -411,7 +411,7 @@ class HttpRoutesTest {
     }
 
     private static NodeConfig singleMemberConfig() {
-        return NodeConfig.single(
+        return NodeConfig.singleMember(
                 "default",
                 List.of("http://127.0.0.1:2379"),
                 List.of("http://127.0.0.1:2380"),
@@ -426,7 +426,7 @@ class HttpRoutesTest {
         node = startNode(config);
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node, metrics, corsOrigins).addClientRoutes(routing);
-        listen(routing);
+        startWebServer(routing);
     }
 
     /** A peer listener responds like etcd 3.7.3 and serves no client endpoints. */
@@ -440,31 +440,33 @@ class HttpRoutesTest {
     void peerListenerServesOnlyPeerEndpoints() throws Exception {
         servePeerRoutes();
         String clusterId = Long.toHexString(node.clusterId());
-        node.propose(put("k", 0)).join();
-        HttpResponse<String> hash = getWithBody("/members/hashkv", "{\"revision\":2}");
+        node.propose(putCommand("k", 0)).join();
+        HttpResponse<String> hashResponse = getWithBody("/members/hashkv", "{\"revision\":2}");
         assertEquals(
                 "{\"header\":{\"revision\":2},\"hash\":%d,\"compact_revision\":-1,\"hash_revision\":2}"
                         .formatted(Integer.toUnsignedLong(node.hashKv(2).hash())),
-                hash.body());
-        assertEquals("application/json", header(hash, "content-type"));
-        assertEquals(clusterId, header(hash, "x-etcd-cluster-id"));
-        assertEquals(hash.body(), getWithBody("/members/hashkv", "{}").body());
-        assertEquals(hash.body(), getWithBody("/members/hashkv", "{\"revision\":0}").body());
-        assertEquals(hash.body(), get("/members/hashkv?revision=2").body());
-        assertText(400, "error unmarshalling request\n", get("/members/hashkv"));
-        assertText(400, "error unmarshalling request\n", getWithBody("/members/hashkv", "[2]"));
-        assertText(
+                hashResponse.body());
+        assertEquals("application/json", header(hashResponse, "content-type"));
+        assertEquals(clusterId, header(hashResponse, "x-etcd-cluster-id"));
+        assertEquals(hashResponse.body(), getWithBody("/members/hashkv", "{}").body());
+        assertEquals(
+                hashResponse.body(), getWithBody("/members/hashkv", "{\"revision\":0}").body());
+        assertEquals(hashResponse.body(), get("/members/hashkv?revision=2").body());
+        assertStatusAndBody(400, "error unmarshalling request\n", get("/members/hashkv"));
+        assertStatusAndBody(
+                400, "error unmarshalling request\n", getWithBody("/members/hashkv", "[2]"));
+        assertStatusAndBody(
                 400,
                 "mvcc: required revision is a future revision\n",
                 getWithBody("/members/hashkv", "{\"revision\":3}"));
         node.propose(new Command.Compact(2, true)).join();
-        assertText(
+        assertStatusAndBody(
                 400,
                 "mvcc: required revision has been compacted\n",
                 getWithBody("/members/hashkv", "{\"revision\":1}"));
-        HttpRequest.Builder otherCluster =
+        HttpRequest.Builder otherClusterRequest =
                 request("/members/hashkv").header("X-Etcd-Cluster-ID", "77");
-        assertText(412, "cluster ID mismatch\n", send(otherCluster.GET().build()));
+        assertStatusAndBody(412, "cluster ID mismatch\n", send(otherClusterRequest.GET().build()));
         assertEquals(405, send("POST", "/members/hashkv").statusCode());
 
         var v2Store = node.state().v2Store();
@@ -473,24 +475,27 @@ class HttpRoutesTest {
                         .formatted(v2Store.index(), Long.toUnsignedString(v2Store.hash().hash()));
         assertEquals(v2Hash, get("/members/hashv2").body());
         assertEquals(v2Hash, get("/members/hashv2?index=" + v2Store.index()).body());
-        assertText(400, "no hash is recorded for index 99\n", get("/members/hashv2?index=99"));
-        assertText(400, "no hash is recorded for index x\n", get("/members/hashv2?index=x"));
+        assertStatusAndBody(
+                400, "no hash is recorded for index 99\n", get("/members/hashv2?index=99"));
+        assertStatusAndBody(
+                400, "no hash is recorded for index x\n", get("/members/hashv2?index=x"));
         assertEquals(405, send("POST", "/members/hashv2").statusCode());
 
-        HttpResponse<String> probe = get("/raft/probing");
+        HttpResponse<String> probeResponse = get("/raft/probing");
         assertTrue(
-                probe.body()
+                probeResponse
+                        .body()
                         .matches(
                                 "\\{\"OK\":true,\"Now\":\"\\d{4}-\\d\\d-\\d\\dT[0-9:.]+(Z|[+-]\\d\\d:\\d\\d)\"}\n"),
-                probe.body());
+                probeResponse.body());
         assertEquals(200, send("POST", "/raft/probing").statusCode());
-        HttpResponse<String> downgrade = get("/downgrade/enabled");
-        assertText(200, "false", downgrade);
-        assertEquals("text/plain", header(downgrade, "content-type"));
-        assertEquals(clusterId, header(downgrade, "x-etcd-cluster-id"));
+        HttpResponse<String> downgradeResponse = get("/downgrade/enabled");
+        assertStatusAndBody(200, "false", downgradeResponse);
+        assertEquals("text/plain", header(downgradeResponse, "content-type"));
+        assertEquals(clusterId, header(downgradeResponse, "x-etcd-cluster-id"));
         assertEquals(405, send("POST", "/downgrade/enabled").statusCode());
         node.propose(new Command.Downgrade(new DowngradeInfo(true, "3.6.0"))).join();
-        assertText(200, "true", get("/downgrade/enabled"));
+        assertStatusAndBody(200, "true", get("/downgrade/enabled"));
         assertEquals(200, get("/version").statusCode());
         for (String path :
                 List.of(
@@ -503,10 +508,10 @@ class HttpRoutesTest {
                         "/v3/kv/range",
                         "/members/hashkv/",
                         "/raft/other")) {
-            assertText(404, "404 page not found\n", get(path));
+            assertStatusAndBody(404, "404 page not found\n", get(path));
         }
         node.close();
-        assertText(
+        assertStatusAndBody(
                 500,
                 "failed linearized read: etcdserver: server stopped\n",
                 get("/downgrade/enabled"));
@@ -522,10 +527,11 @@ class HttpRoutesTest {
     @Tag("SE-92")
     void promotionRequiresRootTokenWhenAuthIsEnabled() throws Exception {
         servePeerRoutes();
-        assertText(404, "membership: ID not found\n", send("POST", "/members/promote/99"));
-        assertText(404, "member x not found in cluster\n", send("POST", "/members/promote/x"));
+        assertStatusAndBody(404, "membership: ID not found\n", send("POST", "/members/promote/99"));
+        assertStatusAndBody(
+                404, "member x not found in cluster\n", send("POST", "/members/promote/x"));
         String memberId = Long.toUnsignedString(node.memberId());
-        assertText(
+        assertStatusAndBody(
                 412,
                 "membership: can only promote a learner member\n",
                 send("POST", "/members/promote/" + memberId));
@@ -539,16 +545,21 @@ class HttpRoutesTest {
         node.propose(new AuthCommand.UserGrantRole("root", "root")).join();
         node.propose(new AuthCommand.Enable()).join();
         String errorBody = "{\"message\":\"Internal Server Error\"}";
-        HttpResponse<String> anonymous = send("POST", "/members/promote/99");
-        assertText(500, errorBody, anonymous);
-        assertEquals(Long.toHexString(node.clusterId()), header(anonymous, "x-etcd-cluster-id"));
-        assertText(500, errorBody, promoteAs("unknown.1"));
-        assertText(500, errorBody, promoteAs(token("somebody")));
-        assertText(404, "membership: ID not found\n", promoteAs(token("root")));
-        assertText(404, "membership: ID not found\n", promoteAs("Bearer " + token("root")));
+        HttpResponse<String> anonymousResponse = send("POST", "/members/promote/99");
+        assertStatusAndBody(500, errorBody, anonymousResponse);
+        assertEquals(
+                Long.toHexString(node.clusterId()), header(anonymousResponse, "x-etcd-cluster-id"));
+        assertStatusAndBody(500, errorBody, promoteWithToken("unknown.1"));
+        assertStatusAndBody(500, errorBody, promoteWithToken(issueToken("somebody")));
+        assertStatusAndBody(
+                404, "membership: ID not found\n", promoteWithToken(issueToken("root")));
+        assertStatusAndBody(
+                404,
+                "membership: ID not found\n",
+                promoteWithToken("Bearer " + issueToken("root")));
     }
 
-    private HttpResponse<String> promoteAs(String token) throws Exception {
+    private HttpResponse<String> promoteWithToken(String token) throws Exception {
         return send(
                 request("/members/promote/99")
                         .header("Authorization", token)
@@ -556,7 +567,7 @@ class HttpRoutesTest {
                         .build());
     }
 
-    private String token(String user) {
+    private String issueToken(String user) {
         AuthCommand.Authenticate command = node.authentication().newLoginCommand(user);
         return node.authentication()
                 .issueToken(command, (Result.Authenticated) node.propose(command).join());
@@ -566,7 +577,7 @@ class HttpRoutesTest {
         node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node, metrics, Set.of()).addPeerRoutes(routing);
-        listen(routing);
+        startWebServer(routing);
     }
 
     private HttpResponse<String> getWithBody(String path, String body) throws Exception {
@@ -581,7 +592,8 @@ class HttpRoutesTest {
         return response.headers().firstValue(name).orElseThrow();
     }
 
-    private static void assertText(int status, String text, HttpResponse<String> response) {
+    private static void assertStatusAndBody(
+            int status, String text, HttpResponse<String> response) {
         assertEquals(text, response.body());
         assertEquals(status, response.statusCode());
     }
@@ -594,22 +606,26 @@ class HttpRoutesTest {
     void servesForwardedLeaseRenewalsAndTtlQueries() throws Exception {
         servePeerRoutes();
         node.grantLease(7, 100).join();
-        HttpResponse<byte[]> renewed = post("/leases", new byte[] {8, 7});
-        assertEquals(200, renewed.statusCode());
+        HttpResponse<byte[]> renewResponse = post("/leases", new byte[] {8, 7});
+        assertEquals(200, renewResponse.statusCode());
         assertEquals(
-                "application/protobuf", renewed.headers().firstValue("content-type").orElseThrow());
-        assertArrayEquals(new byte[] {16, 7, 24, 100}, renewed.body());
-        node.propose(put("k", 7)).join();
+                "application/protobuf",
+                renewResponse.headers().firstValue("content-type").orElseThrow());
+        assertArrayEquals(new byte[] {16, 7, 24, 100}, renewResponse.body());
+        node.propose(putCommand("k", 7)).join();
         byte[] ttlResponse = post("/leases/internal", new byte[] {10, 4, 8, 7, 16, 1}).body();
         // The remaining TTL varies, so check its range before comparing the rest.
         assertTrue(ttlResponse[7] > 40 && ttlResponse[7] <= 100, Arrays.toString(ttlResponse));
         ttlResponse[7] = 100;
         assertArrayEquals(
                 new byte[] {10, 11, 10, 0, 16, 7, 24, 100, 32, 100, 42, 1, 'k'}, ttlResponse);
-        assertBytes(404, "lease not found\n", post("/leases", new byte[] {8, 6}));
-        assertBytes(404, "lease not found\n", post("/leases/internal", new byte[] {10, 2, 8, 6}));
-        assertBytes(400, "error unmarshalling request\n", post("/leases", new byte[] {8}));
-        assertBytes(413, "request body too large\n", post("/leases", new byte[(64 << 10) + 1]));
+        assertStatusAndBodyBytes(404, "lease not found\n", post("/leases", new byte[] {8, 6}));
+        assertStatusAndBodyBytes(
+                404, "lease not found\n", post("/leases/internal", new byte[] {10, 2, 8, 6}));
+        assertStatusAndBodyBytes(
+                400, "error unmarshalling request\n", post("/leases", new byte[] {8}));
+        assertStatusAndBodyBytes(
+                413, "request body too large\n", post("/leases", new byte[(64 << 10) + 1]));
         assertEquals(405, send("GET", "/leases").statusCode());
     }
 
@@ -622,19 +638,20 @@ class HttpRoutesTest {
         assertEquals(
                 "0000000000000000" + "0000000000000064",
                 hex.formatHex(post("/leases/batch", ids).body()));
-        assertBytes(200, "", post("/leases/batch", new byte[0]));
+        assertStatusAndBodyBytes(200, "", post("/leases/batch", new byte[0]));
         for (int size : new int[] {7, 4097 * 8}) {
-            assertBytes(
+            assertStatusAndBodyBytes(
                     400, "error unmarshalling request\n", post("/leases/batch", new byte[size]));
         }
     }
 
-    private static Command put(String key, long lease) {
+    private static Command putCommand(String key, long lease) {
         byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
         return new Command.Put(bytes, new byte[0], lease, false, false, false);
     }
 
-    private static void assertBytes(int status, String text, HttpResponse<byte[]> response) {
+    private static void assertStatusAndBodyBytes(
+            int status, String text, HttpResponse<byte[]> response) {
         assertEquals(text, new String(response.body(), StandardCharsets.UTF_8));
         assertEquals(status, response.statusCode());
     }
@@ -653,14 +670,14 @@ class HttpRoutesTest {
                         storage.openLog(new InMemoryStorageEnv()),
                         storage.openState(new InMemoryStorageEnv()),
                         metrics,
-                        failure::complete);
+                        nodeFailure::complete);
         if (config.initialCluster().size() == 1) {
             startedNode.ready().orTimeout(30, TimeUnit.SECONDS).join();
         }
         return startedNode;
     }
 
-    private void listen(HttpRouting.Builder routing) {
+    private void startWebServer(HttpRouting.Builder routing) {
         webServer =
                 WebServer.builder()
                         .host("127.0.0.1")

@@ -19,13 +19,13 @@ final class CleanPathFilter implements ContainerRequestFilter {
 
     @Override
     public void filter(ContainerRequestContext request) {
-        HttpRequest head = RawRequest.of(request).head();
-        String path = PercentEncoding.decodePathToBytes(head.path());
+        HttpRequest httpRequest = RawRequest.of(request).head();
+        String path = PercentEncoding.decodePathToLatin1(httpRequest.path());
         String cleanPath = V2Path.clean(path);
         String canonicalPath =
                 path.endsWith("/") && !cleanPath.equals("/") ? cleanPath + "/" : cleanPath;
         if (!canonicalPath.equals(path)) {
-            request.abortWith(redirect(canonicalPath, head.query(), head.method()));
+            request.abortWith(redirect(canonicalPath, httpRequest.query(), httpRequest.method()));
         }
     }
 

@@ -8,7 +8,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v2.auth.AccountStore;
 import io.quorate.engine.service.v2.auth.AuthResource;
-import io.quorate.engine.service.v2.auth.CertificateUsers;
+import io.quorate.engine.service.v2.auth.CertificateUserMapper;
 import io.quorate.engine.service.v2.auth.CredentialCache;
 import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.cluster.MachinesResource;
@@ -50,24 +50,24 @@ public final class V2Api {
             Function<X509Certificate, Optional<String>> certificateUser,
             RequestPolicies policies) {
         var member = new LocalMember(node, InstantSource.system());
-        return of(member, bcryptCost, new CertificateUsers(certificateUser), policies);
+        return of(member, bcryptCost, new CertificateUserMapper(certificateUser), policies);
     }
 
     static HttpHandler of(
             LocalMember member,
             int bcryptCost,
-            CertificateUsers certificateUsers,
+            CertificateUserMapper certificateUsers,
             RequestPolicies policies) {
         return new JerseyHandler(
                 PATH,
                 FormParameters.MAX_FORM_BYTES,
-                () -> resources(member, bcryptCost, certificateUsers, policies));
+                () -> createResources(member, bcryptCost, certificateUsers, policies));
     }
 
-    private static ResourceSet resources(
+    private static ResourceSet createResources(
             LocalMember member,
             int bcryptCost,
-            CertificateUsers certificateUsers,
+            CertificateUserMapper certificateUsers,
             RequestPolicies policies) {
         var responses = new JsonResponses(member);
         var accounts = new AccountStore(member);
@@ -75,14 +75,14 @@ public final class V2Api {
         var authorizer =
                 new V2Authorizer(
                         member, accounts, new CredentialCache(passwords), certificateUsers);
-        var keys =
+        var keyService =
                 new KeyService(member, authorizer, new KeyRateLimiter(policies.limits(), member));
-        var audit = policies.audit().map(trail -> new AuditFilter(trail, member));
+        var auditFilter = policies.audit().map(trail -> new AuditFilter(trail, member));
         List<Object> providers = new ArrayList<>();
         providers.add(new NoContentNegotiationFilter());
         providers.add(new CleanPathFilter());
         providers.add(new V2ExceptionMapper(member, responses));
-        audit.ifPresent(providers::add);
+        auditFilter.ifPresent(providers::add);
         return new ResourceSet(
                 List.of(
                         KeysResource.class,
@@ -91,7 +91,7 @@ public final class V2Api {
                         StatsResource.class,
                         AuthResource.class),
                 providers,
-                List.of(member, responses, accounts, authorizer, passwords, keys),
-                new KeysFastPath(member, keys, audit));
+                List.of(member, responses, accounts, authorizer, passwords, keyService),
+                new KeysFastPath(member, keyService, auditFilter));
     }
 }

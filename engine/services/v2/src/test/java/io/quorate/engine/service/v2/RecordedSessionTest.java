@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 /** Replays sessions recorded against etcd 3.4 and requires identical responses. */
 class RecordedSessionTest {
     private static final String REQUEST_PREFIX = "> ";
-    private static final Pattern FIRST_LETTER = Pattern.compile("(?<= /v2/keys/)\\w");
+    private static final Pattern FIRST_KEY_CHARACTER = Pattern.compile("(?<= /v2/keys/)\\w");
 
     @ParameterizedTest
     @ValueSource(strings = {"keys.session", "auth.session"})
@@ -37,10 +37,13 @@ class RecordedSessionTest {
     void jerseyResourceMatchesFastPath(String file) throws IOException {
         replay(
                 file,
-                request -> FIRST_LETTER.matcher(request).replaceFirst(RecordedSessionTest::escape));
+                request ->
+                        FIRST_KEY_CHARACTER
+                                .matcher(request)
+                                .replaceFirst(RecordedSessionTest::percentEncode));
     }
 
-    private static String escape(MatchResult letter) {
+    private static String percentEncode(MatchResult letter) {
         return "%" + Integer.toHexString(letter.group().charAt(0));
     }
 
@@ -55,7 +58,7 @@ class RecordedSessionTest {
                     request = line.substring(REQUEST_PREFIX.length());
                 } else if (!line.isEmpty() && !line.startsWith("#")) {
                     String sentRequest = request;
-                    String actual = format(member.send(rewrite.apply(request)));
+                    String actual = toSessionLine(member.send(rewrite.apply(request)));
                     checks.add(() -> assertEquals(line, actual, sentRequest));
                 }
             }
@@ -69,19 +72,25 @@ class RecordedSessionTest {
         }
     }
 
-    private static String format(TestMember.RecordedResponse reply) {
-        String response = Integer.toString(reply.head.status());
+    private static String toSessionLine(TestMember.RecordedResponse recordedResponse) {
+        String statusAndHeaders = Integer.toString(recordedResponse.head.status());
         for (String name : List.of("Location", "Allow")) {
-            response += reply.header(name).isEmpty() ? "" : " " + name + ": " + reply.header(name);
+            statusAndHeaders +=
+                    recordedResponse.header(name).isEmpty()
+                            ? ""
+                            : " " + name + ": " + recordedResponse.header(name);
         }
         String body =
-                nextChunk(reply).replaceAll("\"expiration\":\"[^\"]*\"", "\"expiration\":\"T\"");
-        return body.isEmpty() ? response : response + " " + body.replace("\n", "\\n");
+                nextChunk(recordedResponse)
+                        .replaceAll("\"expiration\":\"[^\"]*\"", "\"expiration\":\"T\"");
+        return body.isEmpty()
+                ? statusAndHeaders
+                : statusAndHeaders + " " + body.replace("\n", "\\n");
     }
 
-    private static String nextChunk(TestMember.RecordedResponse reply) {
+    private static String nextChunk(TestMember.RecordedResponse response) {
         try {
-            return reply.nextChunk();
+            return response.nextChunk();
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }

@@ -23,7 +23,7 @@ class RequestEdgeCasesTest {
         }
     }
 
-    /** Each character represents one byte, as read from a connection. */
+    /** Each character of the request line represents one byte, as if read from a connection. */
     @Test
     void redirectKeepsQueryAndEscapesItLikeGo() {
         TestMember.RecordedResponse redirect = member.send("GET /v2/keys/.?a=\"\u00c3\u00a9'");
@@ -41,19 +41,21 @@ class RequestEdgeCasesTest {
     @Test
     @Tag("V2-56")
     void oversizedValueAndFormAreRejected() {
-        assertEquals(201, put(1 << 20).head.status());
-        assertTrue(put(3 << 20).body().contains("etcdserver: request is too large"));
-        assertTrue(put(10 << 20).body().contains("http: POST too large"));
+        assertEquals(201, putValueOfSize(1 << 20).head.status());
+        assertTrue(putValueOfSize(3 << 20).body().contains("etcdserver: request is too large"));
+        assertTrue(putValueOfSize(10 << 20).body().contains("http: POST too large"));
     }
 
     @Test
     void invalidPeerUrlsAreRejectedWithTheReason() {
         String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
-        for (String route : new String[] {"POST /v2/members", updateSelfRequest}) {
-            assertRejected(route + " {\"peerURLs\":[]}", "no valid URLs given");
-            assertRejected(route + " {}", "no valid URLs given");
-            assertRejected(route + " {\"peerURLs\":[\"127.0.0.1:9\"]}", "cannot contain colon");
-            assertRejected(route + " {\"peerURLs\":[\"http://a:9/\"]}", "must not contain a path");
+        for (String methodAndPath : new String[] {"POST /v2/members", updateSelfRequest}) {
+            assertRejected(methodAndPath + " {\"peerURLs\":[]}", "no valid URLs given");
+            assertRejected(methodAndPath + " {}", "no valid URLs given");
+            assertRejected(
+                    methodAndPath + " {\"peerURLs\":[\"127.0.0.1:9\"]}", "cannot contain colon");
+            assertRejected(
+                    methodAndPath + " {\"peerURLs\":[\"http://a:9/\"]}", "must not contain a path");
         }
     }
 
@@ -61,10 +63,10 @@ class RequestEdgeCasesTest {
     void peerUrlsAreTrimmedAndSorted() {
         String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
 
-        var reply =
+        var response =
                 member.send(updateSelfRequest + " {\"peerURLs\":[\"http://b:1 \",\"http://a:1\"]}");
 
-        assertEquals(204, reply.head.status());
+        assertEquals(204, response.head.status());
         assertTrue(
                 member.send("GET /v2/members").body().contains("[\"http://a:1\",\"http://b:1\"]"));
     }
@@ -90,13 +92,13 @@ class RequestEdgeCasesTest {
     }
 
     private void assertRejected(String request, String reason) {
-        TestMember.RecordedResponse reply = member.send(request);
-        String body = reply.body();
-        assertEquals(400, reply.head.status(), body);
+        TestMember.RecordedResponse response = member.send(request);
+        String body = response.body();
+        assertEquals(400, response.head.status(), body);
         assertTrue(body.contains(reason), body);
     }
 
-    private TestMember.RecordedResponse put(int bytes) {
+    private TestMember.RecordedResponse putValueOfSize(int bytes) {
         return member.send("PUT /v2/keys/a value=" + "v".repeat(bytes));
     }
 }

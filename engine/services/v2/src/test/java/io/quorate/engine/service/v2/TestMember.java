@@ -15,7 +15,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.service.policy.RequestPolicies;
-import io.quorate.engine.service.v2.auth.CertificateUsers;
+import io.quorate.engine.service.v2.auth.CertificateUserMapper;
 import io.quorate.engine.service.v2.protocol.LocalMember;
 
 import java.nio.charset.StandardCharsets;
@@ -45,7 +45,7 @@ public final class TestMember implements AutoCloseable {
         var storage = new MemoryStorageProvider();
         this.node =
                 Node.start(
-                        NodeConfig.single(
+                        NodeConfig.singleMember(
                                 "default",
                                 List.of("http://127.0.0.1:2379"),
                                 List.of("http://127.0.0.1:2380"),
@@ -60,7 +60,7 @@ public final class TestMember implements AutoCloseable {
                             }
                         });
         node.ready().orTimeout(30, TimeUnit.SECONDS).join();
-        var noCertificateUsers = new CertificateUsers(certificate -> Optional.empty());
+        var noCertificateUsers = new CertificateUserMapper(certificate -> Optional.empty());
         this.api =
                 V2Api.of(
                         new LocalMember(node, clock),
@@ -76,9 +76,9 @@ public final class TestMember implements AutoCloseable {
      * @param extraHeaders alternating header names and values, which take precedence over the
      *     defaults
      */
-    public RecordedResponse send(String line, String... extraHeaders) {
-        String[] parts = line.split(" ", 3);
-        String[] method = parts[0].split("@", 2);
+    public RecordedResponse send(String requestLine, String... extraHeaders) {
+        String[] parts = requestLine.split(" ", 3);
+        String[] methodAndCredentials = parts[0].split("@", 2);
         byte[] body = (parts.length < 3 ? "" : parts[2]).getBytes(StandardCharsets.UTF_8);
         List<String> headers = new ArrayList<>(List.of(extraHeaders));
         headers.addAll(List.of("host", "a"));
@@ -89,13 +89,13 @@ public final class TestMember implements AutoCloseable {
                             ? "application/json"
                             : "application/x-www-form-urlencoded");
         }
-        if (method.length == 2) {
-            byte[] credentials = method[1].getBytes(StandardCharsets.UTF_8);
+        if (methodAndCredentials.length == 2) {
+            byte[] credentials = methodAndCredentials[1].getBytes(StandardCharsets.UTF_8);
             headers.add("authorization");
             headers.add("Basic " + Base64.getEncoder().encodeToString(credentials));
         }
         RecordedResponse response = new RecordedResponse();
-        var request = new HttpRequest(method[0], parts[1], headers, Attributes.EMPTY);
+        var request = new HttpRequest(methodAndCredentials[0], parts[1], headers, Attributes.EMPTY);
         response.requestListener = api.open(request, response);
         response.requestListener.onBody(body, 0, body.length);
         response.requestListener.onRequestEnd();

@@ -74,17 +74,18 @@ class V2RequestPoliciesTest {
 
     @Test
     void requestOverLimitIsRejectedButWatchIsNot() {
-        RequestLimiter limits =
+        RequestLimiter limiter =
                 new RequestLimiter(
                         List.of(RequestLimit.parse("prefix:/jobs/ bytes=10")),
                         new MetricRegistry());
         try (TestMember member =
-                new TestMember(new RequestPolicies(Optional.empty(), Optional.of(limits)))) {
+                new TestMember(new RequestPolicies(Optional.empty(), Optional.of(limiter)))) {
             assertEquals(
                     201, member.send("PUT /v2/keys/jobs/1 value=" + "1".repeat(100)).head.status());
-            TestMember.RecordedResponse rejected = member.send("PUT /v2/keys/jobs/2 value=1");
-            assertEquals(500, rejected.head.status());
-            assertTrue(rejected.body().contains("etcdserver: too many requests"));
+            TestMember.RecordedResponse rejectedResponse =
+                    member.send("PUT /v2/keys/jobs/2 value=1");
+            assertEquals(500, rejectedResponse.head.status());
+            assertTrue(rejectedResponse.body().contains("etcdserver: too many requests"));
             assertEquals(200, member.send("GET /v2/keys/jobs/2?wait=true").head.status());
             assertEquals(201, member.send("PUT /v2/keys/web value=1").head.status());
         }

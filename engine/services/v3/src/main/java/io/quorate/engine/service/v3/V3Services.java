@@ -65,7 +65,7 @@ public final class V3Services {
         ScheduledExecutorService timer = newTimer();
         AuthInterceptor authenticator = new AuthInterceptor(node, settings.certificateUser());
         List<ServerServiceDefinition> services =
-                services(node, authenticator, settings, metrics, timer);
+                createServices(node, authenticator, settings, metrics, timer);
         LongSupplier clock = System::nanoTime;
         // The last interceptor is the outermost.
         List<ServerInterceptor> chain = new ArrayList<>();
@@ -111,7 +111,7 @@ public final class V3Services {
         return timer;
     }
 
-    private static List<ServerServiceDefinition> services(
+    private static List<ServerServiceDefinition> createServices(
             Node node,
             AuthInterceptor authenticator,
             ServiceSettings settings,

@@ -120,7 +120,7 @@ final class GatewayAuthorizationTest {
 
     /** Enables auth. The user "u" can read and write the key "a". */
     private void enableAuth() throws Exception {
-        for (String call :
+        for (String pathAndBody :
                 List.of(
                         "user/add {\"name\":\"root\",\"password\":\"r\"}",
                         "user/grant {\"user\":\"root\",\"role\":\"root\"}",
@@ -130,9 +130,12 @@ final class GatewayAuthorizationTest {
                                 + " {\"name\":\"r\",\"perm\":{\"permType\":\"READWRITE\",\"key\":\"YQ==\"}}",
                         "user/grant {\"user\":\"u\",\"role\":\"r\"}",
                         "enable {}")) {
-            int space = call.indexOf(' ');
-            String path = "/v3/auth/" + call.substring(0, space);
-            assertEquals("0 ", callGateway(path, call.substring(space + 1), ""), call);
+            int spaceIndex = pathAndBody.indexOf(' ');
+            String path = "/v3/auth/" + pathAndBody.substring(0, spaceIndex);
+            assertEquals(
+                    "0 ",
+                    callGateway(path, pathAndBody.substring(spaceIndex + 1), ""),
+                    pathAndBody);
         }
     }
 
@@ -151,14 +154,14 @@ final class GatewayAuthorizationTest {
         String token = login();
         Map<String, String> grpcOutcomes = new TreeMap<>();
         Map<String, String> gatewayOutcomes = new TreeMap<>();
-        for (Map.Entry<String, String> path : GrpcGateway.paths().entrySet()) {
-            String request = REQUEST_BODIES.getOrDefault(path.getKey(), "{}");
+        for (Map.Entry<String, String> route : GrpcGateway.methodNamesByPath().entrySet()) {
+            String request = REQUEST_BODIES.getOrDefault(route.getKey(), "{}");
             for (String callerToken : List.of("", "nonsense.1", token)) {
                 String caseName =
-                        path.getKey() + (callerToken.equals(token) ? " u" : " " + callerToken);
+                        route.getKey() + (callerToken.equals(token) ? " u" : " " + callerToken);
                 grpcOutcomes.put(
-                        caseName, callGrpc(methods.get(path.getValue()), request, callerToken));
-                gatewayOutcomes.put(caseName, callGateway(path.getKey(), request, callerToken));
+                        caseName, callGrpc(methods.get(route.getValue()), request, callerToken));
+                gatewayOutcomes.put(caseName, callGateway(route.getKey(), request, callerToken));
             }
         }
         assertEquals(
@@ -179,10 +182,11 @@ final class GatewayAuthorizationTest {
 
     private String login() throws Exception {
         String response =
-                firstChunk("/v3/auth/authenticate", "{\"name\":\"u\",\"password\":\"p\"}", "");
-        Matcher token = Pattern.compile("\"token\":\"([^\"]+)\"").matcher(response);
-        assertTrue(token.find(), response);
-        return token.group(1);
+                postAndReadFirstChunk(
+                        "/v3/auth/authenticate", "{\"name\":\"u\",\"password\":\"p\"}", "");
+        Matcher tokenMatcher = Pattern.compile("\"token\":\"([^\"]+)\"").matcher(response);
+        assertTrue(tokenMatcher.find(), response);
+        return tokenMatcher.group(1);
     }
 
     /**
@@ -190,14 +194,14 @@ final class GatewayAuthorizationTest {
      * response.
      */
     private String callGateway(String path, String request, String token) throws Exception {
-        String response = firstChunk(path, request, token);
-        Matcher rejection = ERROR_PATTERN.matcher(response);
-        if (rejection.find()) return rejection.group(1) + " " + rejection.group(2);
-        Matcher canceled = CANCEL_REASON_PATTERN.matcher(response);
-        return "0 " + (canceled.find() ? canceled.group(1) : "");
+        String response = postAndReadFirstChunk(path, request, token);
+        Matcher errorMatcher = ERROR_PATTERN.matcher(response);
+        if (errorMatcher.find()) return errorMatcher.group(1) + " " + errorMatcher.group(2);
+        Matcher cancelReasonMatcher = CANCEL_REASON_PATTERN.matcher(response);
+        return "0 " + (cancelReasonMatcher.find() ? cancelReasonMatcher.group(1) : "");
     }
 
-    private String firstChunk(String path, String body, String token) throws Exception {
+    private String postAndReadFirstChunk(String path, String body, String token) throws Exception {
         List<String> headers = token.isEmpty() ? List.of() : List.of("authorization", token);
         FirstChunkWriter response = new FirstChunkWriter();
         HttpRequest request = new HttpRequest("POST", path, headers, Attributes.EMPTY);
@@ -246,9 +250,9 @@ final class GatewayAuthorizationTest {
     private <ReqT, RespT> String callGrpc(
             MethodDescriptor<ReqT, RespT> method, String json, String token) throws Exception {
         byte[] text = json.getBytes(StandardCharsets.UTF_8);
-        JsonValueScanner values = new JsonValueScanner(text, text.length);
-        values.next();
-        ReqT request = method.parseRequest(new ByteArrayInputStream(toProtobuf(method, values)));
+        JsonValueScanner scanner = new JsonValueScanner(text, text.length);
+        scanner.next();
+        ReqT request = method.parseRequest(new ByteArrayInputStream(toProtobuf(method, scanner)));
         Metadata metadata = new Metadata();
         if (!token.isEmpty()) {
             metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
@@ -266,15 +270,16 @@ final class GatewayAuthorizationTest {
         }
     }
 
-    private static byte[] toProtobuf(MethodDescriptor<?, ?> method, JsonValueScanner values)
+    private static byte[] toProtobuf(MethodDescriptor<?, ?> method, JsonValueScanner scanner)
             throws JsonException {
         var marshaller = (PrototypeMarshaller<?>) method.getRequestMarshaller();
         Message prototype = (Message) marshaller.getMessagePrototype();
-        return GatewayJson.of(prototype.getDescriptorForType()).parse(values);
+        return GatewayJson.of(prototype.getDescriptorForType()).parse(scanner);
     }
 
     private static final class FirstOutcomeListener<RespT> extends ClientCall.Listener<RespT> {
-        private static final Pattern REASON = Pattern.compile("cancel_reason: \"([^\"]*)\"");
+        private static final Pattern CANCEL_REASON_TEXT_PATTERN =
+                Pattern.compile("cancel_reason: \"([^\"]*)\"");
 
         private final CompletableFuture<String> outcome;
 
@@ -284,7 +289,7 @@ final class GatewayAuthorizationTest {
 
         @Override
         public void onMessage(RespT message) {
-            Matcher reason = REASON.matcher(message.toString());
+            Matcher reason = CANCEL_REASON_TEXT_PATTERN.matcher(message.toString());
             outcome.complete("0 " + (reason.find() ? reason.group(1) : ""));
         }
 

@@ -34,7 +34,7 @@ public final class TestRequests {
         return RangeRequest.newBuilder().setKey(bytes(key)).build();
     }
 
-    public static RangeRequest all() {
+    public static RangeRequest getAll() {
         return RangeRequest.newBuilder().setKey(ALL_KEYS).setRangeEnd(ALL_KEYS).build();
     }
 

@@ -54,7 +54,7 @@ public final class TestServer implements AutoCloseable {
         MemoryStorageProvider storage = new MemoryStorageProvider();
         node =
                 Node.start(
-                        NodeConfig.single(
+                        NodeConfig.singleMember(
                                 "default", List.of(CLIENT_URL), List.of(PEER_URL), "etcd-cluster"),
                         storage.openLog(new InMemoryStorageEnv()),
                         storage.openState(new InMemoryStorageEnv()),

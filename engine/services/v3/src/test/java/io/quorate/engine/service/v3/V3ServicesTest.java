@@ -76,7 +76,7 @@ class V3ServicesTest {
                         HealthGrpc.getServiceDescriptor())
                 .forEach(s -> s.getMethods().forEach(m -> expected.add(m.getFullMethodName())));
         Set<String> registered = new HashSet<>();
-        for (ServerServiceDefinition service : services()) {
+        for (ServerServiceDefinition service : createServices()) {
             for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
                 registered.add(method.getMethodDescriptor().getFullMethodName());
             }
@@ -84,7 +84,7 @@ class V3ServicesTest {
         assertEquals(expected, registered);
     }
 
-    private List<ServerServiceDefinition> services() {
+    private List<ServerServiceDefinition> createServices() {
         return V3Services.create(server.node, ServiceSettings.DEFAULT, server.metrics);
     }
 
@@ -175,29 +175,29 @@ class V3ServicesTest {
     @Tag("MA-13")
     void hashKvReportsItsRevisionRange() {
         server.kv.put(put("k", "1"));
-        HashKVResponse first = hash(0);
+        HashKVResponse first = hashKv(0);
         server.kv.put(put("k", "2"));
-        HashKVResponse second = hash(0);
+        HashKVResponse second = hashKv(0);
 
         assertEquals(-1, first.getCompactRevision());
         assertEquals(2, first.getHashRevision());
         assertEquals(3, second.getHashRevision());
         assertEquals(3, second.getHeader().getRevision());
         assertNotEquals(first.getHash(), second.getHash());
-        assertEquals(first.getHash(), hash(2).getHash());
+        assertEquals(first.getHash(), hashKv(2).getHash());
         assertRejected(
                 Status.Code.OUT_OF_RANGE,
                 "etcdserver: mvcc: required revision is a future revision",
-                () -> hash(4));
+                () -> hashKv(4));
         server.kv.compact(CompactionRequest.newBuilder().setRevision(3).build());
-        assertEquals(3, hash(0).getCompactRevision());
+        assertEquals(3, hashKv(0).getCompactRevision());
         assertRejected(
                 Status.Code.OUT_OF_RANGE,
                 "etcdserver: mvcc: required revision has been compacted",
-                () -> hash(2));
+                () -> hashKv(2));
     }
 
-    private HashKVResponse hash(long revision) {
+    private HashKVResponse hashKv(long revision) {
         return server.maintenance.hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
     }
 
@@ -205,9 +205,9 @@ class V3ServicesTest {
     @Tag("CL-09")
     @Tag("CL-12")
     void memberListShowsPublishedAttributes() {
-        MemberListResponse serializable =
+        MemberListResponse serializableResponse =
                 server.cluster.memberList(MemberListRequest.getDefaultInstance());
-        MemberListResponse linearizable =
+        MemberListResponse linearizableResponse =
                 server.cluster.memberList(
                         MemberListRequest.newBuilder().setLinearizable(true).build());
 
@@ -219,12 +219,12 @@ class V3ServicesTest {
                                 .addPeerURLs(TestServer.PEER_URL)
                                 .addClientURLs(TestServer.CLIENT_URL)
                                 .build()),
-                serializable.getMembersList());
-        assertEquals(serializable, linearizable);
-        assertEquals(server.node.clusterId(), serializable.getHeader().getClusterId());
-        assertEquals(server.node.memberId(), serializable.getHeader().getMemberId());
-        assertEquals(server.node.term(), serializable.getHeader().getRaftTerm());
-        assertEquals(0, serializable.getHeader().getRevision());
+                serializableResponse.getMembersList());
+        assertEquals(serializableResponse, linearizableResponse);
+        assertEquals(server.node.clusterId(), serializableResponse.getHeader().getClusterId());
+        assertEquals(server.node.memberId(), serializableResponse.getHeader().getMemberId());
+        assertEquals(server.node.term(), serializableResponse.getHeader().getRaftTerm());
+        assertEquals(0, serializableResponse.getHeader().getRevision());
     }
 
     @Test

@@ -29,7 +29,7 @@ public final class WatchClient implements AutoCloseable {
     private static final long TIMEOUT_SECONDS = 30;
 
     public final CompletableFuture<Status> closeStatus = new CompletableFuture<>();
-    private final BlockingQueue<WatchResponse> received = new LinkedBlockingQueue<>();
+    private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
     private final ClientCall<WatchRequest, WatchResponse> call;
 
     /** Opens a call that accepts any number of messages. */
@@ -40,15 +40,15 @@ public final class WatchClient implements AutoCloseable {
     /**
      * Opens a call.
      *
-     * @param messages how many messages to accept until {@link #request(int)} is called
+     * @param messageCount how many messages to accept until {@link #request(int)} is called
      */
-    public WatchClient(ManagedChannel channel, Metadata metadata, int messages) {
+    public WatchClient(ManagedChannel channel, Metadata metadata, int messageCount) {
         call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onMessage(WatchResponse message) {
-                        received.add(message);
+                        responses.add(message);
                     }
 
                     @Override
@@ -57,32 +57,32 @@ public final class WatchClient implements AutoCloseable {
                     }
                 },
                 metadata);
-        if (messages > 0) {
-            call.request(messages);
+        if (messageCount > 0) {
+            call.request(messageCount);
         }
     }
 
-    public void request(int messages) {
-        call.request(messages);
+    public void request(int messageCount) {
+        call.request(messageCount);
     }
 
-    public void create(WatchCreateRequest.Builder request) {
+    public void createWatch(WatchCreateRequest.Builder request) {
         call.sendMessage(WatchRequest.newBuilder().setCreateRequest(request).build());
     }
 
-    public void create(String key) {
-        create(key(key));
+    public void createWatch(String key) {
+        createWatch(keyRequest(key));
     }
 
-    public static WatchCreateRequest.Builder key(String key) {
+    public static WatchCreateRequest.Builder keyRequest(String key) {
         return WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
     }
 
-    public static WatchCreateRequest.Builder range(String key, String rangeEnd) {
-        return key(key).setRangeEnd(ByteString.copyFromUtf8(rangeEnd));
+    public static WatchCreateRequest.Builder rangeRequest(String key, String rangeEnd) {
+        return keyRequest(key).setRangeEnd(ByteString.copyFromUtf8(rangeEnd));
     }
 
-    public void cancel(long id) {
+    public void cancelWatch(long id) {
         call.sendMessage(
                 WatchRequest.newBuilder()
                         .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
@@ -106,7 +106,7 @@ public final class WatchClient implements AutoCloseable {
 
     public WatchResponse next() {
         try {
-            WatchResponse message = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            WatchResponse message = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             assertNotNull(
                     message, () -> "no message received; call status: " + closeStatus.getNow(null));
             return message;
@@ -126,7 +126,7 @@ public final class WatchClient implements AutoCloseable {
         }
     }
 
-    public Status awaitStatus() {
+    public Status awaitCloseStatus() {
         return closeStatus.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }
 

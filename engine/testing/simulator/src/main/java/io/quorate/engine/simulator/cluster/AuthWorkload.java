@@ -16,13 +16,13 @@ import java.util.random.RandomGenerator;
  */
 final class AuthWorkload {
     private static final byte[] NO_RANGE_END = {};
-    private static final String HASH = "aGFzaA==";
+    private static final String PASSWORD_HASH = "aGFzaA==";
     private static final int USERS = 3;
 
     private final SimulatedCluster cluster;
     private final RandomGenerator random;
     private boolean stopped;
-    private long changes;
+    private long acknowledgedCount;
     private int loginCount;
 
     AuthWorkload(SimulatedCluster cluster) {
@@ -31,7 +31,7 @@ final class AuthWorkload {
     }
 
     void start() {
-        if (cluster.settings().authNanos() > 0) {
+        if (cluster.settings().authIntervalNanos() > 0) {
             scheduleNext();
         }
     }
@@ -41,8 +41,8 @@ final class AuthWorkload {
     }
 
     /** Returns the number of acknowledged commands. */
-    long changes() {
-        return changes;
+    long acknowledgedCount() {
+        return acknowledgedCount;
     }
 
     /**
@@ -65,7 +65,7 @@ final class AuthWorkload {
     private void scheduleNext() {
         cluster.scheduler()
                 .schedule(
-                        1 + random.nextLong(2 * cluster.settings().authNanos()),
+                        1 + random.nextLong(2 * cluster.settings().authIntervalNanos()),
                         new NextAction(this));
     }
 
@@ -90,12 +90,14 @@ final class AuthWorkload {
             NodeIncarnation incarnation =
                     runningMachines.get(random.nextInt(runningMachines.size())).incarnation();
             cluster.scheduler()
-                    .schedule(0, incarnation, new Change(this, incarnation, randomCommand()));
+                    .schedule(
+                            0, incarnation, new ProposeCommand(this, incarnation, randomCommand()));
         }
         scheduleNext();
     }
 
-    private record Change(AuthWorkload workload, NodeIncarnation incarnation, AuthCommand command)
+    private record ProposeCommand(
+            AuthWorkload workload, NodeIncarnation incarnation, AuthCommand command)
             implements EventScheduler.Action {
         @Override
         public void run() {
@@ -103,7 +105,7 @@ final class AuthWorkload {
             node.propose(command, node.state().auth().root())
                     .whenComplete((result, thrown) -> {
                         if (thrown == null) {
-                            workload.changes++;
+                            workload.acknowledgedCount++;
                         }
                     });
         }
@@ -114,16 +116,19 @@ final class AuthWorkload {
         }
     }
 
-    /** Favours additions over deletions, so that there is something to delete. */
+    /**
+     * Returns a random command. Additions are more likely than deletions, so that there is
+     * something to delete.
+     */
     private AuthCommand randomCommand() {
         String user = userName(random.nextInt(USERS));
         String role = "r" + random.nextInt(2);
         return switch (random.nextInt(26)) {
-            case 0, 1, 2 -> new AuthCommand.UserAdd("root", HASH, false);
+            case 0, 1, 2 -> new AuthCommand.UserAdd("root", PASSWORD_HASH, false);
             case 3, 4, 5 -> new AuthCommand.UserGrantRole("root", "root");
             case 6, 7, 8 -> new AuthCommand.Enable();
             case 9 -> new AuthCommand.Disable();
-            case 10, 11 -> new AuthCommand.UserAdd(user, HASH, random.nextInt(4) == 0);
+            case 10, 11 -> new AuthCommand.UserAdd(user, PASSWORD_HASH, random.nextInt(4) == 0);
             case 12 -> new AuthCommand.UserDelete(random.nextInt(4) == 0 ? "root" : user);
             case 13, 14 -> new AuthCommand.RoleAdd(role);
             case 15 -> new AuthCommand.RoleDelete(role);

@@ -34,24 +34,24 @@ public final class CrashInjector {
     private static final int TARGET_CRASHES = 3;
 
     private final SimulatedCluster cluster;
-    private final CrashPoint target;
-    private final Map<Machine, Progress> progress = new HashMap<>();
+    private final CrashPoint targetPoint;
+    private final Map<Machine, MemberProgress> progressByMachine = new HashMap<>();
     private final Map<Machine, CrashPoint> crashPointByMachine = new HashMap<>();
-    private final Map<CrashPoint, Integer> counts = new HashMap<>();
+    private final Map<CrashPoint, Integer> crashCounts = new HashMap<>();
     private final List<ReachedPoint> reachedPoints = new ArrayList<>();
     private boolean enabled;
-    private int targetCrashes;
+    private int targetReachedCount;
 
     private record ReachedPoint(NodeIncarnation incarnation, CrashPoint point) {}
 
     /** A membership change in a log, and the last step seen for it. */
-    private static final class Change {
+    private static final class TrackedChange {
         private final Operation operation;
         private final long subjectId;
         private final long term;
         private @Nullable Step step;
 
-        private Change(Operation operation, long subjectId, long term) {
+        private TrackedChange(Operation operation, long subjectId, long term) {
             this.operation = operation;
             this.subjectId = subjectId;
             this.term = term;
@@ -59,24 +59,27 @@ public final class CrashInjector {
     }
 
     /** The operations in progress on a member since its last start. */
-    private static final class Progress {
-        private final TreeMap<Long, Change> changes = new TreeMap<>();
+    private static final class MemberProgress {
+        private final TreeMap<Long, TrackedChange> changes = new TreeMap<>();
         private @Nullable Step startStep;
         private long lastSeenAppliedIndex;
         private boolean isInOwnMemberList;
-        // 0 while no snapshot is being installed.
+        // The index of the snapshot that is being installed, or 0 if there is none.
         private long snapshotIndex;
         private @Nullable Step snapshotStep;
     }
 
     CrashInjector(SimulatedCluster cluster, long seed) {
         this.cluster = cluster;
-        this.target = target(seed);
+        this.targetPoint = targetPointForSeed(seed);
         this.enabled = cluster.settings().crashPointPercent() > 0;
     }
 
-    /** Returns the point at which a seed crashes members the first few times that it is reached. */
-    public static CrashPoint target(long seed) {
+    /**
+     * Returns the crash point that a seed targets. The first few times that a member reaches this
+     * point, it always crashes.
+     */
+    public static CrashPoint targetPointForSeed(long seed) {
         List<CrashPoint> all = CrashPoint.all();
         return all.get(Math.floorMod(seed, all.size()));
     }
@@ -86,25 +89,25 @@ public final class CrashInjector {
     }
 
     /** Returns how often a member has restarted after a crash at each point. */
-    Map<CrashPoint, Integer> counts() {
-        return Map.copyOf(counts);
+    Map<CrashPoint, Integer> crashCounts() {
+        return Map.copyOf(crashCounts);
     }
 
     void onStart(NodeIncarnation incarnation) {
-        progress.put(incarnation.machine(), new Progress());
+        progressByMachine.put(incarnation.machine(), new MemberProgress());
         CrashPoint point = crashPointByMachine.remove(incarnation.machine());
         // The crash may have lost the flushed state that this point targets, in which case the
         // point is not counted.
         if (point != null
                 && (point.step() != Step.EARLIER_STATE_FLUSHED
                         || precedesOwnAddition(incarnation))) {
-            counts.merge(point, 1, Integer::sum);
+            crashCounts.merge(point, 1, Integer::sum);
         }
     }
 
     void onAppend(NodeIncarnation incarnation, LogEntry entry) {
         if (!enabled) return;
-        TreeMap<Long, Change> changes = progressOf(incarnation.machine()).changes;
+        TreeMap<Long, TrackedChange> changes = progressOf(incarnation.machine()).changes;
         changes.tailMap(entry.index()).clear();
         EntryType type = EntryType.values()[entry.type()];
         if (type == EntryType.NORMAL) return;
@@ -119,7 +122,7 @@ public final class CrashInjector {
                         : MemberJson.isPromotion(change.context())
                                 ? Operation.PROMOTE
                                 : Operation.ADD;
-        changes.put(entry.index(), new Change(operation, step.id(), entry.term()));
+        changes.put(entry.index(), new TrackedChange(operation, step.id(), entry.term()));
     }
 
     void onSnapshotSend(NodeIncarnation sender) {
@@ -127,9 +130,11 @@ public final class CrashInjector {
     }
 
     void onSnapshotReceive(NodeIncarnation sender, NodeIncarnation receiver, long index) {
-        if (receiver.snapshotInstalls > 0 || index <= receiver.node().committedIndex()) return;
+        if (receiver.activeSnapshotInstalls > 0 || index <= receiver.node().committedIndex()) {
+            return;
+        }
         markReached(sender, Operation.SNAPSHOT, Role.LEADER, Step.RECEIVED);
-        Progress memberProgress = progressOf(receiver.machine());
+        MemberProgress memberProgress = progressOf(receiver.machine());
         memberProgress.snapshotIndex = index;
         memberProgress.snapshotStep = null;
     }
@@ -139,7 +144,7 @@ public final class CrashInjector {
         if (!enabled) return;
         for (Machine machine : cluster.machines()) {
             if (!machine.isUp()) continue;
-            Progress memberProgress = progressOf(machine);
+            MemberProgress memberProgress = progressOf(machine);
             observeStart(machine.incarnation(), memberProgress);
             observeChanges(machine.incarnation(), memberProgress);
             observeSnapshot(machine.incarnation(), memberProgress);
@@ -147,7 +152,7 @@ public final class CrashInjector {
         for (ReachedPoint reachedPoint : reachedPoints) {
             if (reachedPoint.incarnation.hasCrashed()) continue;
             boolean targeted =
-                    reachedPoint.point.equals(target) && targetCrashes++ < TARGET_CRASHES;
+                    reachedPoint.point.equals(targetPoint) && targetReachedCount++ < TARGET_CRASHES;
             if (targeted
                     || cluster.random().nextInt(100) < cluster.settings().crashPointPercent()) {
                 cluster.trace()
@@ -164,8 +169,8 @@ public final class CrashInjector {
         reachedPoints.clear();
     }
 
-    private Progress progressOf(Machine machine) {
-        return requireNonNull(progress.get(machine));
+    private MemberProgress progressOf(Machine machine) {
+        return requireNonNull(progressByMachine.get(machine));
     }
 
     private void markReached(
@@ -175,10 +180,10 @@ public final class CrashInjector {
         }
     }
 
-    private void observeStart(NodeIncarnation incarnation, Progress memberProgress) {
+    private void observeStart(NodeIncarnation incarnation, MemberProgress memberProgress) {
         Operation operation =
                 incarnation.machine().isJoiner() ? Operation.JOIN : Operation.BOOTSTRAP;
-        LogImage durableLog = incarnation.machine().disk().log();
+        LogImage durableLog = incarnation.machine().disk().durableLog();
         if (durableLog.lastIndex() == 0) {
             Step step =
                     !durableLog.hardState.equals(HardState.EMPTY)
@@ -217,11 +222,11 @@ public final class CrashInjector {
                 && !incarnation.node().state().isRemovedMember(id);
     }
 
-    private void observeChanges(NodeIncarnation incarnation, Progress memberProgress) {
+    private void observeChanges(NodeIncarnation incarnation, MemberProgress memberProgress) {
         if (memberProgress.changes.isEmpty()) return;
         Node node = incarnation.node();
         memberProgress.changes.forEach((index, change) -> {
-            Step step = step(incarnation, index, change.term);
+            Step step = currentChangeStep(incarnation, index, change.term);
             if (step == change.step) return;
             change.step = step;
             Role role =
@@ -233,16 +238,16 @@ public final class CrashInjector {
         memberProgress.changes.values().removeIf(change -> change.step == Step.FLUSHED);
     }
 
-    private static Step step(NodeIncarnation incarnation, long index, long term) {
+    private static Step currentChangeStep(NodeIncarnation incarnation, long index, long term) {
         if (index <= incarnation.store().durableApplied().index()) return Step.FLUSHED;
         if (index <= incarnation.node().appliedIndex()) return Step.APPLIED;
         if (index <= incarnation.node().committedIndex()) return Step.COMMITTED;
-        return incarnation.machine().disk().log().contains(index, term)
+        return incarnation.machine().disk().durableLog().contains(index, term)
                 ? Step.DURABLE
                 : Step.APPENDED;
     }
 
-    private void observeSnapshot(NodeIncarnation incarnation, Progress memberProgress) {
+    private void observeSnapshot(NodeIncarnation incarnation, MemberProgress memberProgress) {
         long index = memberProgress.snapshotIndex;
         if (index == 0) return;
         Step step = snapshotStep(incarnation, index);
@@ -250,7 +255,7 @@ public final class CrashInjector {
             markReached(incarnation, Operation.SNAPSHOT, Role.SUBJECT, step);
         }
         memberProgress.snapshotStep = step;
-        if (incarnation.snapshotInstalls == 0) memberProgress.snapshotIndex = 0;
+        if (incarnation.activeSnapshotInstalls == 0) memberProgress.snapshotIndex = 0;
     }
 
     /**
@@ -259,7 +264,7 @@ public final class CrashInjector {
      */
     private static @Nullable Step snapshotStep(NodeIncarnation incarnation, long index) {
         if (incarnation.log().baseIndex() == index) return Step.LOG_RESET;
-        if (incarnation.snapshotInstalls == 0) return null;
+        if (incarnation.activeSnapshotInstalls == 0) return null;
         if (incarnation.store().applied().index() == index) return Step.STATE_REPLACED;
         if (incarnation.node().committedIndex() < index) return Step.RECEIVED;
         return incarnation.machine().disk().isSynced() ? Step.TERM_STORED : null;

@@ -32,16 +32,16 @@ final class EventScheduler {
     }
 
     /** Schedules an event that belongs to no member. */
-    void schedule(long nanos, Action action) {
-        scheduleAt(now + nanos, null, action);
+    void schedule(long delayNanos, Action action) {
+        scheduleAt(now + delayNanos, null, action);
     }
 
     /**
      * Schedules an event for an incarnation. It is dropped if the incarnation has crashed, and
      * delayed while it is paused.
      */
-    void schedule(long nanos, @Nullable NodeIncarnation incarnation, Action action) {
-        scheduleAt(now + nanos, incarnation, action);
+    void schedule(long delayNanos, @Nullable NodeIncarnation incarnation, Action action) {
+        scheduleAt(now + delayNanos, incarnation, action);
     }
 
     private void scheduleAt(long time, @Nullable NodeIncarnation incarnation, Action action) {
@@ -55,11 +55,12 @@ final class EventScheduler {
         NodeIncarnation incarnation = event.incarnation;
         if (incarnation == null) {
             execute(event);
-        } else if (incarnation.resumeTimeFor(event.action.source()) > now) {
-            scheduleAt(incarnation.resumeTimeFor(event.action.source()), incarnation, event.action);
+        } else if (incarnation.resumeTimeFor(event.action.sourceId()) > now) {
+            scheduleAt(
+                    incarnation.resumeTimeFor(event.action.sourceId()), incarnation, event.action);
         } else if (!incarnation.hasCrashed()) {
             execute(event);
-            incarnation.wake();
+            incarnation.scheduleReadyLoops();
         }
     }
 
@@ -77,7 +78,7 @@ final class EventScheduler {
          * Returns the ID of the peer or client that caused the event, or 0 if it is internal to the
          * member.
          */
-        default long source() {
+        default long sourceId() {
             return 0;
         }
 

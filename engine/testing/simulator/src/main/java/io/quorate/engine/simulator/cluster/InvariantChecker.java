@@ -16,21 +16,21 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Checks Raft's safety properties (dissertation, figure 3.2) against a global view after every
- * iteration of every loop, and checks that equal logs produce equal states.
+ * Checks Raft's safety properties (dissertation, figure 3.2) across all members after every event
+ * loop iteration, and checks that equal logs produce equal states.
  */
 final class InvariantChecker {
-    private final Map<Vote, Long> votes = new HashMap<>();
-    private final Map<Long, Vote> lastVotes = new HashMap<>();
-    private final Map<Long, NodeIncarnation> leaders = new HashMap<>();
-    private final Map<Position, EntryDigest> entries = new HashMap<>();
-    private final Map<Long, StateDigest> states = new HashMap<>();
+    private final Map<VoterTerm, Long> candidateByVoterTerm = new HashMap<>();
+    private final Map<Long, VoterTerm> lastVoteByMember = new HashMap<>();
+    private final Map<Long, NodeIncarnation> leaderByTerm = new HashMap<>();
+    private final Map<Position, EntryDigest> digestByPosition = new HashMap<>();
+    private final Map<Long, StateDigest> stateByIndex = new HashMap<>();
     // By index: the term of each committed entry, and the term in which it was committed.
-    private long[] entryTerm = new long[1024];
-    private long[] commitTerm = new long[1024];
-    private long committed;
+    private long[] entryTerms = new long[1024];
+    private long[] commitTerms = new long[1024];
+    private long committedIndex;
 
-    private record Vote(long member, long term) {}
+    private record VoterTerm(long member, long term) {}
 
     private record Position(long index, long term) {}
 
@@ -39,8 +39,8 @@ final class InvariantChecker {
     private record StateDigest(long hash, long term, String member) {}
 
     /** Returns the highest index that any member has committed. */
-    long committed() {
-        return committed;
+    long committedIndex() {
+        return committedIndex;
     }
 
     /**
@@ -61,7 +61,7 @@ final class InvariantChecker {
      * that term.
      */
     private static void checkVoteRequestIsDurable(NodeIncarnation incarnation, long term) {
-        HardState durableState = incarnation.machine().disk().log().hardState;
+        HardState durableState = incarnation.machine().disk().durableLog().hardState;
         if (durableState.term() < term) {
             throw new InvariantViolationError(
                     "vote request before fsync: %s, in term %d, with %s on its disk"
@@ -71,30 +71,33 @@ final class InvariantChecker {
 
     /** Checks that a restarted member remembers the last vote that it sent. */
     void onStart(NodeIncarnation incarnation) {
-        Vote lastVote = lastVotes.get(incarnation.machine().id());
+        VoterTerm lastVote = lastVoteByMember.get(incarnation.machine().id());
         HardState storedState = incarnation.log().hardState();
         if (lastVote != null) {
             boolean lostVote =
                     storedState.term() < lastVote.term()
                             || storedState.term() == lastVote.term()
                                     && storedState.vote()
-                                            != requireNonNull(votes.get(lastVote)).longValue();
+                                            != requireNonNull(candidateByVoterTerm.get(lastVote))
+                                                    .longValue();
             if (lostVote) {
                 throw new InvariantViolationError(
                         "lost vote: %s starts with %s, but has voted for %x in term %d"
                                 .formatted(
                                         incarnation,
                                         storedState,
-                                        votes.get(lastVote),
+                                        candidateByVoterTerm.get(lastVote),
                                         lastVote.term()));
             }
         }
     }
 
     private void recordVote(NodeIncarnation incarnation, long member, long term, long candidate) {
-        lastVotes.merge(member, new Vote(member, term), (a, b) -> a.term() > b.term() ? a : b);
+        lastVoteByMember.merge(
+                member, new VoterTerm(member, term), (a, b) -> a.term() > b.term() ? a : b);
 
-        Long previousCandidate = votes.putIfAbsent(new Vote(member, term), candidate);
+        Long previousCandidate =
+                candidateByVoterTerm.putIfAbsent(new VoterTerm(member, term), candidate);
         if (previousCandidate != null && previousCandidate != candidate) {
             throw new InvariantViolationError(
                     "two votes: %s votes for %x and for %x in term %d"
@@ -121,7 +124,7 @@ final class InvariantChecker {
                 new EntryDigest(
                         31 * Arrays.hashCode(entry.data()) + entry.type(), previousEntryTerm);
         EntryDigest previousContent =
-                entries.putIfAbsent(new Position(entry.index(), entry.term()), content);
+                digestByPosition.putIfAbsent(new Position(entry.index(), entry.term()), content);
         if (previousContent != null && !previousContent.equals(content)) {
             throw new InvariantViolationError(
                     "log matching: %s has an entry %d of term %d that differs from another member's: %s, %s"
@@ -136,13 +139,13 @@ final class InvariantChecker {
 
     /** A leader must not append a membership change before it has applied the previous one. */
     private static void checkSingleConfChange(NodeIncarnation incarnation, LogEntry entry) {
-        incarnation.membershipChanges.tailSet(entry.index(), true).clear();
+        incarnation.membershipChangeIndexes.tailSet(entry.index(), true).clear();
         if (entry.type() == EntryType.NORMAL.ordinal()) {
             return;
         }
         Node node = incarnation.node();
         boolean appendedAsLeader = node != null && incarnation.currentLeaderTerm == entry.term();
-        Long previousChangeIndex = incarnation.membershipChanges.floor(entry.index());
+        Long previousChangeIndex = incarnation.membershipChangeIndexes.floor(entry.index());
         if (appendedAsLeader
                 && previousChangeIndex != null
                 && previousChangeIndex > node.appliedIndex()) {
@@ -154,48 +157,48 @@ final class InvariantChecker {
                                     entry.index(),
                                     previousChangeIndex));
         }
-        incarnation.membershipChanges.add(entry.index());
+        incarnation.membershipChangeIndexes.add(entry.index());
     }
 
     /** Checks a member after an iteration of one of its loops. */
-    void observe(NodeIncarnation incarnation) {
+    void checkAfterIteration(NodeIncarnation incarnation) {
         Node node = incarnation.node();
         long term = node.term();
         long commit = node.committedIndex();
-        if (term < incarnation.term || commit < incarnation.commit) {
+        if (term < incarnation.lastTerm || commit < incarnation.lastCommitIndex) {
             throw new InvariantViolationError(
                     "%s regressed: term %d to %d, commit %d to %d"
                             .formatted(
                                     incarnation,
-                                    incarnation.term,
+                                    incarnation.lastTerm,
                                     term,
-                                    incarnation.commit,
+                                    incarnation.lastCommitIndex,
                                     commit));
         }
-        incarnation.term = term;
+        incarnation.lastTerm = term;
         if (node.leader() == node.memberId() && incarnation.lastLeaderTerm != term) {
             incarnation.lastLeaderTerm = term;
             checkNewLeader(incarnation, term);
         }
-        if (commit > incarnation.commit && incarnation.currentLeaderTerm == term) {
+        if (commit > incarnation.lastCommitIndex && incarnation.currentLeaderTerm == term) {
             checkCommitsOwnTerm(incarnation, term, commit);
         }
         incarnation.currentLeaderTerm = node.leader() == node.memberId() ? term : 0;
-        incarnation.commit = commit;
+        incarnation.lastCommitIndex = commit;
         // Bootstrap entries count as committed before they are written. A follower's log may also
         // still hold stale entries, because a truncating write waits until earlier writes are
         // durable.
         boolean logMayLag = incarnation.log().wasRolledBack() || incarnation.currentLeaderTerm == 0;
         long checkableIndex = logMayLag ? node.appliedIndex() : commit;
         long checkLimit = Math.min(checkableIndex, incarnation.log().lastIndex());
-        if (checkLimit > incarnation.checkedIndex && incarnation.snapshotInstalls == 0) {
+        if (checkLimit > incarnation.checkedIndex && incarnation.activeSnapshotInstalls == 0) {
             checkCommitted(incarnation, incarnation.checkedIndex, checkLimit);
             incarnation.checkedIndex = checkLimit;
         }
         long applied = node.appliedIndex();
-        if (applied != incarnation.applied) {
+        if (applied != incarnation.lastAppliedIndex) {
             checkApplied(incarnation, applied);
-            incarnation.applied = applied;
+            incarnation.lastAppliedIndex = applied;
         }
     }
 
@@ -212,7 +215,7 @@ final class InvariantChecker {
     }
 
     private void checkNewLeader(NodeIncarnation incarnation, long term) {
-        NodeIncarnation previousLeader = leaders.putIfAbsent(term, incarnation);
+        NodeIncarnation previousLeader = leaderByTerm.putIfAbsent(term, incarnation);
         if (previousLeader != null && previousLeader != incarnation) {
             throw new InvariantViolationError(
                     "election safety: both %s and %s lead term %d"
@@ -220,16 +223,16 @@ final class InvariantChecker {
         }
         recordVote(incarnation, incarnation.machine().id(), term, incarnation.machine().id());
         LogImage log = incarnation.log().image();
-        for (long index = log.baseIndex + 1; index <= committed; index++) {
-            if (commitTerm[(int) index] < term && !log.contains(index, entryTerm[(int) index])) {
+        for (long index = log.baseIndex + 1; index <= committedIndex; index++) {
+            if (commitTerms[(int) index] < term && !log.contains(index, entryTerms[(int) index])) {
                 throw new InvariantViolationError(
                         "leader completeness: %s leads term %d without entry %d of term %d, committed in term %d"
                                 .formatted(
                                         incarnation,
                                         term,
                                         index,
-                                        entryTerm[(int) index],
-                                        commitTerm[(int) index]));
+                                        entryTerms[(int) index],
+                                        commitTerms[(int) index]));
             }
         }
     }
@@ -238,39 +241,40 @@ final class InvariantChecker {
         LogImage log = incarnation.log().image();
         for (long index = Math.max(checkedIndex, log.baseIndex) + 1; index <= commit; index++) {
             long term = log.term(index);
-            if (index > committed) {
-                recordCommit(index, term, incarnation.term);
-            } else if (entryTerm[(int) index] != 0 && entryTerm[(int) index] != term) {
+            if (index > committedIndex) {
+                recordCommit(index, term, incarnation.lastTerm);
+            } else if (entryTerms[(int) index] != 0 && entryTerms[(int) index] != term) {
                 throw new InvariantViolationError(
                         "a committed entry was replaced: %s commits entry %d of term %d, which was of term %d"
-                                .formatted(incarnation, index, term, entryTerm[(int) index]));
+                                .formatted(incarnation, index, term, entryTerms[(int) index]));
             }
         }
     }
 
-    private void recordCommit(long index, long term, long inTerm) {
-        if (index >= entryTerm.length) {
-            entryTerm = Arrays.copyOf(entryTerm, 2 * (int) index);
-            commitTerm = Arrays.copyOf(commitTerm, 2 * (int) index);
+    private void recordCommit(long index, long term, long commitTerm) {
+        if (index >= entryTerms.length) {
+            entryTerms = Arrays.copyOf(entryTerms, 2 * (int) index);
+            commitTerms = Arrays.copyOf(commitTerms, 2 * (int) index);
         }
-        entryTerm[(int) index] = term;
-        commitTerm[(int) index] = inTerm;
-        committed = index;
+        entryTerms[(int) index] = term;
+        commitTerms[(int) index] = commitTerm;
+        committedIndex = index;
     }
 
     private void checkApplied(NodeIncarnation incarnation, long applied) {
-        if (applied < incarnation.applied) {
+        if (applied < incarnation.lastAppliedIndex) {
             throw new InvariantViolationError(
-                    "%s applied %d after %d".formatted(incarnation, applied, incarnation.applied));
+                    "%s applied %d after %d"
+                            .formatted(incarnation, applied, incarnation.lastAppliedIndex));
         }
-        if (incarnation.snapshotInstalls == 0
-                && applied > incarnation.machine().disk().log().lastIndex()) {
+        if (incarnation.activeSnapshotInstalls == 0
+                && applied > incarnation.machine().disk().durableLog().lastIndex()) {
             throw new InvariantViolationError(
                     "%s applied entry %d, but its log is durable to %d only"
                             .formatted(
                                     incarnation,
                                     applied,
-                                    incarnation.machine().disk().log().lastIndex()));
+                                    incarnation.machine().disk().durableLog().lastIndex()));
         }
         // Members compact incrementally and at different times, and the last step may wait for disk
         // space, so states are comparable only when nothing is pending.
@@ -282,7 +286,7 @@ final class InvariantChecker {
         StateDigest state =
                 new StateDigest(
                         incarnation.store().hash(), position.term(), incarnation.toString());
-        StateDigest previousState = states.putIfAbsent(position.index(), state);
+        StateDigest previousState = stateByIndex.putIfAbsent(position.index(), state);
         if (previousState != null
                 && (previousState.hash != state.hash || previousState.term != state.term)) {
             throw new InvariantViolationError(

@@ -46,7 +46,7 @@ final class LeaseWorkload {
     }
 
     private void scheduleNext() {
-        long meanDelay = cluster.settings().thinkNanos() * 8;
+        long meanDelay = cluster.settings().thinkTimeNanos() * 8;
         cluster.scheduler().schedule(1 + random.nextLong(2 * meanDelay), new NextGrant(this));
     }
 
@@ -54,7 +54,7 @@ final class LeaseWorkload {
         @Override
         public void run() {
             if (!workload.stopped) {
-                workload.grant();
+                workload.grantLease();
                 workload.scheduleNext();
             }
         }
@@ -69,7 +69,7 @@ final class LeaseWorkload {
     private static final class TrackedLease {
         private final long id;
         private final long ttlSeconds;
-        private long validFrom;
+        private long renewalRequestTime;
         private long clockJumpsAtRenewal;
         private boolean acknowledged;
         private boolean revoked;
@@ -80,7 +80,7 @@ final class LeaseWorkload {
         }
     }
 
-    private void grant() {
+    private void grantLease() {
         Node node = randomNode();
         if (node == null) {
             return;
@@ -88,18 +88,18 @@ final class LeaseWorkload {
         TrackedLease lease =
                 new TrackedLease(++lastLeaseId, node.minLeaseTtl() + random.nextInt(15));
         long requestTime = cluster.scheduler().now();
-        long clockJumps = cluster.totalClockJumps();
+        long clockJumps = cluster.totalClockJumpNanos();
         leasesByKey.put(KEY_PREFIX + lease.id, lease);
         onSuccess(
                 node.grantLease(lease.id, lease.ttlSeconds),
                 () -> {
                     recordRenewal(lease, requestTime, clockJumps);
-                    Node next = randomNode();
-                    if (next != null) {
+                    Node putNode = randomNode();
+                    if (putNode != null) {
                         byte[] key = RegisterWorkload.bytes(KEY_PREFIX + lease.id);
                         byte[] value = RegisterWorkload.bytes("held");
                         onSuccess(
-                                next.propose(
+                                putNode.propose(
                                         new Command.Put(key, value, lease.id, false, false, false)),
                                 () -> scheduleRenewOrRevoke(lease));
                     }
@@ -108,7 +108,7 @@ final class LeaseWorkload {
 
     private void recordRenewal(TrackedLease lease, long requestTime, long clockJumps) {
         lease.acknowledged = true;
-        lease.validFrom = Math.max(lease.validFrom, requestTime);
+        lease.renewalRequestTime = Math.max(lease.renewalRequestTime, requestTime);
         lease.clockJumpsAtRenewal = clockJumps;
     }
 
@@ -143,11 +143,11 @@ final class LeaseWorkload {
             Machine leader = cluster.leader();
             Node target = leader == null ? node : leader.incarnation().node();
             long requestTime = cluster.scheduler().now();
-            long clockJumps = cluster.totalClockJumps();
+            long clockJumps = cluster.totalClockJumpNanos();
             target.renewLease(lease.id)
-                    .whenComplete((seconds, thrown) -> {
-                        requireEtcdError(thrown);
-                        if (thrown == null && seconds > 0) {
+                    .whenComplete((ttlSeconds, thrown) -> {
+                        requireSuccessOrEtcdError(thrown);
+                        if (thrown == null && ttlSeconds > 0) {
                             recordRenewal(lease, requestTime, clockJumps);
                             scheduleRenewOrRevoke(lease);
                         }
@@ -161,15 +161,17 @@ final class LeaseWorkload {
         if (lease == null || lease.revoked || !lease.acknowledged) {
             return;
         }
-        double elapsed = (cluster.scheduler().now() - lease.validFrom) * MAX_CLOCK_RATE_RATIO;
-        double clockJumpNanos = cluster.totalClockJumps() - lease.clockJumpsAtRenewal;
-        if (elapsed + clockJumpNanos < lease.ttlSeconds * SECOND) {
+        double maxElapsedNanos =
+                (cluster.scheduler().now() - lease.renewalRequestTime) * MAX_CLOCK_RATE_RATIO;
+        double clockJumpNanos = cluster.totalClockJumpNanos() - lease.clockJumpsAtRenewal;
+        if (maxElapsedNanos + clockJumpNanos < lease.ttlSeconds * SECOND) {
             throw new InvariantViolationError(
                     "lease %d with a TTL of %d s expired %d ms after it was granted or renewed"
                             .formatted(
                                     lease.id,
                                     lease.ttlSeconds,
-                                    (cluster.scheduler().now() - lease.validFrom) / MILLI));
+                                    (cluster.scheduler().now() - lease.renewalRequestTime)
+                                            / MILLI));
         }
     }
 
@@ -182,17 +184,17 @@ final class LeaseWorkload {
 
     private void onSuccess(CompletableFuture<?> response, Runnable action) {
         response.whenComplete((result, thrown) -> {
-            requireEtcdError(thrown);
+            requireSuccessOrEtcdError(thrown);
             if (thrown == null) {
                 action.run();
             }
         });
     }
 
-    private void requireEtcdError(Throwable thrown) {
+    private void requireSuccessOrEtcdError(Throwable thrown) {
         Throwable cause = thrown instanceof CompletionException e ? e.getCause() : thrown;
         if (cause != null && !(cause instanceof EtcdException)) {
-            throw cluster.report(
+            throw cluster.recordViolation(
                     new InvariantViolationError(
                             "a client received an unexpected error: " + cause, cause));
         }

@@ -32,7 +32,7 @@ final class Machine {
     private boolean retired;
 
     /** The last revision that the machine's watch has delivered. Revision 1 has no events. */
-    long watchedRevision = 1;
+    long lastWatchedRevision = 1;
 
     Machine(
             SimulatedCluster cluster,
@@ -52,7 +52,7 @@ final class Machine {
                         cluster.settings().commitsPerFlush());
     }
 
-    static String url(String name) {
+    static String peerUrl(String name) {
         return "http://" + name + ":2380";
     }
 
@@ -94,7 +94,7 @@ final class Machine {
         }
         incarnation = new NodeIncarnation(cluster, this, ++startCount);
         cluster.network().onStart(incarnation);
-        cluster.crashes().onStart(incarnation);
+        cluster.crashInjector().onStart(incarnation);
     }
 
     /**
@@ -108,7 +108,7 @@ final class Machine {
             NodeListener listener,
             NodeRuntime runtime) {
         SimulationSettings settings = cluster.settings();
-        List<String> urls = List.of(url(name));
+        List<String> urls = List.of(peerUrl(name));
         boolean isFirstStart = FirstStartValidator.isFirstStart(log, store.applied());
         NodeConfig config =
                 new NodeConfig(
@@ -170,7 +170,7 @@ final class Machine {
         crashedIncarnation.markCrashed();
         disk.crash();
         cluster.network().onCrash(crashedIncarnation);
-        cluster.clients().onCrash(crashedIncarnation);
+        cluster.registerWorkload().onCrash(crashedIncarnation);
     }
 
     void retire() {

@@ -74,13 +74,13 @@ public final class Nemesis {
     }
 
     private void scheduleNext() {
-        long delayNanos = 1 + random.nextLong(2 * cluster.settings().faultNanos());
+        long delayNanos = 1 + random.nextLong(2 * cluster.settings().faultIntervalNanos());
         Fault fault = randomFault();
-        cluster.scheduler().schedule(delayNanos, new Injection(this, fault));
+        cluster.scheduler().schedule(delayNanos, new InjectFault(this, fault));
     }
 
     private Fault randomFault() {
-        Map<Fault, Integer> weights = cluster.settings().faults();
+        Map<Fault, Integer> weights = cluster.settings().faultWeights();
         int roll = random.nextInt(weights.values().stream().mapToInt(w -> w).sum());
         for (Map.Entry<Fault, Integer> weight : weights.entrySet()) {
             roll -= weight.getValue();
@@ -91,7 +91,7 @@ public final class Nemesis {
         throw new AssertionError("weights do not add up");
     }
 
-    private record Injection(Nemesis nemesis, Fault fault) implements EventScheduler.Action {
+    private record InjectFault(Nemesis nemesis, Fault fault) implements EventScheduler.Action {
         @Override
         public void run() {
             if (!nemesis.stopped) {
@@ -106,12 +106,12 @@ public final class Nemesis {
         }
     }
 
-    private long randomDuration() {
+    private long randomDurationNanos() {
         return (10 + random.nextInt(random.nextBoolean() ? 500 : 6000)) * MILLI;
     }
 
     /** Returns a duration that is usually long enough to elect a new leader. */
-    private long randomLongDuration() {
+    private long randomLongDurationNanos() {
         return (2500 + random.nextInt(3500)) * MILLI;
     }
 
@@ -127,21 +127,21 @@ public final class Nemesis {
             case CRASH_LEADER -> crash(leader);
             case CRASH_IN_WRITE -> victim.disk().onNextWrite(new PowerFailure(this, victim));
             case CRASH_ALL -> runningMachines.forEach(this::crash);
-            case PAUSE -> victim.incarnation().pause(randomDuration());
-            case PAUSE_LEADER -> leader.incarnation().pause(randomDuration());
+            case PAUSE -> victim.incarnation().pause(randomDurationNanos());
+            case PAUSE_LEADER -> leader.incarnation().pause(randomDurationNanos());
             case PAUSE_LEADER_IN_READ_ROUND -> {
                 // The leader should resume and find responses that predate the election of a new
                 // leader. That election requires that no other member is paused.
                 if (runningMachines.stream()
                         .noneMatch(machine -> machine.incarnation().isPaused())) {
-                    leader.incarnation().pauseInNextReadRound(randomLongDuration());
+                    leader.incarnation().pauseInNextReadRound(randomLongDurationNanos());
                 }
             }
-            case PARTITION -> partition();
+            case PARTITION -> partitionRandomly();
             case ISOLATE_LEADER -> isolate(leader);
             case ISOLATE_STARVED_LEADER -> {
                 // The leader keeps serving, but barely ticks and so does not notice the partition.
-                leader.incarnation().starveTicks(randomDuration());
+                leader.incarnation().starveTicks(randomDurationNanos());
                 isolate(leader);
             }
             case ONE_WAY_PARTITION ->
@@ -150,15 +150,16 @@ public final class Nemesis {
                             runningMachines.get(random.nextInt(runningMachines.size())),
                             false);
             case CLOCK_JUMP ->
-                    victim.incarnation().jumpClock(randomDuration() * (1 + random.nextInt(20)));
+                    victim.incarnation()
+                            .jumpClock(randomDurationNanos() * (1 + random.nextInt(20)));
             case WALL_CLOCK_STEP ->
                     victim.incarnation().stepWallClock(random.nextInt(-86_400, 86_400));
-            case DISK_STALL -> victim.disk().stall(randomDuration());
+            case DISK_STALL -> victim.disk().stall(randomDurationNanos());
             case DISK_FULL -> {
-                victim.disk().fill(randomDuration());
-                cluster.scheduler().schedule(randomDuration(), new Disarm(cluster));
+                victim.disk().simulateFull(randomDurationNanos());
+                cluster.scheduler().schedule(randomDurationNanos(), new DisarmAlarms(cluster));
             }
-            case SLOW_LOOPS -> victim.incarnation().slowDown(randomDuration());
+            case SLOW_LOOPS -> victim.incarnation().slowDown(randomDurationNanos());
             case TRANSFER -> leader.incarnation().node().moveLeader(victim.id());
             case ADD_MEMBER -> addMember(victim, false);
             case ADD_LEARNER -> addMember(victim, true);
@@ -182,7 +183,7 @@ public final class Nemesis {
      * for a while.
      */
     void onElected(Machine leader) {
-        if (stopped || random.nextInt(100) >= cluster.settings().busyElectionPercent()) {
+        if (stopped || random.nextInt(100) >= cluster.settings().stallAfterElectionPercent()) {
             return;
         }
         for (Machine other : cluster.machines()) {
@@ -198,18 +199,18 @@ public final class Nemesis {
      */
     void delayFirstWrite(Machine machine) {
         switch (random.nextInt(4)) {
-            case 0 -> machine.disk().stall(randomDuration());
+            case 0 -> machine.disk().stall(randomDurationNanos());
             case 1 -> {
-                long nanos = randomLongDuration();
-                machine.disk().fill(nanos);
-                cluster.scheduler().schedule(2 * nanos, new Disarm(cluster));
+                long nanos = randomLongDurationNanos();
+                machine.disk().simulateFull(nanos);
+                cluster.scheduler().schedule(2 * nanos, new DisarmAlarms(cluster));
             }
             default -> {}
         }
     }
 
     /** Disarms alarms repeatedly until none is left. */
-    private record Disarm(SimulatedCluster cluster) implements EventScheduler.Action {
+    private record DisarmAlarms(SimulatedCluster cluster) implements EventScheduler.Action {
         @Override
         public void run() {
             if (!cluster.disarmAlarms()) {
@@ -226,7 +227,7 @@ public final class Nemesis {
     /** Crashes a member and starts it again later. */
     void crash(Machine machine) {
         machine.crash();
-        cluster.scheduler().schedule(randomDuration(), new Restart(machine));
+        cluster.scheduler().schedule(randomDurationNanos(), new Restart(machine));
     }
 
     private record PowerFailure(Nemesis nemesis, Machine machine) implements EventScheduler.Action {
@@ -257,7 +258,7 @@ public final class Nemesis {
         }
     }
 
-    private void partition() {
+    private void partitionRandomly() {
         cluster.network().heal();
         List<Machine> machines = cluster.machines();
         boolean[] side = new boolean[machines.size()];
@@ -295,10 +296,10 @@ public final class Nemesis {
     }
 
     private void healLater() {
-        cluster.scheduler().schedule(randomDuration(), new Heal(cluster));
+        cluster.scheduler().schedule(randomDurationNanos(), new HealNetwork(cluster));
     }
 
-    private record Heal(SimulatedCluster cluster) implements EventScheduler.Action {
+    private record HealNetwork(SimulatedCluster cluster) implements EventScheduler.Action {
         @Override
         public void run() {
             cluster.network().heal();
@@ -315,11 +316,11 @@ public final class Nemesis {
             return;
         }
         String name = "j" + ++joinerCount;
-        List<String> urls = List.of(Machine.url(name));
+        List<String> urls = List.of(Machine.peerUrl(name));
         long id = MemberIds.joiningMemberId(urls, joinerCount);
         Node node = machine.incarnation().node();
         node.reconfigure(new Command.MemberAdd(new Member(id, "", urls, List.of(), learner)));
-        cluster.scheduler().schedule(randomDuration(), new Join(cluster, name, id));
+        cluster.scheduler().schedule(randomDurationNanos(), new Join(cluster, name, id));
     }
 
     /** Starts the new member if the cluster has applied its addition. */
@@ -327,7 +328,7 @@ public final class Nemesis {
             implements EventScheduler.Action {
         @Override
         public void run() {
-            cluster.join(name, id);
+            cluster.startJoinerIfAdded(name, id);
         }
 
         @Override
@@ -341,8 +342,8 @@ public final class Nemesis {
         List<Member> learners = node.state().members().stream().filter(Member::learner).toList();
         // A follower would ask the leader over HTTP, which is not simulated.
         if (!learners.isEmpty() && node.leader() == node.memberId()) {
-            long learner = learners.get(random.nextInt(learners.size())).id();
-            node.reconfigure(new Command.MemberPromote(learner));
+            long learnerId = learners.get(random.nextInt(learners.size())).id();
+            node.reconfigure(new Command.MemberPromote(learnerId));
         }
     }
 
@@ -350,8 +351,8 @@ public final class Nemesis {
         Node node = machine.incarnation().node();
         List<Member> members = node.state().members();
         if (members.size() > 1) {
-            long victim = members.get(random.nextInt(members.size())).id();
-            node.reconfigure(new Command.MemberRemove(victim));
+            long memberId = members.get(random.nextInt(members.size())).id();
+            node.reconfigure(new Command.MemberRemove(memberId));
         }
     }
 

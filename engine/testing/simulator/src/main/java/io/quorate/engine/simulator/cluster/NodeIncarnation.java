@@ -43,24 +43,24 @@ final class NodeIncarnation implements NodeListener, Workers {
     private long clockOffset;
     private Instant wallClockBase;
     private long pausedUntil;
-    // The duration of the pause, or 0 for none.
-    private long pauseAtNextReadRound;
+    // The duration of the pause that starts at the next ReadIndex round, or 0 for none.
+    private long pendingPauseNanos;
     private boolean crashed;
     private long slowUntil;
     private long starvedUntil;
 
     // The number of snapshots being received. While it is positive, the log may not match the
     // commit index.
-    int snapshotInstalls;
+    int activeSnapshotInstalls;
 
     // State of the invariant checker for this incarnation.
-    long term;
-    long commit;
+    long lastTerm;
+    long lastCommitIndex;
     long checkedIndex;
-    long applied;
+    long lastAppliedIndex;
     long lastLeaderTerm;
     long currentLeaderTerm;
-    final TreeSet<Long> membershipChanges = new TreeSet<>();
+    final TreeSet<Long> membershipChangeIndexes = new TreeSet<>();
 
     NodeIncarnation(SimulatedCluster cluster, Machine machine, int incarnationNumber) {
         this.cluster = cluster;
@@ -83,14 +83,14 @@ final class NodeIncarnation implements NodeListener, Workers {
                         this,
                         new NodeRuntime(
                                 this::nanoTime, this::wallClock, this::startTicker, random, this));
-        this.term = node.term();
-        checkStart();
-        cluster.watches().open(this);
-        wake();
+        this.lastTerm = node.term();
+        checkRecoveredState();
+        cluster.watchWorkload().open(this);
+        scheduleReadyLoops();
     }
 
     /** Checks what the member has recovered from its storage, before any of its loops runs. */
-    private void checkStart() {
+    private void checkRecoveredState() {
         checkStateGauges();
         boolean learner =
                 node.state().members().stream()
@@ -212,14 +212,14 @@ final class NodeIncarnation implements NodeListener, Workers {
      * during the pause.
      */
     void pauseInNextReadRound(long nanos) {
-        pauseAtNextReadRound = nanos;
+        pendingPauseNanos = nanos;
     }
 
     /** Called when the member sends a heartbeat for a ReadIndex round. */
     void onReadHeartbeat() {
-        if (pauseAtNextReadRound > 0) {
-            cluster.scheduler().schedule(0, new Pause(this, pauseAtNextReadRound));
-            pauseAtNextReadRound = 0;
+        if (pendingPauseNanos > 0) {
+            cluster.scheduler().schedule(0, new Pause(this, pendingPauseNanos));
+            pendingPauseNanos = 0;
         }
     }
 
@@ -316,17 +316,17 @@ final class NodeIncarnation implements NodeListener, Workers {
 
     @Override
     public void executeAfter(long nanos, String name, Runnable task) {
-        cluster.scheduler().schedule(nanos + randomDelay(), this, new Task(this, name, task));
+        cluster.scheduler().schedule(nanos + randomDelayNanos(), this, new Task(this, name, task));
     }
 
     /** Schedules an iteration of each loop that has work. */
-    void wake() {
+    void scheduleReadyLoops() {
         for (int i = 0; i < runners.size(); i++) {
-            runners.get(i).wake();
+            runners.get(i).scheduleIfReady();
         }
     }
 
-    long randomDelay() {
+    long randomDelayNanos() {
         boolean slow = cluster.scheduler().now() < slowUntil;
         return 5 * MICRO + random.nextLong(slow ? 100_000 * MICRO : 60 * MICRO);
     }
@@ -346,7 +346,10 @@ final class NodeIncarnation implements NodeListener, Workers {
             this.loop = loop;
             scheduled = true;
             loop.setWakeup(this::onWorkSubmitted);
-            incarnation.cluster.scheduler().schedule(incarnation.randomDelay(), incarnation, this);
+            incarnation
+                    .cluster
+                    .scheduler()
+                    .schedule(incarnation.randomDelayNanos(), incarnation, this);
         }
 
         /**
@@ -365,17 +368,17 @@ final class NodeIncarnation implements NodeListener, Workers {
             if (loop.canRunInline() && incarnation.random.nextInt(100) < percent) {
                 runOnce();
                 // The iteration may have submitted work to other loops.
-                incarnation.wake();
+                incarnation.scheduleReadyLoops();
             }
         }
 
-        private void wake() {
+        private void scheduleIfReady() {
             if (!scheduled && !terminated && loop.hasWork()) {
                 scheduled = true;
                 incarnation
                         .cluster
                         .scheduler()
-                        .schedule(incarnation.randomDelay(), incarnation, this);
+                        .schedule(incarnation.randomDelayNanos(), incarnation, this);
             }
         }
 
@@ -394,9 +397,9 @@ final class NodeIncarnation implements NodeListener, Workers {
             running = false;
             long previousLeaderTerm = incarnation.lastLeaderTerm;
             try {
-                incarnation.cluster.checker().observe(incarnation);
+                incarnation.cluster.checker().checkAfterIteration(incarnation);
             } catch (InvariantViolationError violation) {
-                throw incarnation.cluster.report(violation);
+                throw incarnation.cluster.recordViolation(violation);
             }
             if (incarnation.lastLeaderTerm != previousLeaderTerm) {
                 incarnation.cluster.nemesis().onElected(incarnation.machine);
@@ -433,7 +436,7 @@ final class NodeIncarnation implements NodeListener, Workers {
 
     @Override
     public void failed(Throwable cause) {
-        throw cluster.report(
+        throw cluster.recordViolation(
                 new InvariantViolationError(this + " failed unexpectedly: " + cause, cause));
     }
 

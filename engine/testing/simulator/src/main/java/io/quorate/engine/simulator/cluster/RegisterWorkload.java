@@ -50,14 +50,14 @@ final class RegisterWorkload {
     private final RandomGenerator random;
     private final Map<String, List<Operation<RegisterModel.Input, RegisterModel.Output>>>
             histories = new TreeMap<>();
-    private final Map<String, String> lastWritten = new TreeMap<>();
-    private final List<Call> pending = new ArrayList<>();
+    private final Map<String, String> lastWrittenByKey = new TreeMap<>();
+    private final List<PendingOperation> pendingOperations = new ArrayList<>();
     private boolean stopped;
     private int valueCount;
     private int clientCount;
-    private long completed;
-    private long indeterminate;
-    private long rejected;
+    private long completedCount;
+    private long indeterminateCount;
+    private long rejectedCount;
 
     RegisterWorkload(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -76,7 +76,7 @@ final class RegisterWorkload {
     }
 
     private void scheduleNext(int client) {
-        long delayNanos = 1 + random.nextLong(2 * cluster.settings().thinkNanos());
+        long delayNanos = 1 + random.nextLong(2 * cluster.settings().thinkTimeNanos());
         cluster.scheduler().schedule(delayNanos, new NextAction(this, client));
     }
 
@@ -86,19 +86,19 @@ final class RegisterWorkload {
     }
 
     boolean isIdle() {
-        return pending.isEmpty();
+        return pendingOperations.isEmpty();
     }
 
-    long completed() {
-        return completed;
+    long completedCount() {
+        return completedCount;
     }
 
-    long indeterminate() {
-        return indeterminate;
+    long indeterminateCount() {
+        return indeterminateCount;
     }
 
-    long rejected() {
-        return rejected;
+    long rejectedCount() {
+        return rejectedCount;
     }
 
     /** Returns the recorded histories by key. */
@@ -131,11 +131,12 @@ final class RegisterWorkload {
         NodeIncarnation incarnation =
                 runningMachines.get(random.nextInt(runningMachines.size())).incarnation();
         String key = "k" + random.nextInt(cluster.settings().keys());
-        Call call = new Call(this, client, incarnation, key, randomInput(key));
+        PendingOperation call =
+                new PendingOperation(this, client, incarnation, key, randomInput(key));
         cluster.scheduler().schedule(0, incarnation, call);
         long timeout = (200 + random.nextInt(9000)) * MILLI;
         cluster.scheduler().schedule(timeout, new Timeout(call));
-        pending.add(call);
+        pendingOperations.add(call);
     }
 
     private RegisterModel.Input randomInput(String key) {
@@ -146,16 +147,16 @@ final class RegisterWorkload {
         if (roll < 48) {
             return new RegisterModel.Write(null);
         }
-        String previousValue = lastWritten.get(key);
+        String previousValue = lastWrittenByKey.get(key);
         String value = "v" + ++valueCount;
-        lastWritten.put(key, value);
+        lastWrittenByKey.put(key, value);
         return roll < 75
                 ? new RegisterModel.Write(value)
                 : new RegisterModel.CompareAndSwap(previousValue, value);
     }
 
     /** An operation in flight. */
-    private static final class Call implements EventScheduler.Action {
+    private static final class PendingOperation implements EventScheduler.Action {
         private final RegisterWorkload workload;
         private final int client;
         private final NodeIncarnation incarnation;
@@ -164,7 +165,7 @@ final class RegisterWorkload {
         private final long callTime;
         private boolean finished;
 
-        private Call(
+        private PendingOperation(
                 RegisterWorkload workload,
                 int client,
                 NodeIncarnation incarnation,
@@ -186,7 +187,7 @@ final class RegisterWorkload {
         }
 
         @Override
-        public long source() {
+        public long sourceId() {
             return client;
         }
 
@@ -196,7 +197,7 @@ final class RegisterWorkload {
         }
     }
 
-    private record Timeout(Call call) implements EventScheduler.Action {
+    private record Timeout(PendingOperation call) implements EventScheduler.Action {
         @Override
         public void run() {
             call.workload.abandon(call);
@@ -208,17 +209,17 @@ final class RegisterWorkload {
         }
     }
 
-    private void send(Call call) {
+    private void send(PendingOperation call) {
         Node node = call.incarnation.node();
         byte[] key = bytes(call.key);
         Caller caller = cluster.authWorkload().caller(call.client, node);
         CompletableFuture<RegisterModel.Output> output =
                 switch (call.input) {
                     case RegisterModel.Read read -> {
-                        long committed = cluster.checker().committed();
+                        long committedIndex = cluster.checker().committedIndex();
                         yield node.readBarrier()
                                 .thenApply(ignored -> {
-                                    checkReadIsFresh(call.incarnation, committed);
+                                    checkReadIsFresh(call.incarnation, committedIndex);
                                     return RegisterModel.Output.observed(read(node, caller, key));
                                 });
                     }
@@ -227,11 +228,11 @@ final class RegisterWorkload {
                                             value == null
                                                     ? new Command.DeleteRange(
                                                             key, NO_RANGE_END, false)
-                                                    : put(key, value),
+                                                    : putCommand(key, value),
                                             caller)
                                     .thenApply(result -> RegisterModel.Output.WRITTEN);
                     case RegisterModel.CompareAndSwap(String expected, String value) ->
-                            node.propose(compareAndSwap(key, expected, value), caller)
+                            node.propose(compareAndSwapCommand(key, expected, value), caller)
                                     .thenApply(RegisterWorkload::casOutput);
                 };
         output.whenComplete((response, thrown) -> {
@@ -245,12 +246,15 @@ final class RegisterWorkload {
         });
     }
 
-    /** Reports a violation to the cluster, because the enclosing future would swallow it. */
-    private void checkReadIsFresh(NodeIncarnation incarnation, long committed) {
+    /**
+     * Checks that a read is not stale. A violation is reported to the cluster, because the
+     * enclosing future would swallow the error.
+     */
+    private void checkReadIsFresh(NodeIncarnation incarnation, long committedIndex) {
         try {
-            cluster.checker().checkRead(incarnation, committed);
+            cluster.checker().checkRead(incarnation, committedIndex);
         } catch (InvariantViolationError violation) {
-            throw cluster.report(violation);
+            throw cluster.recordViolation(violation);
         }
     }
 
@@ -258,38 +262,39 @@ final class RegisterWorkload {
         return switch (thrown) {
             case CompletionException wrapper ->
                     isDefiniteFailure(requireNonNull(wrapper.getCause()));
-            case EtcdException rejection -> DEFINITE_FAILURES.contains(rejection.error());
+            case EtcdException etcdException -> DEFINITE_FAILURES.contains(etcdException.error());
             default ->
-                    throw cluster.report(
+                    throw cluster.recordViolation(
                             new InvariantViolationError(
                                     "a client received an unexpected error: " + thrown, thrown));
         };
     }
 
-    static Command.Put put(byte[] key, String value) {
+    static Command.Put putCommand(byte[] key, String value) {
         return new Command.Put(key, bytes(value), 0, false, false, false);
     }
 
-    private static Command compareAndSwap(byte[] key, @Nullable String expected, String value) {
+    private static Command compareAndSwapCommand(
+            byte[] key, @Nullable String expected, String value) {
         Command.Compare compare =
                 expected == null
                         ? new Command.Compare(
                                 key,
                                 NO_RANGE_END,
                                 Command.Target.VERSION,
-                                Command.Relation.EQUAL,
+                                Command.CompareResult.EQUAL,
                                 0,
                                 NO_RANGE_END)
                         : new Command.Compare(
                                 key,
                                 NO_RANGE_END,
                                 Command.Target.VALUE,
-                                Command.Relation.EQUAL,
+                                Command.CompareResult.EQUAL,
                                 0,
                                 bytes(expected));
         return new Command.Txn(
                 List.of(compare),
-                List.of(new Command.PutOp(put(key, value))),
+                List.of(new Command.PutOp(putCommand(key, value))),
                 List.of(new Command.RangeOp(RangeQuery.single(key))));
     }
 
@@ -298,7 +303,7 @@ final class RegisterWorkload {
         return txn.succeeded()
                 ? RegisterModel.Output.WRITTEN
                 : RegisterModel.Output.observed(
-                        value(((Result.RangeOpResult) txn.results().getFirst()).range()));
+                        firstValue(((Result.RangeOpResult) txn.results().getFirst()).range()));
     }
 
     /**
@@ -308,12 +313,12 @@ final class RegisterWorkload {
     private static @Nullable String read(Node node, Caller caller, byte[] key) {
         RangeQuery query = RangeQuery.single(key);
         node.state().auth().requireRead(caller, query);
-        String value = value(node.state().range(query));
+        String value = firstValue(node.state().range(query));
         node.state().auth().requireCurrentRevision(caller);
         return value;
     }
 
-    private static @Nullable String value(RangeResult range) {
+    private static @Nullable String firstValue(RangeResult range) {
         List<KeyValue> kvs = range.kvs();
         return kvs.isEmpty() ? null : new String(kvs.getFirst().value(), StandardCharsets.UTF_8);
     }
@@ -322,38 +327,38 @@ final class RegisterWorkload {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private void onCompleted(Call call, RegisterModel.Output output) {
+    private void onCompleted(PendingOperation call, RegisterModel.Output output) {
         if (tryFinish(call)) {
-            completed++;
+            completedCount++;
             recordOperation(call, output);
             scheduleNext(call.client);
         }
     }
 
-    private void onRejected(Call call) {
+    private void onRejected(PendingOperation call) {
         if (tryFinish(call)) {
-            rejected++;
+            rejectedCount++;
             scheduleNext(call.client);
         }
     }
 
     /** Records an unknown outcome and replaces the client with a new one. */
-    private void abandon(Call call) {
+    private void abandon(PendingOperation call) {
         if (tryFinish(call)) {
-            indeterminate++;
+            indeterminateCount++;
             recordOperation(call, null);
             addClient();
         }
     }
 
-    private boolean tryFinish(Call call) {
+    private boolean tryFinish(PendingOperation call) {
         boolean wasPending = !call.finished;
         call.finished = true;
-        pending.remove(call);
+        pendingOperations.remove(call);
         return wasPending;
     }
 
-    private void recordOperation(Call call, RegisterModel.@Nullable Output output) {
+    private void recordOperation(PendingOperation call, RegisterModel.@Nullable Output output) {
         histories
                 .computeIfAbsent(call.key, key -> new ArrayList<>())
                 .add(
@@ -367,14 +372,14 @@ final class RegisterWorkload {
 
     /** Abandons the operations that were pending on a crashed member. */
     void onCrash(NodeIncarnation incarnation) {
-        List.copyOf(pending).stream()
+        List.copyOf(pendingOperations).stream()
                 .filter(call -> call.incarnation == incarnation)
                 .forEach(this::abandon);
     }
 
     /** Checks that each key's history is linearizable. */
-    void check() {
-        List.copyOf(pending).forEach(this::abandon);
+    void checkLinearizability() {
+        List.copyOf(pendingOperations).forEach(this::abandon);
         histories.forEach((key, history) -> {
             var failure =
                     LinearizabilityChecker.check(new RegisterModel(), RegisterModel.prune(history));

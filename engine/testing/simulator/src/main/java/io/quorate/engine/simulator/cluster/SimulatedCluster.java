@@ -30,8 +30,9 @@ import java.util.random.RandomGenerator;
 /** A simulated cluster with its workloads, faults and invariant checks. */
 public final class SimulatedCluster {
     private static final long SECOND = 1_000_000_000;
-    private static final long RECOVERY_TIMEOUT = 120 * SECOND;
-    // Members could exchange messages forever; recovery normally takes a few thousand events.
+    private static final long RECOVERY_TIMEOUT_NANOS = 120 * SECOND;
+    // Limits recovery by event count as well, because members could exchange messages forever.
+    // Recovery normally takes a few thousand events.
     private static final long MAX_RECOVERY_EVENTS = 200_000;
 
     private final long seed;
@@ -42,16 +43,16 @@ public final class SimulatedCluster {
     private final SimulationSettings settings;
     private final InvariantChecker checker = new InvariantChecker();
     private final SimulatedNetwork network;
-    private final RegisterWorkload clients;
+    private final RegisterWorkload registerWorkload;
     private final Nemesis nemesis;
-    private final CrashInjector crashes;
+    private final CrashInjector crashInjector;
     private final AuthWorkload authWorkload;
-    private final WatchWorkload watches;
-    private final LeaseWorkload leases;
+    private final WatchWorkload watchWorkload;
+    private final LeaseWorkload leaseWorkload;
     private final V2Workload v2Workload;
     private final List<Machine> machines = new ArrayList<>();
     private final Set<Long> retiredIds = new HashSet<>();
-    private long totalClockJumps;
+    private long totalClockJumpNanos;
     private boolean finalWriteDone;
     private @Nullable InvariantViolationError firstViolation;
 
@@ -69,14 +70,14 @@ public final class SimulatedCluster {
         this.storageFactory = storageFactory;
         this.random = new SplittableRandom(seed);
         this.scheduler = new EventScheduler(trace);
-        this.settings = SimulationSettings.draw(scenario, random);
-        this.crashes = new CrashInjector(this, seed);
+        this.settings = SimulationSettings.generate(scenario, random);
+        this.crashInjector = new CrashInjector(this, seed);
         this.network = new SimulatedNetwork(this);
-        this.clients = new RegisterWorkload(this);
+        this.registerWorkload = new RegisterWorkload(this);
         this.nemesis = new Nemesis(this);
         this.authWorkload = new AuthWorkload(this);
-        this.watches = new WatchWorkload(this);
-        this.leases = new LeaseWorkload(this);
+        this.watchWorkload = new WatchWorkload(this);
+        this.leaseWorkload = new LeaseWorkload(this);
         this.v2Workload = new V2Workload(this);
         for (Map.Entry<String, List<String>> initialMember : settings.initialCluster().entrySet()) {
             long id = MemberIds.memberId(initialMember.getValue(), "simulation");
@@ -112,8 +113,8 @@ public final class SimulatedCluster {
         return network;
     }
 
-    RegisterWorkload clients() {
-        return clients;
+    RegisterWorkload registerWorkload() {
+        return registerWorkload;
     }
 
     AuthWorkload authWorkload() {
@@ -124,26 +125,26 @@ public final class SimulatedCluster {
         return nemesis;
     }
 
-    CrashInjector crashes() {
-        return crashes;
+    CrashInjector crashInjector() {
+        return crashInjector;
     }
 
-    WatchWorkload watches() {
-        return watches;
+    WatchWorkload watchWorkload() {
+        return watchWorkload;
     }
 
-    LeaseWorkload leases() {
-        return leases;
+    LeaseWorkload leaseWorkload() {
+        return leaseWorkload;
     }
 
     /** Records that a member's monotonic clock jumped forward. */
     void recordClockJump(long nanos) {
-        totalClockJumps += nanos;
+        totalClockJumpNanos += nanos;
     }
 
     /** Returns the sum of all clock jumps, in nanoseconds. */
-    long totalClockJumps() {
-        return totalClockJumps;
+    long totalClockJumpNanos() {
+        return totalClockJumpNanos;
     }
 
     /** Returns the machines of all members that have not been removed. */
@@ -167,8 +168,8 @@ public final class SimulatedCluster {
     }
 
     /** Starts a machine for an added member, if a running member has applied the addition. */
-    void join(String name, long id) {
-        if (machine(id) != null || retiredIds.contains(id)) {
+    void startJoinerIfAdded(String name, long id) {
+        if (findMachine(id) != null || retiredIds.contains(id)) {
             return;
         }
         for (Machine machine : machines) {
@@ -191,18 +192,18 @@ public final class SimulatedCluster {
         scheduler.schedule(0, new Retirement(this, machine));
     }
 
-    private record Retirement(SimulatedCluster cluster, Machine machine)
+    private record Retirement(SimulatedCluster cluster, Machine findMachine)
             implements EventScheduler.Action {
         @Override
         public void run() {
-            machine.retire();
-            cluster.machines.remove(machine);
-            cluster.retiredIds.add(machine.id());
+            findMachine.retire();
+            cluster.machines.remove(findMachine);
+            cluster.retiredIds.add(findMachine.id());
         }
 
         @Override
         public String toString() {
-            return machine + ": stops after its removal";
+            return findMachine + ": stops after its removal";
         }
     }
 
@@ -210,26 +211,26 @@ public final class SimulatedCluster {
     public SimulationResult run(long events) {
         try {
             machines.forEach(Machine::start);
-            clients.start();
+            registerWorkload.start();
             nemesis.start();
             authWorkload.start();
-            leases.start();
+            leaseWorkload.start();
             v2Workload.start();
             while (scheduler.eventCount() < events) {
                 step();
             }
             healAndAwaitRecovery();
-            clients.check();
+            registerWorkload.checkLinearizability();
             return new SimulationResult(
                     seed,
                     scheduler.eventCount(),
                     scheduler.now(),
-                    checker.committed(),
-                    clients.completed(),
-                    clients.indeterminate(),
-                    clients.rejected(),
-                    authWorkload.changes(),
-                    crashes.counts(),
+                    checker.committedIndex(),
+                    registerWorkload.completedCount(),
+                    registerWorkload.indeterminateCount(),
+                    registerWorkload.rejectedCount(),
+                    authWorkload.acknowledgedCount(),
+                    crashInjector.crashCounts(),
                     trace.digest());
         } catch (InvariantViolationError violation) {
             throw violation;
@@ -240,13 +241,13 @@ public final class SimulatedCluster {
 
     private void healAndAwaitRecovery() {
         nemesis.stop();
-        crashes.stop();
+        crashInjector.stop();
         authWorkload.stop();
-        leases.stop();
+        leaseWorkload.stop();
         v2Workload.stop();
         network.stopFaults();
         scheduler.schedule(0, new Recovery(this));
-        long deadline = scheduler.now() + RECOVERY_TIMEOUT;
+        long deadline = scheduler.now() + RECOVERY_TIMEOUT_NANOS;
         long eventLimit = scheduler.eventCount() + MAX_RECOVERY_EVENTS;
         while (!hasConverged()) {
             boolean timedOut = scheduler.now() > deadline || scheduler.eventCount() > eventLimit;
@@ -267,14 +268,14 @@ public final class SimulatedCluster {
         if (firstViolation != null) {
             throw firstViolation;
         }
-        crashes.afterEvent();
+        crashInjector.afterEvent();
     }
 
     /**
      * Records a violation so that {@link #step} throws it. Throwing is not enough, because loops
      * run inline inside other loops, which may catch any exception.
      */
-    InvariantViolationError report(InvariantViolationError violation) {
+    InvariantViolationError recordViolation(InvariantViolationError violation) {
         firstViolation = firstViolation == null ? violation : firstViolation;
         return firstViolation;
     }
@@ -308,7 +309,7 @@ public final class SimulatedCluster {
         List<Alarm> alarms = incarnation.node().alarms();
         for (Alarm alarm : alarms) {
             incarnation.node().propose(new Command.ClearAlarm(alarm));
-            incarnation.wake();
+            incarnation.scheduleReadyLoops();
         }
         return alarms.isEmpty();
     }
@@ -318,14 +319,14 @@ public final class SimulatedCluster {
         if (leader == null || finalWriteDone) {
             return;
         }
-        clients.stop();
+        registerWorkload.stop();
         NodeIncarnation incarnation = leader.incarnation();
         Node node = incarnation.node();
         node.propose(
-                        RegisterWorkload.put(RegisterWorkload.bytes("the-end"), "reached"),
+                        RegisterWorkload.putCommand(RegisterWorkload.bytes("the-end"), "reached"),
                         node.state().auth().root())
                 .whenComplete((result, thrown) -> finalWriteDone |= thrown == null);
-        incarnation.wake();
+        incarnation.scheduleReadyLoops();
     }
 
     private void restartAll() {
@@ -337,7 +338,8 @@ public final class SimulatedCluster {
         for (Machine machine : List.copyOf(machines)) {
             for (Member member : machine.incarnation().node().state().members()) {
                 String url = member.peerUrls().getFirst();
-                join(url.substring("http://".length(), url.lastIndexOf(':')), member.id());
+                startJoinerIfAdded(
+                        url.substring("http://".length(), url.lastIndexOf(':')), member.id());
             }
         }
     }
@@ -366,13 +368,13 @@ public final class SimulatedCluster {
      */
     private boolean hasConverged() {
         Machine leader = leader();
-        if (leader == null || !finalWriteDone || !clients.isIdle()) {
+        if (leader == null || !finalWriteDone || !registerWorkload.isIdle()) {
             return false;
         }
         Node node = leader.incarnation().node();
         KvHash hash = null;
         for (Member member : node.state().members()) {
-            Machine machine = machine(member.id());
+            Machine machine = findMachine(member.id());
             if (machine == null || !machine.isUp()) {
                 return false;
             }
@@ -381,24 +383,24 @@ public final class SimulatedCluster {
                     || other.state().isCompactionPending()
                     || !other.state().leases().isEmpty()
                     || other.state().revision() != node.state().revision()
-                    || machine.watchedRevision != node.state().revision()) {
+                    || machine.lastWatchedRevision != node.state().revision()) {
                 return false;
             }
         }
         for (Member member : node.state().members()) {
-            KvHash other = requireNonNull(machine(member.id())).incarnation().node().hashKv(0);
+            KvHash other = requireNonNull(findMachine(member.id())).incarnation().node().hashKv(0);
             if (hash != null && !hash.equals(other)) {
                 throw new InvariantViolationError(
                         "members differ at the end: " + hash + ", " + other);
             }
             hash = other;
-            requireNonNull(machine(member.id())).incarnation().checkStateGauges();
+            requireNonNull(findMachine(member.id())).incarnation().checkStateGauges();
         }
-        v2Workload.check(node);
+        v2Workload.checkHashesMatch(node);
         return true;
     }
 
-    @Nullable Machine machine(long id) {
+    @Nullable Machine findMachine(long id) {
         for (Machine machine : machines) {
             if (machine.id() == id) {
                 return machine;

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The log of one incarnation. Appends become durable when the disk syncs; a crash keeps a prefix of
- * the rest.
+ * the unsynced appends.
  */
 final class SimulatedLog implements RaftLog {
     private final VirtualDisk disk;
@@ -31,7 +31,7 @@ final class SimulatedLog implements RaftLog {
         this.disk = disk;
         this.incarnation = incarnation;
         this.cluster = cluster;
-        this.liveImage = new LogImage(disk.log());
+        this.liveImage = new LogImage(disk.durableLog());
     }
 
     LogImage image() {
@@ -40,7 +40,7 @@ final class SimulatedLog implements RaftLog {
 
     /** Discards all writes that are not durable. */
     void rollBack() {
-        liveImage = new LogImage(disk.log());
+        liveImage = new LogImage(disk.durableLog());
         rolledBack = true;
     }
 
@@ -56,7 +56,7 @@ final class SimulatedLog implements RaftLog {
 
     @Override
     public void initialize(LogIdentity identity) {
-        perform(new LogImage.Initialize(identity));
+        applyAndWrite(new LogImage.Initialize(identity));
         disk.flush();
     }
 
@@ -77,7 +77,7 @@ final class SimulatedLog implements RaftLog {
 
     @Override
     public long durableIndex() {
-        return Math.min(disk.log().lastIndex(), liveImage.lastIndex());
+        return Math.min(disk.durableLog().lastIndex(), liveImage.lastIndex());
     }
 
     @Override
@@ -94,7 +94,8 @@ final class SimulatedLog implements RaftLog {
     public CompletableFuture<Void> append(List<LogEntry> entries, @Nullable HardState hardState) {
         if (!entries.isEmpty()) {
             long first = entries.getFirst().index();
-            // Happens after a rollback on a full disk, before the member has learned of it.
+            // A gap occurs when a full disk has rolled the log back and the member has not yet
+            // learned of the rollback.
             if (first > liveImage.lastIndex() + 1) {
                 throw new IllegalArgumentException(
                         "entry " + first + " leaves a gap after " + liveImage.lastIndex());
@@ -112,10 +113,10 @@ final class SimulatedLog implements RaftLog {
             }
         }
         CompletableFuture<Void> durable =
-                perform(new LogImage.Append(List.copyOf(entries), hardState));
+                applyAndWrite(new LogImage.Append(List.copyOf(entries), hardState));
         for (LogEntry entry : entries) {
             cluster.checker().onAppend(incarnation, entry, liveImage.term(entry.index() - 1));
-            cluster.crashes().onAppend(incarnation, entry);
+            cluster.crashInjector().onAppend(incarnation, entry);
         }
         return durable;
     }
@@ -145,13 +146,13 @@ final class SimulatedLog implements RaftLog {
     @Override
     public void compact(long index) {
         if (index > liveImage.baseIndex) {
-            perform(new LogImage.Compact(index));
+            applyAndWrite(new LogImage.Compact(index));
         }
     }
 
     @Override
     public void reset(long index, long term) {
-        perform(new LogImage.Reset(index, term));
+        applyAndWrite(new LogImage.Reset(index, term));
         disk.flush();
     }
 
@@ -165,7 +166,7 @@ final class SimulatedLog implements RaftLog {
         // The disk outlives the incarnation.
     }
 
-    private CompletableFuture<Void> perform(LogImage.Op op) {
+    private CompletableFuture<Void> applyAndWrite(LogImage.Op op) {
         liveImage.apply(op);
         return disk.write(op);
     }
@@ -210,21 +211,21 @@ final class SimulatedLog implements RaftLog {
          * a prefix of the pending writes.
          */
         LogImage crash(LogImage log, StableStorage storage) {
-            List<LogImage.Op> inProgress = writes.stream().map(write -> write.op).toList();
+            List<LogImage.Op> inProgressWrites = writes.stream().map(write -> write.op).toList();
             writes.clear();
-            LogImage recovered = storage.crash(inProgress);
-            LogImage expected = new LogImage(log);
-            boolean matches = expected.matchesRecovered(recovered);
-            for (int i = 0; i < inProgress.size() && !matches; i++) {
-                expected.apply(inProgress.get(i));
-                matches = expected.matchesRecovered(recovered);
+            LogImage recoveredLog = storage.crash(inProgressWrites);
+            LogImage expectedLog = new LogImage(log);
+            boolean matches = expectedLog.matchesRecovered(recoveredLog);
+            for (int i = 0; i < inProgressWrites.size() && !matches; i++) {
+                expectedLog.apply(inProgressWrites.get(i));
+                matches = expectedLog.matchesRecovered(recoveredLog);
             }
             if (!matches) {
                 throw new InvariantViolationError(
                         "the recovered log matches no prefix of the writes: %s; durable was %s, pending %s"
-                                .formatted(recovered, log, inProgress));
+                                .formatted(recoveredLog, log, inProgressWrites));
             }
-            return recovered;
+            return recoveredLog;
         }
     }
 }

@@ -61,7 +61,7 @@ final class SimulatedNetwork {
     }
 
     /** Drops the matching messages from now on, while their links appear connected. */
-    void drop(Predicate<Message> filter) {
+    void setDropFilter(Predicate<Message> filter) {
         dropFilter = filter;
     }
 
@@ -97,13 +97,13 @@ final class SimulatedNetwork {
         return endpoints.containsKey(to) && !cutLinks.contains(new Link(from, to));
     }
 
-    private boolean chance(int percent) {
+    private boolean shouldInjectFault(int percent) {
         return !faultsStopped && cluster.random().nextInt(100) < percent;
     }
 
     private long randomLatency() {
         SimulationSettings settings = cluster.settings();
-        boolean straggler = chance(settings.stragglerPercent());
+        boolean straggler = shouldInjectFault(settings.stragglerPercent());
         long limit = straggler ? 2000 * MILLI : faultsStopped ? MILLI : settings.latencyNanos();
         return limit / 8 + cluster.random().nextLong(limit);
     }
@@ -112,7 +112,7 @@ final class SimulatedNetwork {
         private final Peer self;
         private final PeerHandler handler;
         private final Map<Long, Long> peerAddedTimes = new HashMap<>();
-        private final Map<Long, Long> lastArrivals = new HashMap<>();
+        private final Map<Long, Long> lastArrivalTimes = new HashMap<>();
         private final List<SnapshotTransfer> incomingTransfers = new ArrayList<>();
 
         @SuppressWarnings("NullAway.Init") // Set by onStart.
@@ -130,7 +130,7 @@ final class SimulatedNetwork {
         @Override
         public void putPeer(Peer peer) {
             if (peer.urls().equals(self.urls())) {
-                throw cluster.report(
+                throw cluster.recordViolation(
                         new InvariantViolationError(
                                 "phantom peer: " + this + " dials its own URL"));
             }
@@ -151,20 +151,21 @@ final class SimulatedNetwork {
             try {
                 cluster.checker().onSend(incarnation, decodedMessage);
             } catch (InvariantViolationError violation) {
-                throw cluster.report(violation);
+                throw cluster.recordViolation(violation);
             }
             if (decodedMessage.type() == MessageType.HEARTBEAT
                     && decodedMessage.context().length > 0) {
                 incarnation.onReadHeartbeat();
             }
-            if (dropFilter.test(decodedMessage) || chance(cluster.settings().lossPercent())) {
+            if (dropFilter.test(decodedMessage)
+                    || shouldInjectFault(cluster.settings().lossPercent())) {
                 return;
             }
             deliverLater(to, message);
             // A real transport delivers at most once. Raft tolerates duplicates, except of
             // forwarded proposals, which would be appended twice.
-            boolean proposal = decodedMessage.type() == MessageType.PROP;
-            if (!proposal && chance(cluster.settings().duplicatePercent())) {
+            boolean isProposal = decodedMessage.type() == MessageType.PROP;
+            if (!isProposal && shouldInjectFault(cluster.settings().duplicatePercent())) {
                 deliverLater(to, message);
             }
         }
@@ -176,7 +177,7 @@ final class SimulatedNetwork {
             // hundreds of small appends, which would be rejected and resent endlessly if reordered.
             // A TCP transport never reorders them.
             if (cluster.settings().maxReadEntries() > 0) {
-                arrival = lastArrivals.merge(to, arrival, Math::max);
+                arrival = lastArrivalTimes.merge(to, arrival, Math::max);
             }
             cluster.scheduler().schedule(arrival - now, new Delivery(this, to, message));
         }
@@ -207,7 +208,7 @@ final class SimulatedNetwork {
         @Override
         public CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body) {
             SnapshotTransfer transfer = new SnapshotTransfer(this, to, header, body);
-            cluster.crashes().onSnapshotSend(incarnation);
+            cluster.crashInjector().onSnapshotSend(incarnation);
             cluster.scheduler().schedule(randomLatency(), transfer);
             return transfer.completion;
         }
@@ -262,7 +263,7 @@ final class SimulatedNetwork {
         }
 
         @Override
-        public long source() {
+        public long sourceId() {
             return from.self.memberId();
         }
 
@@ -348,8 +349,9 @@ final class SimulatedNetwork {
 
         private void arrive(Endpoint target) {
             long index = RaftMessageCodec.decode(header).requireSnapshot().index();
-            cluster.crashes().onSnapshotReceive(from.incarnation(), target.incarnation(), index);
-            target.incarnation().snapshotInstalls++;
+            cluster.crashInjector()
+                    .onSnapshotReceive(from.incarnation(), target.incarnation(), index);
+            target.incarnation().activeSnapshotInstalls++;
             try {
                 target.handler
                         .receiveSnapshot(
@@ -357,26 +359,26 @@ final class SimulatedNetwork {
                                 header,
                                 new ByteArrayInputStream(requireNonNull(bytes)))
                         .whenComplete((result, thrown) -> {
-                            target.incarnation().snapshotInstalls--;
+                            target.incarnation().activeSnapshotInstalls--;
                             target.incomingTransfers.remove(this);
                             if (thrown == null) {
-                                end(null);
+                                finish(null);
                             } else {
                                 fail(String.valueOf(thrown.getMessage()));
                             }
                         });
             } catch (IOException e) {
-                target.incarnation().snapshotInstalls--;
+                target.incarnation().activeSnapshotInstalls--;
                 target.incomingTransfers.remove(this);
                 fail(String.valueOf(e.getMessage()));
             }
         }
 
         private void fail(String reason) {
-            end(new TransportException(reason, null));
+            finish(new TransportException(reason, null));
         }
 
-        private void end(@Nullable TransportException thrown) {
+        private void finish(@Nullable TransportException thrown) {
             if (!finished) {
                 finished = true;
                 body.close();
@@ -384,7 +386,7 @@ final class SimulatedNetwork {
                         .schedule(
                                 randomLatency(),
                                 from.incarnation(),
-                                new SnapshotSent(this, thrown));
+                                new SnapshotTransferFinished(this, thrown));
             }
         }
 
@@ -411,7 +413,8 @@ final class SimulatedNetwork {
         }
     }
 
-    private record SnapshotSent(SnapshotTransfer transfer, @Nullable TransportException thrown)
+    private record SnapshotTransferFinished(
+            SnapshotTransfer transfer, @Nullable TransportException thrown)
             implements EventScheduler.Action {
         @Override
         public void run() {

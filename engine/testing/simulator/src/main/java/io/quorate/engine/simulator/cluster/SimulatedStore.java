@@ -18,7 +18,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** The state store of one incarnation, backed by the versions that its disk can recover. */
 final class SimulatedStore implements StateStore {
-    private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+    private static final CompletableFuture<Void> COMPLETED_FUTURE =
+            CompletableFuture.completedFuture(null);
 
     private final VirtualDisk disk;
     private boolean installing;
@@ -32,8 +33,8 @@ final class SimulatedStore implements StateStore {
      *
      * @param hash a hash of all records, independent of the order of the writes
      */
-    record Root(LogPosition applied, ByteTree<byte[]>[] emptyKeyspaces, long hash) {
-        static final Root EMPTY = new Root(LogPosition.NONE, emptyKeyspaces(0), 0);
+    record StateVersion(LogPosition applied, ByteTree<byte[]>[] keyspaces, long hash) {
+        static final StateVersion EMPTY = new StateVersion(LogPosition.NONE, emptyKeyspaces(0), 0);
 
         @SuppressWarnings({"unchecked", "rawtypes"})
         private static ByteTree<byte[]>[] emptyKeyspaces(int length) {
@@ -43,10 +44,10 @@ final class SimulatedStore implements StateStore {
         }
 
         private ByteTree<byte[]> keyspace(int id) {
-            return id < emptyKeyspaces.length ? emptyKeyspaces[id] : ByteTree.empty();
+            return id < keyspaces.length ? keyspaces[id] : ByteTree.empty();
         }
 
-        private Root with(WriteBatch batch, LogPosition position) {
+        private StateVersion withBatch(WriteBatch batch, LogPosition position) {
             Editor editor = new Editor(this);
             for (WriteBatch.Op op : batch.ops()) {
                 switch (op) {
@@ -66,15 +67,15 @@ final class SimulatedStore implements StateStore {
         private long hash;
 
         @SuppressWarnings({"unchecked", "rawtypes"})
-        private Editor(Root from) {
-            keyspaces = from.emptyKeyspaces;
+        private Editor(StateVersion from) {
+            keyspaces = from.keyspaces;
             editors = new ByteTree.Editor[keyspaces.length];
             hash = from.hash;
         }
 
         private ByteTree.Editor<byte[]> editor(int id) {
             if (id >= keyspaces.length) {
-                ByteTree<byte[]>[] grownKeyspaces = Root.emptyKeyspaces(id + 1);
+                ByteTree<byte[]>[] grownKeyspaces = StateVersion.emptyKeyspaces(id + 1);
                 System.arraycopy(keyspaces, 0, grownKeyspaces, 0, keyspaces.length);
                 keyspaces = grownKeyspaces;
                 editors = Arrays.copyOf(editors, id + 1);
@@ -111,14 +112,14 @@ final class SimulatedStore implements StateStore {
             editors[keyspace.id()] = null;
         }
 
-        private Root build(LogPosition position) {
+        private StateVersion build(LogPosition position) {
             ByteTree<byte[]>[] result = keyspaces.clone();
             for (int id = 0; id < result.length; id++) {
                 if (editors[id] != null) {
                     result[id] = editors[id].build();
                 }
             }
-            return new Root(position, result, hash);
+            return new StateVersion(position, result, hash);
         }
 
         /**
@@ -135,12 +136,12 @@ final class SimulatedStore implements StateStore {
 
     /** Returns the hash of all records. */
     long hash() {
-        return disk.state().hash;
+        return disk.currentState().hash;
     }
 
     @Override
     public LogPosition applied() {
-        return disk.state().applied;
+        return disk.currentState().applied;
     }
 
     @Override
@@ -155,13 +156,13 @@ final class SimulatedStore implements StateStore {
             throw new InvariantViolationError("commit at " + position + " after " + applied());
         }
         disk.requireSpace();
-        disk.commit(disk.state().with(batch, position));
-        return durability == Durability.SYNC ? disk.flushState() : DONE;
+        disk.commit(disk.currentState().withBatch(batch, position));
+        return durability == Durability.SYNC ? disk.flushState() : COMPLETED_FUTURE;
     }
 
     @Override
     public ReadView view() {
-        return new View(disk.state());
+        return new View(disk.currentState());
     }
 
     @Override
@@ -200,7 +201,7 @@ final class SimulatedStore implements StateStore {
 
     private final class Installer implements SnapshotInstaller {
         private final LogPosition position;
-        private final Editor editor = new Editor(Root.EMPTY);
+        private final Editor editor = new Editor(StateVersion.EMPTY);
         private boolean open = true;
 
         private Installer(LogPosition position) {
@@ -233,27 +234,27 @@ final class SimulatedStore implements StateStore {
     }
 
     private static final class View implements ReadView {
-        private @Nullable Root root;
+        private @Nullable StateVersion version;
 
-        private View(Root root) {
-            this.root = root;
+        private View(StateVersion version) {
+            this.version = version;
         }
 
-        private Root requireOpen() {
-            if (root == null) {
+        private StateVersion openVersion() {
+            if (version == null) {
                 throw new StorageException.ClosedException("view of a simulated state");
             }
-            return root;
+            return version;
         }
 
         @Override
         public LogPosition applied() {
-            return requireOpen().applied;
+            return openVersion().applied;
         }
 
         @Override
         public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
-            return requireOpen().keyspace(keyspace.id()).get(key);
+            return openVersion().keyspace(keyspace.id()).get(key);
         }
 
         @Override
@@ -263,11 +264,11 @@ final class SimulatedStore implements StateStore {
                 byte @Nullable [] toExclusive,
                 boolean descending) {
             ByteTree.RangeIterator<byte[]> iterator =
-                    requireOpen().keyspace(keyspace.id()).iterator(from, toExclusive, descending);
+                    openVersion().keyspace(keyspace.id()).iterator(from, toExclusive, descending);
             return new Cursor() {
                 @Override
                 public boolean next() {
-                    requireOpen();
+                    openVersion();
                     return iterator.next();
                 }
 
@@ -290,7 +291,7 @@ final class SimulatedStore implements StateStore {
 
         @Override
         public void close() {
-            root = null;
+            version = null;
         }
     }
 }

@@ -19,17 +19,17 @@ import java.util.random.RandomGenerator;
  * @param strictReconfigCheck whether membership changes are checked against the quorum
  * @param clients the number of concurrent clients
  * @param keys the number of keys
- * @param thinkNanos the mean time between a client's operations
+ * @param thinkTimeNanos the mean time between a client's operations
  * @param lossPercent the share of messages that are lost
  * @param duplicatePercent the share of messages that are duplicated
  * @param latencyNanos the approximate maximum message latency, except for stragglers
  * @param stragglerPercent the share of messages that take much longer
- * @param faultNanos the mean time between faults
+ * @param faultIntervalNanos the mean time between faults
  * @param backlogNanos the maximum time that a resumed member takes to read its pending input
  * @param inlineRunPercent how often a loop that may run inline does so
- * @param busyElectionPercent how often the followers' disks stall after an election
- * @param faults the relative weight of each fault
- * @param authNanos the mean time between auth changes; 0 for none
+ * @param stallAfterElectionPercent how often the followers' disks stall after an election
+ * @param faultWeights the relative weight of each fault
+ * @param authIntervalNanos the mean time between auth changes; 0 for none
  * @param crashPointPercent how often a member that reaches a {@link CrashPoint} crashes there
  * @param maxReadEntries the most entries that one read of a log returns; 0 for no limit. With a
  *     limit, each link delivers in order
@@ -44,25 +44,25 @@ public record SimulationSettings(
         boolean strictReconfigCheck,
         int clients,
         int keys,
-        long thinkNanos,
+        long thinkTimeNanos,
         int lossPercent,
         int duplicatePercent,
         long latencyNanos,
         int stragglerPercent,
-        long faultNanos,
+        long faultIntervalNanos,
         long backlogNanos,
         int inlineRunPercent,
-        int busyElectionPercent,
-        Map<Nemesis.Fault, Integer> faults,
-        long authNanos,
+        int stallAfterElectionPercent,
+        Map<Nemesis.Fault, Integer> faultWeights,
+        long authIntervalNanos,
         int crashPointPercent,
         int maxReadEntries,
         int commitsPerFlush) {
     private static final long MILLI = 1_000_000;
     private static final int[] INLINE_RUN_PERCENT = {0, 20, 80, 100, 100};
 
-    static SimulationSettings draw(Scenario scenario, RandomGenerator random) {
-        SimulationSettings generalSettings = draw(random);
+    static SimulationSettings generate(Scenario scenario, RandomGenerator random) {
+        SimulationSettings generalSettings = generate(random);
         return switch (scenario) {
             case GENERAL -> generalSettings;
             case MEMBERSHIP -> generalSettings.withMembershipCrashes(random);
@@ -99,7 +99,7 @@ public record SimulationSettings(
                 (100 + random.nextInt(700)) * MILLI,
                 backlogNanos,
                 inlineRunPercent,
-                busyElectionPercent,
+                stallAfterElectionPercent,
                 weights,
                 0,
                 2 + random.nextInt(10),
@@ -116,16 +116,16 @@ public record SimulationSettings(
                 strictReconfigCheck,
                 clients,
                 keys,
-                thinkNanos,
+                thinkTimeNanos,
                 0,
                 0,
                 latencyNanos,
                 0,
-                faultNanos,
+                faultIntervalNanos,
                 backlogNanos,
                 inlineRunPercent,
                 0,
-                faults,
+                faultWeights,
                 0,
                 0,
                 0,
@@ -136,18 +136,18 @@ public record SimulationSettings(
         Map<String, List<String>> initialCluster = new TreeMap<>();
         while (initialCluster.size() < count) {
             String name = Character.toString('a' + initialCluster.size());
-            initialCluster.put(name, List.of(Machine.url(name)));
+            initialCluster.put(name, List.of(Machine.peerUrl(name)));
         }
         return initialCluster;
     }
 
-    private static SimulationSettings draw(RandomGenerator random) {
-        int[] sizes = {1, 2, 3, 3, 3, 3, 5};
+    private static SimulationSettings generate(RandomGenerator random) {
+        int[] clusterSizes = {1, 2, 3, 3, 3, 3, 5};
         Map<String, List<String>> initialCluster =
-                initialCluster(sizes[random.nextInt(sizes.length)]);
-        Map<Nemesis.Fault, Integer> faults = new TreeMap<>();
+                initialCluster(clusterSizes[random.nextInt(clusterSizes.length)]);
+        Map<Nemesis.Fault, Integer> faultWeights = new TreeMap<>();
         for (Nemesis.Fault fault : Nemesis.Fault.values()) {
-            faults.put(fault, fault.weight() * (1 << 2 * random.nextInt(5)) / 4);
+            faultWeights.put(fault, fault.weight() * (1 << 2 * random.nextInt(5)) / 4);
         }
         return new SimulationSettings(
                 initialCluster,
@@ -166,7 +166,7 @@ public record SimulationSettings(
                 random.nextBoolean() ? MILLI : 10 * MILLI,
                 INLINE_RUN_PERCENT[random.nextInt(INLINE_RUN_PERCENT.length)],
                 random.nextInt(3) * 40,
-                faults,
+                faultWeights,
                 random.nextBoolean() ? 0 : (2 + random.nextInt(200)) * MILLI,
                 0,
                 0,

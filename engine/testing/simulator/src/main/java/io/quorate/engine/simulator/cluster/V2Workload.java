@@ -37,7 +37,7 @@ final class V2Workload {
     }
 
     private void scheduleNext() {
-        long meanDelay = cluster.settings().thinkNanos() * 4;
+        long meanDelay = cluster.settings().thinkTimeNanos() * 4;
         cluster.scheduler().schedule(1 + random.nextLong(2 * meanDelay), new NextAction(this));
     }
 
@@ -62,12 +62,15 @@ final class V2Workload {
             NodeIncarnation incarnation =
                     runningMachines.get(random.nextInt(runningMachines.size())).incarnation();
             cluster.scheduler()
-                    .schedule(0, incarnation, new Change(incarnation, randomCommand(incarnation)));
+                    .schedule(
+                            0,
+                            incarnation,
+                            new ProposeCommand(incarnation, randomCommand(incarnation)));
         }
         scheduleNext();
     }
 
-    private record Change(NodeIncarnation incarnation, V2Command command)
+    private record ProposeCommand(NodeIncarnation incarnation, V2Command command)
             implements EventScheduler.Action {
         @Override
         public void run() {
@@ -103,11 +106,11 @@ final class V2Workload {
      * Checks that the members have equal hashes at equal store indexes. Their latest indexes may
      * differ, because keys keep expiring.
      */
-    void check(Node leader) {
+    void checkHashesMatch(Node leader) {
         V2Store store = leader.state().v2Store();
         for (Member member : leader.state().members()) {
             V2StoreHash hash =
-                    requireNonNull(cluster.machine(member.id()))
+                    requireNonNull(cluster.findMachine(member.id()))
                             .incarnation()
                             .node()
                             .state()

@@ -29,11 +29,11 @@ final class VirtualDisk {
     private final String name;
     private final StableStorage storage;
     private final int commitsPerFlush;
-    private LogImage log = new LogImage();
+    private LogImage durableLog = new LogImage();
     private final SimulatedLog.PendingWrites pendingWrites = new SimulatedLog.PendingWrites();
     // The durable state, followed by the unflushed states in commit order. The last is the current
     // one.
-    private final Deque<SimulatedStore.Root> states = new ArrayDeque<>();
+    private final Deque<SimulatedStore.StateVersion> states = new ArrayDeque<>();
     private @Nullable NodeIncarnation incarnation;
     private int writesBeingSynced;
     private long syncGeneration;
@@ -53,7 +53,7 @@ final class VirtualDisk {
         this.scheduler = scheduler;
         this.random = random;
         this.name = name;
-        states.add(SimulatedStore.Root.EMPTY);
+        states.add(SimulatedStore.StateVersion.EMPTY);
     }
 
     /** Attaches the disk to a new incarnation. */
@@ -62,15 +62,15 @@ final class VirtualDisk {
     }
 
     /** Returns the durable content of the log. */
-    LogImage log() {
-        return log;
+    LogImage durableLog() {
+        return durableLog;
     }
 
-    SimulatedStore.Root state() {
+    SimulatedStore.StateVersion currentState() {
         return states.getLast();
     }
 
-    SimulatedStore.Root durableState() {
+    SimulatedStore.StateVersion durableState() {
         return states.getFirst();
     }
 
@@ -85,7 +85,7 @@ final class VirtualDisk {
     }
 
     /** Makes the disk full for the given time. Writes made meanwhile are rolled back. */
-    void fill(long nanos) {
+    void simulateFull(long nanos) {
         fullUntil = scheduler.now() + nanos;
     }
 
@@ -110,10 +110,10 @@ final class VirtualDisk {
 
     /** Simulates a power failure. */
     void crash() {
-        log = pendingWrites.crash(log, storage);
+        durableLog = pendingWrites.crash(durableLog, storage);
         writesBeingSynced = 0;
         syncGeneration++;
-        for (int lost = random.nextInt(states.size()); lost > 0; lost--) {
+        for (int lostCount = random.nextInt(states.size()); lostCount > 0; lostCount--) {
             states.removeLast();
         }
         while (states.size() > 1) {
@@ -150,7 +150,8 @@ final class VirtualDisk {
         if (isFull()) {
             writesBeingSynced = 0;
             syncGeneration++;
-            // An append made before the member learns of the failure goes to the rolled-back log.
+            // Roll the log back immediately. An append that the member makes before it learns of
+            // the failure therefore goes to the rolled-back log.
             List<CompletableFuture<Void>> failedWrites = pendingWrites.discardAll();
             requireNonNull(incarnation).log().rollBack();
             scheduler.schedule(randomLatency(), incarnation, new WritesFailed(name, failedWrites));
@@ -161,7 +162,7 @@ final class VirtualDisk {
 
     private void completeSync() {
         List<CompletableFuture<Void>> persistedWrites =
-                pendingWrites.persist(writesBeingSynced, log, storage);
+                pendingWrites.persist(writesBeingSynced, durableLog, storage);
         writesBeingSynced = 0;
         syncGeneration++;
         scheduler.schedule(0, incarnation, new WritesCompleted(name, persistedWrites));
@@ -175,8 +176,8 @@ final class VirtualDisk {
     }
 
     private long randomLatency() {
-        long stalled = Math.max(0, stalledUntil - scheduler.now());
-        return stalled + 50 * MICRO + random.nextLong(2 * MILLI);
+        long remainingStallNanos = Math.max(0, stalledUntil - scheduler.now());
+        return remainingStallNanos + 50 * MICRO + random.nextLong(2 * MILLI);
     }
 
     private record SyncFinished(VirtualDisk disk, long syncGeneration)
@@ -222,11 +223,13 @@ final class VirtualDisk {
 
     // ---- state
 
-    void commit(SimulatedStore.Root next) {
+    void commit(SimulatedStore.StateVersion next) {
         states.add(next);
         // Backends sometimes flush on their own.
         if (states.size() > MAX_LAZY_COMMITS || random.nextInt(commitsPerFlush) == 0) {
-            for (int flushed = 1 + random.nextInt(states.size() - 1); flushed > 0; flushed--) {
+            for (int flushedCount = 1 + random.nextInt(states.size() - 1);
+                    flushedCount > 0;
+                    flushedCount--) {
                 states.removeFirst();
             }
         }
@@ -235,17 +238,19 @@ final class VirtualDisk {
     CompletableFuture<Void> flushState() {
         CompletableFuture<Void> durable = new CompletableFuture<>();
         scheduler.schedule(
-                5 * randomLatency(), incarnation, new StateFlushed(this, state(), durable));
+                5 * randomLatency(), incarnation, new StateFlushed(this, currentState(), durable));
         return durable;
     }
 
     private record StateFlushed(
-            VirtualDisk disk, SimulatedStore.Root state, CompletableFuture<Void> durable)
+            VirtualDisk disk,
+            SimulatedStore.StateVersion currentState,
+            CompletableFuture<Void> durable)
             implements EventScheduler.Action {
         @Override
         public void run() {
             // Another flush or a snapshot install may have overtaken this one.
-            while (disk.states.contains(state) && disk.durableState() != state) {
+            while (disk.states.contains(currentState) && disk.durableState() != currentState) {
                 disk.states.removeFirst();
             }
             durable.complete(null);
@@ -253,11 +258,11 @@ final class VirtualDisk {
 
         @Override
         public String toString() {
-            return disk.name + ": state durable at " + state.applied().index();
+            return disk.name + ": state durable at " + currentState.applied().index();
         }
     }
 
-    void install(SimulatedStore.Root installed) {
+    void install(SimulatedStore.StateVersion installed) {
         states.clear();
         states.add(installed);
     }

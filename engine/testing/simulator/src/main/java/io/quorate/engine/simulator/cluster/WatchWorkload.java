@@ -29,7 +29,7 @@ final class WatchWorkload {
     void open(NodeIncarnation incarnation) {
         Watcher watcher = new Watcher(this, incarnation);
         watcher.stream = incarnation.node().state().watches().open(watcher::wake);
-        watcher.create(incarnation.machine().watchedRevision + 1);
+        watcher.createWatch(incarnation.machine().lastWatchedRevision + 1);
         watcher.wake();
     }
 
@@ -48,7 +48,7 @@ final class WatchWorkload {
             this.incarnation = incarnation;
         }
 
-        private void create(long startRevision) {
+        private void createWatch(long startRevision) {
             stream.create(0, WatchQuery.range(ALL_KEYS, ALL_KEYS, startRevision));
         }
 
@@ -57,7 +57,7 @@ final class WatchWorkload {
                 scheduled = true;
                 workload.cluster
                         .scheduler()
-                        .schedule(1 + incarnation.randomDelay(), incarnation, this);
+                        .schedule(1 + incarnation.randomDelayNanos(), incarnation, this);
             }
         }
 
@@ -84,21 +84,21 @@ final class WatchWorkload {
                         }
                         revision = event.revision();
                         text.append(formatEvent(event));
-                        workload.reportIfDelete(event);
+                        workload.notifyLeaseWorkloadIfDelete(event);
                     }
                     workload.checkRevision(machine, revision, text.toString());
                 }
                 case WatchMessage.Compacted(long id, long compactRevision) -> {
-                    if (compactRevision <= machine.watchedRevision + 1) {
+                    if (compactRevision <= machine.lastWatchedRevision + 1) {
                         throw new InvariantViolationError(
                                 "the watch on %s at revision %d was canceled by a compaction at %d"
                                         .formatted(
                                                 incarnation,
-                                                machine.watchedRevision,
+                                                machine.lastWatchedRevision,
                                                 compactRevision));
                     }
-                    machine.watchedRevision = compactRevision - 1;
-                    create(compactRevision);
+                    machine.lastWatchedRevision = compactRevision - 1;
+                    createWatch(compactRevision);
                 }
                 case WatchMessage.Created created -> {}
                 case WatchMessage.Closed closed -> {}
@@ -118,12 +118,12 @@ final class WatchWorkload {
     }
 
     private void checkRevision(Machine machine, long revision, String text) {
-        if (revision != machine.watchedRevision + 1) {
+        if (revision != machine.lastWatchedRevision + 1) {
             throw new InvariantViolationError(
                     "watch at %s: revision %d came after %d"
-                            .formatted(machine, revision, machine.watchedRevision));
+                            .formatted(machine, revision, machine.lastWatchedRevision));
         }
-        machine.watchedRevision = revision;
+        machine.lastWatchedRevision = revision;
         String expectedText = eventsByRevision.putIfAbsent(revision, text);
         if (expectedText != null && !expectedText.equals(text)) {
             throw new InvariantViolationError(
@@ -132,9 +132,9 @@ final class WatchWorkload {
         }
     }
 
-    private void reportIfDelete(WatchEvent event) {
+    private void notifyLeaseWorkloadIfDelete(WatchEvent event) {
         if (event.isDelete()) {
-            cluster.leases().onKeyDeleted(new String(event.key(), StandardCharsets.UTF_8));
+            cluster.leaseWorkload().onKeyDeleted(new String(event.key(), StandardCharsets.UTF_8));
         }
     }
 

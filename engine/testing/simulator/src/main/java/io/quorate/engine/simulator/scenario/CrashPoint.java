@@ -70,8 +70,8 @@ public record CrashPoint(Operation operation, Role role, Step step) {
     /** Returns every point that the simulator can reach. */
     public static List<CrashPoint> all() {
         List<CrashPoint> all = new ArrayList<>();
-        add(all, Operation.BOOTSTRAP, Role.SUBJECT, Step.IDENTITY_STORED, Step.PUBLISHED);
-        add(
+        addPoints(all, Operation.BOOTSTRAP, Role.SUBJECT, Step.IDENTITY_STORED, Step.PUBLISHED);
+        addPoints(
                 all,
                 Operation.JOIN,
                 Role.SUBJECT,
@@ -81,7 +81,7 @@ public record CrashPoint(Operation operation, Role role, Step step) {
                 Step.EARLIER_STATE_FLUSHED);
         for (Operation change : List.of(Operation.ADD, Operation.PROMOTE, Operation.REMOVE)) {
             for (Role role : Role.values()) {
-                add(
+                addPoints(
                         all,
                         change,
                         role,
@@ -92,8 +92,8 @@ public record CrashPoint(Operation operation, Role role, Step step) {
                         Step.FLUSHED);
             }
         }
-        add(all, Operation.SNAPSHOT, Role.LEADER, Step.SENDING, Step.RECEIVED);
-        add(
+        addPoints(all, Operation.SNAPSHOT, Role.LEADER, Step.SENDING, Step.RECEIVED);
+        addPoints(
                 all,
                 Operation.SNAPSHOT,
                 Role.SUBJECT,
@@ -108,7 +108,8 @@ public record CrashPoint(Operation operation, Role role, Step step) {
         return all;
     }
 
-    private static void add(List<CrashPoint> all, Operation operation, Role role, Step... steps) {
+    private static void addPoints(
+            List<CrashPoint> all, Operation operation, Role role, Step... steps) {
         for (Step step : steps) all.add(new CrashPoint(operation, role, step));
     }
 

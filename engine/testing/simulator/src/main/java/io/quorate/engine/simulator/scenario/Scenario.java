@@ -1,6 +1,6 @@
 package io.quorate.engine.simulator.scenario;
 
-/** The kind of cluster and faults that a seed is expanded into. */
+/** The kind of cluster and faults to simulate. The seed determines the remaining settings. */
 public enum Scenario {
     /** All faults, with weights drawn from the seed. */
     GENERAL,

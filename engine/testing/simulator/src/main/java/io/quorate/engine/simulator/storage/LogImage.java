@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
-/** The content of a log, either as its user sees it or as it is on disk. */
+/** The content of a log, either as the member sees it or as it is on disk. */
 public final class LogImage {
     public final ArrayList<LogEntry> entries;
     public @Nullable LogIdentity identity;

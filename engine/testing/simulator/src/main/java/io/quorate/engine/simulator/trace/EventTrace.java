@@ -25,9 +25,9 @@ public final class EventTrace {
     }
 
     /** Returns one line for each of the most recent events, oldest first. */
-    public String text(int lines) {
+    public String formatRecent(int maxLines) {
         StringBuilder text = new StringBuilder();
-        for (long i = Math.max(0, count - Math.min(lines, CAPACITY)); i < count; i++) {
+        for (long i = Math.max(0, count - Math.min(maxLines, CAPACITY)); i < count; i++) {
             int slot = (int) (i % CAPACITY);
             text.append("%12.6f  %s%n".formatted(times[slot] / 1e9, events[slot]));
         }

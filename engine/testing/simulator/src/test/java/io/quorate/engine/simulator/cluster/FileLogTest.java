@@ -74,10 +74,10 @@ class FileLogTest {
 
         private FileStableStorage(RandomGenerator random) {
             this.random = random;
-            this.log = open();
+            this.log = openLog();
         }
 
-        private RaftLog open() {
+        private RaftLog openLog() {
             return new FileStorageProvider()
                     .openLog(
                             TestStorageEnv.forDirectory(Path.of("log"))
@@ -104,18 +104,18 @@ class FileLogTest {
             } catch (StorageException | CompletionException interrupted) {
                 interruptedWrites++;
             }
-            SimulatedDisk recovered = disk.crash(new Random(random.nextLong()));
+            SimulatedDisk recoveredDisk = disk.crash(new Random(random.nextLong()));
             try {
                 log.close();
             } catch (StorageException poweredOff) {
                 // Expected, because the disk is powered off.
             }
-            disk = recovered;
-            log = open();
-            return image();
+            disk = recoveredDisk;
+            log = openLog();
+            return readLogImage();
         }
 
-        private LogImage image() {
+        private LogImage readLogImage() {
             LogImage image = new LogImage();
             image.identity = log.identity();
             image.baseIndex = log.baseIndex();

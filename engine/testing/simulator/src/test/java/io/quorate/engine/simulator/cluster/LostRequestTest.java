@@ -48,9 +48,11 @@ class LostRequestTest {
         List<CompletableFuture<?>> requests =
                 List.of(
                         node.ready(),
-                        node.propose(RegisterWorkload.put(RegisterWorkload.bytes("key"), "value")),
+                        node.propose(
+                                RegisterWorkload.putCommand(
+                                        RegisterWorkload.bytes("key"), "value")),
                         node.readBarrier());
-        follower.incarnation().wake();
+        follower.incarnation().scheduleReadyLoops();
         long reconnectTime = cluster.scheduler().now() + 50 * MILLI;
         await(MAX_ELECTION_MILLIS, () -> cluster.scheduler().now() >= reconnectTime);
         cluster.network().heal();
@@ -59,29 +61,29 @@ class LostRequestTest {
     }
 
     @RepeatedTest(SEEDS)
-    void publicationIsRepeatedWhenTheNetworkDropsIt(RepetitionInfo repetition) {
+    void memberPublishIsRetriedWhenDropped(RepetitionInfo repetition) {
         startCluster(repetition);
-        cluster.network().drop(message -> message.type() == MessageType.PROP);
+        cluster.network().setDropFilter(message -> message.type() == MessageType.PROP);
         await(MAX_ELECTION_MILLIS, () -> cluster.leader() != null);
         long restoreTime = cluster.scheduler().now() + 300 * MILLI;
         await(MAX_ELECTION_MILLIS, () -> cluster.scheduler().now() >= restoreTime);
         assertFalse(allReady());
-        cluster.network().drop(message -> false);
+        cluster.network().setDropFilter(message -> false);
         await(1_300, this::allReady);
     }
 
     @RepeatedTest(SEEDS)
-    void publicationIsRepeatedWhenANewLeaderOverwritesIt(RepetitionInfo repetition) {
+    void memberPublishIsRetriedWhenOverwrittenByNewLeader(RepetitionInfo repetition) {
         startCluster(repetition);
         await(MAX_ELECTION_MILLIS, () -> cluster.leader() != null);
         Machine firstLeader = cluster.leader();
         cluster.network()
-                .drop(message ->
+                .setDropFilter(message ->
                         message.from() == firstLeader.id() || message.to() == firstLeader.id());
         await(
                 MAX_ELECTION_MILLIS,
                 () -> cluster.leader() != null && cluster.leader() != firstLeader);
-        cluster.network().drop(message -> false);
+        cluster.network().setDropFilter(message -> false);
         await(1_300, this::allReady);
     }
 
@@ -95,10 +97,11 @@ class LostRequestTest {
                 .allMatch(machine -> machine.incarnation().node().ready().isDone());
     }
 
-    private void await(long millis, BooleanSupplier condition) {
-        long deadline = cluster.scheduler().now() + millis * MILLI;
+    private void await(long timeoutMillis, BooleanSupplier condition) {
+        long deadline = cluster.scheduler().now() + timeoutMillis * MILLI;
         while (!condition.getAsBoolean()) {
-            assertTrue(cluster.scheduler().now() <= deadline, "not within " + millis + " ms");
+            assertTrue(
+                    cluster.scheduler().now() <= deadline, "not within " + timeoutMillis + " ms");
             cluster.step();
         }
     }

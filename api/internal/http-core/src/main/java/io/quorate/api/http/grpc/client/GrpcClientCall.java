@@ -104,8 +104,9 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         this.executor =
                 options.getExecutor() == null ? connection.executor() : options.getExecutor();
         this.outboundStream = connection.writer().newClientStream(this);
-        Integer max = options.getMaxInboundMessageSize();
-        this.maxMessageBytes = max == null ? connection.settings().maxMessageBytes() : max;
+        Integer callLimit = options.getMaxInboundMessageSize();
+        this.maxMessageBytes =
+                callLimit == null ? connection.settings().maxMessageBytes() : callLimit;
         this.deframer = connection.newDeframer(maxMessageBytes, this::queueWindowUpdate);
         this.singleRequest = method.getType().clientSendsOneMessage();
     }
@@ -135,12 +136,12 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         Deadline deadline = options.getDeadline();
         OptionalLong timeout = OptionalLong.empty();
         if (deadline != null) {
-            long remaining = deadline.timeRemaining(TimeUnit.NANOSECONDS);
-            if (remaining <= 0) {
+            long remainingNanos = deadline.timeRemaining(TimeUnit.NANOSECONDS);
+            if (remainingNanos <= 0) {
                 close(deadlineExceeded(), new Metadata(), false);
                 return;
             }
-            timeout = OptionalLong.of(remaining);
+            timeout = OptionalLong.of(remainingNanos);
         }
         String encoding = options.getCompressor();
         if (encoding != null) {
@@ -157,7 +158,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         }
         String authority =
                 options.getAuthority() == null ? connection.authority() : options.getAuthority();
-        byte[] block =
+        byte[] headerBlock =
                 GrpcHeaders.requestHeaders(
                         connection.tls(),
                         authority,
@@ -169,18 +170,18 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         synchronized (this) {
             readyPending = !singleRequest;
         }
-        if (!connection.start(this, block)) {
+        if (!connection.startCall(this, headerBlock)) {
             close(connection.unavailableStatus(), new Metadata(), false);
             return;
         }
-        timeout.ifPresent(this::startTimer);
+        timeout.ifPresent(this::startDeadlineTimer);
         if (!singleRequest) {
             connection.flush();
         }
         scheduleCallbacks();
     }
 
-    private void startTimer(long nanos) {
+    private void startDeadlineTimer(long nanos) {
         Future<?> timer = connection.schedule(this::onDeadline, nanos);
         boolean alreadyClosed;
         synchronized (this) {
@@ -231,14 +232,14 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         if (halfClosed) {
             throw new IllegalStateException("call was half-closed");
         }
-        byte[] framed =
+        byte[] framedMessage =
                 compressor == Codec.Identity.NONE || !compressMessages
                         ? GrpcMessageCodec.frame(method.getRequestMarshaller(), message)
                         : GrpcMessageCodec.frame(
                                 method.getRequestMarshaller(), message, compressor);
-        Integer max = options.getMaxOutboundMessageSize();
-        int limit = max == null ? connection.settings().maxSendBytes() : max;
-        int size = framed.length - GrpcMessageCodec.PREFIX_BYTES;
+        Integer callLimit = options.getMaxOutboundMessageSize();
+        int limit = callLimit == null ? connection.settings().maxSendBytes() : callLimit;
+        int size = framedMessage.length - GrpcMessageCodec.PREFIX_BYTES;
         if (size > limit) {
             // The message of grpc-go, which etcd's clients print.
             close(
@@ -252,7 +253,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
                     false);
             return;
         }
-        connection.writer().offer(outboundStream, null, framed, null);
+        connection.writer().offer(outboundStream, null, framedMessage, null);
         if (!singleRequest) {
             connection.flush();
         }
@@ -410,7 +411,8 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
                 "stream terminated by RST_STREAM with error code: " + Http2ErrorCode.name(code);
         Status finalStatus =
                 switch (code) {
-                    case 7 -> NotProcessedException.status(description); // REFUSED_STREAM
+                    case 7 ->
+                            NotProcessedException.unavailableStatus(description); // REFUSED_STREAM
                     case 8 -> Status.CANCELLED.withDescription(description);
                     case 11 -> Status.RESOURCE_EXHAUSTED.withDescription(description);
                     case 12 -> Status.PERMISSION_DENIED.withDescription(description);
@@ -443,7 +445,9 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         if (reason.getCode() == Status.Code.CANCELLED && !serverEnded) {
             deframer.discard();
         }
-        connection.writer().release(outboundStream, !serverEnded, Http2ErrorCode.CANCEL);
+        connection
+                .writer()
+                .releaseClientStream(outboundStream, !serverEnded, Http2ErrorCode.CANCEL);
         connection.onCallClosed(this);
         scheduleCallbacks();
     }
@@ -510,7 +514,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
                 case MESSAGE -> {
                     Optional<MessageDeframer.Message> message = deframer.poll();
                     if (message.isPresent()) {
-                        listener.onMessage(parse(message.get()));
+                        listener.onMessage(parseResponse(message.get()));
                     }
                 }
                 case CLOSE -> {
@@ -520,7 +524,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
                 case IDLE -> throw new AssertionError(event);
             }
         } catch (StatusException e) {
-            fail(e.getStatus());
+            failAndDiscardMessages(e.getStatus());
         } catch (RuntimeException | Error e) {
             if (event == Event.CLOSE) {
                 LOG.log(
@@ -531,7 +535,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
                                         + " failed",
                         e);
             } else {
-                fail(
+                failAndDiscardMessages(
                         Status.CANCELLED
                                 .withDescription("the listener or the parser failed: " + e)
                                 .withCause(e));
@@ -540,7 +544,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
     }
 
     /** Fails the call and discards the remaining messages. */
-    private void fail(Status reason) {
+    private void failAndDiscardMessages(Status reason) {
         synchronized (this) {
             if (status != null) {
                 // A failure to process a message overrides the server's status.
@@ -553,7 +557,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         connection.writer().flushAsync();
     }
 
-    private RespT parse(MessageDeframer.Message message) throws StatusException {
+    private RespT parseResponse(MessageDeframer.Message message) throws StatusException {
         if (message.compressed() && decompressor == Codec.Identity.NONE) {
             throw Status.INTERNAL
                     .withDescription("grpc: compressed flag set with identity or empty encoding")

@@ -72,23 +72,23 @@ public final class GrpcClientConnection extends Channel {
 
     private static final int WINDOW_UPDATE_DIVISOR = 4;
     private static final int HEADER_TABLE_BYTES = 4096;
-    private static final long KEEPALIVE_PING = 0x716b_6565_7061_6c76L;
+    private static final long KEEPALIVE_PING_PAYLOAD = 0x716b_6565_7061_6c76L;
 
     private final ByteSink sink;
     private final GrpcClientSettings settings;
     private final String authority;
     private final boolean tls;
     private final Executor executor;
-    private final ScheduledExecutorService timer;
+    private final ScheduledExecutorService scheduler;
     private final Deadline.Ticker ticker;
     private final Listener listener;
     private final Http2Writer writer;
     private final Http2FrameReader frameReader;
-    private final HpackDecoder hpack;
+    private final HpackDecoder hpackDecoder;
     private final HeaderBlockAssembler headerAssembler;
-    private final ReassemblyBudget budget = new ReassemblyBudget(Long.MAX_VALUE);
+    private final ReassemblyBudget reassemblyBudget = new ReassemblyBudget(Long.MAX_VALUE);
     private final AtomicLong bufferedBytes = new AtomicLong();
-    private final ConcurrentHashMap<Integer, GrpcClientCall<?, ?>> streams =
+    private final ConcurrentHashMap<Integer, GrpcClientCall<?, ?>> callsByStreamId =
             new ConcurrentHashMap<>();
 
     /** All active calls, including those that have no stream yet. */
@@ -121,7 +121,7 @@ public final class GrpcClientConnection extends Channel {
      *     behalf of the reader thread; normally one virtual thread per task. With a direct executor
      *     the reader thread writes itself, and blocks while the server does not read; this is
      *     intended for load generators
-     * @param timer runs short deadline and keepalive tasks; the caller remains responsible for
+     * @param scheduler runs short deadline and keepalive tasks; the caller remains responsible for
      *     shutting it down
      * @param ticker the clock that the timer uses
      */
@@ -131,7 +131,7 @@ public final class GrpcClientConnection extends Channel {
             String authority,
             boolean tls,
             Executor executor,
-            ScheduledExecutorService timer,
+            ScheduledExecutorService scheduler,
             Deadline.Ticker ticker,
             Listener listener) {
         this.sink = sink;
@@ -139,7 +139,7 @@ public final class GrpcClientConnection extends Channel {
         this.authority = authority;
         this.tls = tls;
         this.executor = executor;
-        this.timer = timer;
+        this.scheduler = scheduler;
         this.ticker = ticker;
         this.listener = listener;
         this.writer =
@@ -152,7 +152,7 @@ public final class GrpcClientConnection extends Channel {
                         () -> abort(Status.UNAVAILABLE.withDescription("error writing: closed")),
                         () -> {});
         this.frameReader = new Http2FrameReader(new byte[0], this::onFrame);
-        this.hpack = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
+        this.hpackDecoder = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
         this.headerAssembler =
                 new HeaderBlockAssembler(
                         settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
@@ -172,10 +172,10 @@ public final class GrpcClientConnection extends Channel {
                         settings.streamWindowBytes(),
                         Http2Frames.SETTING_MAX_HEADER_LIST_SIZE,
                         settings.maxHeaderListBytes()));
-        int extraWindow = settings.connectionWindowBytes() - Http2Frames.DEFAULT_WINDOW_BYTES;
-        if (extraWindow > 0) {
-            writer.queueUnlimitedControlFrame(Http2Frames.windowUpdate(0, extraWindow));
-            receiveWindow += extraWindow;
+        int windowIncrement = settings.connectionWindowBytes() - Http2Frames.DEFAULT_WINDOW_BYTES;
+        if (windowIncrement > 0) {
+            writer.queueUnlimitedControlFrame(Http2Frames.windowUpdate(0, windowIncrement));
+            receiveWindow += windowIncrement;
         }
         keepAlive.start();
     }
@@ -261,26 +261,27 @@ public final class GrpcClientConnection extends Channel {
         abort(Status.UNAVAILABLE.withDescription(reason));
     }
 
-    private boolean onFrame(int type, int flags, int stream, byte[] payload, int offset, int length)
+    private boolean onFrame(
+            int type, int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         if (headerAssembler.isInProgress()
-                && (type != Http2Frames.CONTINUATION || stream != headerAssembler.stream())) {
+                && (type != Http2Frames.CONTINUATION || streamId != headerAssembler.streamId())) {
             throw protocolError("header block interrupted by another frame");
         }
         if (!settingsSeen && type != Http2Frames.SETTINGS) {
             throw protocolError("the first frame is not SETTINGS");
         }
         switch (type) {
-            case Http2Frames.DATA -> onData(flags, stream, payload, offset, length);
-            case Http2Frames.HEADERS -> onHeaders(flags, stream, payload, offset, length);
+            case Http2Frames.DATA -> onData(flags, streamId, payload, offset, length);
+            case Http2Frames.HEADERS -> onHeaders(flags, streamId, payload, offset, length);
             case Http2Frames.CONTINUATION -> onContinuation(flags, payload, offset, length);
-            case Http2Frames.RST_STREAM -> onRstStream(stream, payload, offset, length);
-            case Http2Frames.SETTINGS -> onSettings(flags, stream, payload, offset, length);
+            case Http2Frames.RST_STREAM -> onRstStream(streamId, payload, offset, length);
+            case Http2Frames.SETTINGS -> onSettings(flags, streamId, payload, offset, length);
             case Http2Frames.PUSH_PROMISE ->
                     throw protocolError("PUSH_PROMISE although push is disabled");
-            case Http2Frames.PING -> onPing(flags, stream, payload, offset, length);
-            case Http2Frames.GOAWAY -> onGoAway(stream, payload, offset, length);
-            case Http2Frames.WINDOW_UPDATE -> onWindowUpdate(stream, payload, offset, length);
+            case Http2Frames.PING -> onPing(flags, streamId, payload, offset, length);
+            case Http2Frames.GOAWAY -> onGoAway(streamId, payload, offset, length);
+            case Http2Frames.WINDOW_UPDATE -> onWindowUpdate(streamId, payload, offset, length);
             default -> {
                 // Clients ignore PRIORITY, and unknown frame types must be ignored (RFC 9113 §5.5).
             }
@@ -288,17 +289,18 @@ public final class GrpcClientConnection extends Channel {
         return !closed.get();
     }
 
-    private void onData(int flags, int stream, byte[] payload, int offset, int length)
+    private void onData(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        if (stream == 0) {
+        if (streamId == 0) {
             throw protocolError("DATA on stream 0");
         }
         consumeConnectionWindow(length);
         int start = Http2FrameValidator.dataStart(flags, offset);
         int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
-        GrpcClientCall<?, ?> call = streams.get(stream);
+        GrpcClientCall<?, ?> call = callsByStreamId.get(streamId);
         if (call != null) {
-            // A null call has been cancelled, which the server may not know yet.
+            // The call is null if it has been cancelled. The server may not know that yet, so its
+            // data is ignored.
             boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
             call.onData(payload, start, end - start, length, endStream);
         }
@@ -318,18 +320,18 @@ public final class GrpcClientConnection extends Channel {
         }
     }
 
-    private void onHeaders(int flags, int stream, byte[] payload, int offset, int length)
+    private void onHeaders(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        if (stream == 0) {
+        if (streamId == 0) {
             throw protocolError("HEADERS on stream 0");
         }
         int start = Http2FrameValidator.fragmentStart(flags, offset);
         int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
         boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
         if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
-            onHeaderBlock(stream, endStream, payload, start, end - start);
+            onHeaderBlock(streamId, endStream, payload, start, end - start);
         } else {
-            headerAssembler.begin(stream, endStream, payload, start, end - start);
+            headerAssembler.begin(streamId, endStream, payload, start, end - start);
         }
     }
 
@@ -340,42 +342,42 @@ public final class GrpcClientConnection extends Channel {
         }
         headerAssembler.add(payload, offset, length);
         if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
-            int stream = headerAssembler.stream();
+            int streamId = headerAssembler.streamId();
             boolean endStream = headerAssembler.endStream();
             byte[] block = headerAssembler.block();
             int blockLength = headerAssembler.length();
             headerAssembler.reset();
-            onHeaderBlock(stream, endStream, block, 0, blockLength);
+            onHeaderBlock(streamId, endStream, block, 0, blockLength);
         }
     }
 
     private void onHeaderBlock(
-            int stream, boolean endStream, byte[] payload, int offset, int length)
+            int streamId, boolean endStream, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         // Decodes even for a closed stream, to keep the HPACK table in sync with the server's.
-        ReceivedHeaders headers = hpack.decode(payload, offset, length);
-        GrpcClientCall<?, ?> call = streams.get(stream);
+        ReceivedHeaders headers = hpackDecoder.decode(payload, offset, length);
+        GrpcClientCall<?, ?> call = callsByStreamId.get(streamId);
         if (call != null) {
             call.onHeaders(headers, endStream);
         }
     }
 
-    private void onRstStream(int stream, byte[] payload, int offset, int length)
+    private void onRstStream(int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        if (stream == 0 || length != 4) {
+        if (streamId == 0 || length != 4) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.FRAME_SIZE_ERROR, "malformed RST_STREAM");
         }
-        GrpcClientCall<?, ?> call = streams.get(stream);
+        GrpcClientCall<?, ?> call = callsByStreamId.get(streamId);
         if (call != null) {
             call.onReset(Http2Frames.getInt(payload, offset));
         }
     }
 
-    private void onSettings(int flags, int stream, byte[] payload, int offset, int length)
+    private void onSettings(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         boolean ack = (flags & Http2Frames.FLAG_ACK) != 0;
-        Http2FrameValidator.checkSettingsFrame(ack, stream, length);
+        Http2FrameValidator.checkSettingsFrame(ack, streamId, length);
         if (ack) {
             if (!settingsSeen) {
                 throw protocolError("the first frame is not SETTINGS");
@@ -409,14 +411,14 @@ public final class GrpcClientConnection extends Channel {
     }
 
     private List<OutboundStream> openStreams() {
-        List<OutboundStream> outboundStreams = new ArrayList<>(streams.size());
-        streams.values().forEach(call -> outboundStreams.add(call.outboundStream()));
+        List<OutboundStream> outboundStreams = new ArrayList<>(callsByStreamId.size());
+        callsByStreamId.values().forEach(call -> outboundStreams.add(call.outboundStream()));
         return outboundStreams;
     }
 
-    private void onPing(int flags, int stream, byte[] payload, int offset, int length)
+    private void onPing(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        if (stream != 0 || length != 8) {
+        if (streamId != 0 || length != 8) {
             throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed PING");
         }
         if ((flags & Http2Frames.FLAG_ACK) == 0) {
@@ -429,9 +431,9 @@ public final class GrpcClientConnection extends Channel {
      * Handles GOAWAY. The server accepts no new calls, and has not processed streams above the last
      * stream ID.
      */
-    private void onGoAway(int stream, byte[] payload, int offset, int length)
+    private void onGoAway(int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        if (stream != 0 || length < 8) {
+        if (streamId != 0 || length < 8) {
             throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed GOAWAY");
         }
         int lastStreamId = Http2Frames.getInt(payload, offset) & 0x7fffffff;
@@ -445,7 +447,7 @@ public final class GrpcClientConnection extends Channel {
         for (GrpcClientCall<?, ?> call : calls) {
             int id = call.outboundStream().id;
             if (id == 0 || id > lastStreamId) {
-                call.abort(NotProcessedException.status(description));
+                call.abort(NotProcessedException.unavailableStatus(description));
             }
         }
         closeIfDrained();
@@ -460,25 +462,25 @@ public final class GrpcClientConnection extends Channel {
         }
     }
 
-    private void onWindowUpdate(int stream, byte[] payload, int offset, int length)
+    private void onWindowUpdate(int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         if (length != 4) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.FRAME_SIZE_ERROR, "malformed WINDOW_UPDATE");
         }
         int increment = Http2Frames.getInt(payload, offset) & 0x7fffffff;
-        if (stream == 0) {
+        if (streamId == 0) {
             if (increment == 0) {
                 throw protocolError("WINDOW_UPDATE of 0");
             }
-            writer.connectionWindowUpdate(increment);
+            writer.increaseConnectionWindow(increment);
             return;
         }
-        GrpcClientCall<?, ?> call = streams.get(stream);
+        GrpcClientCall<?, ?> call = callsByStreamId.get(streamId);
         if (call == null) {
             return;
         }
-        if (increment == 0 || !writer.streamWindowUpdate(call.outboundStream(), increment)) {
+        if (increment == 0 || !writer.increaseStreamWindow(call.outboundStream(), increment)) {
             call.abort(Status.INTERNAL.withDescription("invalid WINDOW_UPDATE from the server"));
         }
     }
@@ -506,17 +508,17 @@ public final class GrpcClientConnection extends Channel {
     }
 
     Future<?> schedule(Runnable task, long nanos) {
-        return timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
+        return scheduler.schedule(task, nanos, TimeUnit.NANOSECONDS);
     }
 
-    MessageDeframer newDeframer(int maxMessageBytes, IntConsumer windowUpdate) {
+    MessageDeframer newDeframer(int maxMessageBytes, IntConsumer windowUpdateSender) {
         return new MessageDeframer(
                 settings.streamWindowBytes(),
                 maxMessageBytes,
                 0,
                 bufferedBytes,
-                budget,
-                windowUpdate);
+                reassemblyBudget,
+                windowUpdateSender);
     }
 
     /**
@@ -524,25 +526,25 @@ public final class GrpcClientConnection extends Channel {
      *
      * @return false if the connection accepts no new calls
      */
-    boolean start(GrpcClientCall<?, ?> call, byte[] headers) {
+    boolean startCall(GrpcClientCall<?, ?> call, byte[] headers) {
         calls.add(call);
-        if (!draining && writer.start(call.outboundStream(), headers) && !closed.get()) {
+        if (!draining && writer.openClientStream(call.outboundStream(), headers) && !closed.get()) {
             return true;
         }
         calls.remove(call);
         return false;
     }
 
-    /** Called with the writer's lock held. */
-    void onStreamOpened(GrpcClientCall<?, ?> call, int stream) {
-        streams.put(stream, call);
+    /** Registers a call under its newly assigned stream ID. Called with the writer's lock held. */
+    void onStreamOpened(GrpcClientCall<?, ?> call, int streamId) {
+        callsByStreamId.put(streamId, call);
     }
 
     /** Unregisters a call whose stream is closed. */
     void onCallClosed(GrpcClientCall<?, ?> call) {
         calls.remove(call);
         if (call.outboundStream().id != 0) {
-            streams.remove(call.outboundStream().id);
+            callsByStreamId.remove(call.outboundStream().id);
         }
         if (draining) {
             closeIfDrained();
@@ -551,7 +553,8 @@ public final class GrpcClientConnection extends Channel {
 
     /** Returns the status for a call that cannot be started. */
     Status unavailableStatus() {
-        return NotProcessedException.status(String.valueOf(closeStatus.getDescription()));
+        return NotProcessedException.unavailableStatus(
+                String.valueOf(closeStatus.getDescription()));
     }
 
     // ---- Shutdown
@@ -607,7 +610,8 @@ public final class GrpcClientConnection extends Channel {
         for (GrpcClientCall<?, ?> call : calls) {
             call.abort(
                     call.outboundStream().id == 0
-                            ? NotProcessedException.status(String.valueOf(reason.getDescription()))
+                            ? NotProcessedException.unavailableStatus(
+                                    String.valueOf(reason.getDescription()))
                             : reason);
         }
     }
@@ -625,7 +629,7 @@ public final class GrpcClientConnection extends Channel {
 
         @Override
         public void sendKeepAlivePing() {
-            writer.queueUnlimitedControlFrame(Http2Frames.ping(false, KEEPALIVE_PING));
+            writer.queueUnlimitedControlFrame(Http2Frames.ping(false, KEEPALIVE_PING_PAYLOAD));
             writer.flushAsync();
         }
 

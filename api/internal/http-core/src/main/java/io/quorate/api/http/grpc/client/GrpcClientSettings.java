@@ -75,10 +75,10 @@ public record GrpcClientSettings(
         }
     }
 
-    public GrpcClientSettings withMaxMessageBytes(int receive, int send) {
+    public GrpcClientSettings withMaxMessageBytes(int maxReceiveBytes, int maxRequestBytes) {
         return new GrpcClientSettings(
-                receive,
-                send,
+                maxReceiveBytes,
+                maxRequestBytes,
                 maxHeaderListBytes,
                 streamWindowBytes,
                 connectionWindowBytes,
@@ -104,13 +104,13 @@ public record GrpcClientSettings(
                 userAgent);
     }
 
-    public GrpcClientSettings withWindows(int stream, int connection) {
+    public GrpcClientSettings withWindows(int streamWindow, int connectionWindow) {
         return new GrpcClientSettings(
                 maxMessageBytes,
                 maxSendBytes,
                 maxHeaderListBytes,
-                stream,
-                connection,
+                streamWindow,
+                connectionWindow,
                 streamQueueBytes,
                 keepAliveInterval,
                 keepAliveTimeout,

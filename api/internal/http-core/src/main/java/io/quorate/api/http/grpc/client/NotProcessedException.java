@@ -20,7 +20,7 @@ public final class NotProcessedException extends Exception {
     }
 
     /** Returns an UNAVAILABLE status with this exception as its cause. */
-    public static Status status(String message) {
+    public static Status unavailableStatus(String message) {
         return Status.UNAVAILABLE
                 .withDescription(message)
                 .withCause(new NotProcessedException(message));

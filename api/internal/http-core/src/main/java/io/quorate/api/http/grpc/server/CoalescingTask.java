@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A task that any thread may schedule at any time, and that never runs concurrently with itself.
- * All requests made during a run are coalesced into one further run. It uses no thread between
- * runs. Thread-safe.
+ * All calls to {@link #schedule} during a run are coalesced into one further run. The task uses no
+ * thread between runs. Thread-safe.
  *
  * <p>A typical use is sending on a stream: many threads produce responses, but {@code
  * io.grpc.ServerCall} is not thread-safe.
@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class CoalescingTask {
     private final Executor executor;
     private final Runnable work;
-    private final AtomicInteger pendingRequests = new AtomicInteger();
+    private final AtomicInteger pendingScheduleCount = new AtomicInteger();
 
     /**
      * Creates a task.
@@ -28,16 +28,16 @@ public final class CoalescingTask {
 
     /** Ensures that the task runs at least once more, on the executor. Does not block. */
     public void schedule() {
-        if (pendingRequests.getAndIncrement() == 0) {
+        if (pendingScheduleCount.getAndIncrement() == 0) {
             executor.execute(this::run);
         }
     }
 
     private void run() {
-        int requests = pendingRequests.get();
-        while (requests != 0) {
+        int scheduleCount = pendingScheduleCount.get();
+        while (scheduleCount != 0) {
             work.run();
-            requests = pendingRequests.addAndGet(-requests);
+            scheduleCount = pendingScheduleCount.addAndGet(-scheduleCount);
         }
     }
 }

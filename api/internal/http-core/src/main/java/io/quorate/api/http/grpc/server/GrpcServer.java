@@ -31,7 +31,7 @@ public final class GrpcServer {
     private final Deadline.Ticker ticker;
     private final TrafficListener trafficListener;
     private final Set<GrpcServerConnection> connections = ConcurrentHashMap.newKeySet();
-    private final CompletableFuture<Void> drained = new CompletableFuture<>();
+    private final CompletableFuture<Void> allConnectionsClosed = new CompletableFuture<>();
     private volatile boolean stopping;
 
     /**
@@ -93,11 +93,11 @@ public final class GrpcServer {
         stopping = true;
         connections.forEach(GrpcServerConnection::stop);
         if (connections.isEmpty()) {
-            drained.complete(null);
+            allConnectionsClosed.complete(null);
         } else {
             schedule(this::stopNow, gracePeriod.toNanos());
         }
-        return drained;
+        return allConnectionsClosed;
     }
 
     /** Closes all connections immediately and cancels their calls. */
@@ -115,7 +115,7 @@ public final class GrpcServer {
     void onConnectionClosed(GrpcServerConnection connection) {
         connections.remove(connection);
         if (stopping && connections.isEmpty()) {
-            drained.complete(null);
+            allConnectionsClosed.complete(null);
         }
     }
 

@@ -86,8 +86,8 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private boolean readyPending;
     private boolean halfClosed;
     private boolean closed;
-    // Set if the call was closed on the handler's behalf. The handler's other threads cannot know
-    // this and may still respond.
+    // Set if the call was closed because the handler threw. The handler's other threads cannot know
+    // this, so their later calls to sendMessage() and close() are ignored instead of throwing.
     private boolean aborted;
     private boolean responseSent;
     private boolean cancelled;
@@ -96,7 +96,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     GrpcServerCall(
             GrpcServerConnection connection,
-            int id,
+            int streamId,
             ServerMethodDefinition<ReqT, RespT> definition,
             ReceivedHeaders headers,
             Context.CancellableContext context) {
@@ -105,9 +105,9 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         this.method = definition.getMethodDescriptor();
         this.headers = headers;
         this.context = context;
-        this.outboundStream = connection.writer().newServerStream(id, this);
+        this.outboundStream = connection.writer().newServerStream(streamId, this);
         boolean singleRequest = method.getType().clientSendsOneMessage();
-        this.deframer = connection.newDeframer(id, singleRequest ? 1 : 0);
+        this.deframer = connection.newDeframer(streamId, singleRequest ? 1 : 0);
         this.startable = !singleRequest;
     }
 
@@ -132,9 +132,10 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     public void onData(
             byte[] bytes, int offset, int length, int flowControlledBytes, boolean endStream)
             throws Http2ConnectionException {
-        Optional<Status> error = deframer.onData(bytes, offset, length, flowControlledBytes);
-        if (error.isPresent()) {
-            fail(error.get());
+        Optional<Status> failureStatus =
+                deframer.onData(bytes, offset, length, flowControlledBytes);
+        if (failureStatus.isPresent()) {
+            fail(failureStatus.get());
         } else if (endStream) {
             onRequestEnd();
         } else {
@@ -195,7 +196,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         }
         Status status = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
         Metadata emptyMetadata = new Metadata();
-        boolean reset =
+        boolean streamReset =
                 connection
                         .writer()
                         .replaceWithTrailers(
@@ -208,7 +209,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         }
         deframer.discard();
         // Without a reset, the stream remains open until its trailers have been sent.
-        if (reset) connection.onStreamClosed(outboundStream.id);
+        if (streamReset) connection.onStreamClosed(outboundStream.id);
         scheduleCallbacks();
         connection.writer().flushAsync();
     }
@@ -320,7 +321,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 case MESSAGE -> {
                     Optional<MessageDeframer.Message> message = deframer.poll();
                     if (message.isPresent()) {
-                        listener.onMessage(parse(message.get()));
+                        listener.onMessage(parseRequest(message.get()));
                     }
                 }
                 case HALF_CLOSE -> listener.onHalfClose();
@@ -371,7 +372,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         }
     }
 
-    private ReqT parse(MessageDeframer.Message message) throws StatusException {
+    private ReqT parseRequest(MessageDeframer.Message message) throws StatusException {
         if (message.compressed() && decompressor == Codec.Identity.NONE) {
             throw Status.INTERNAL
                     .withDescription("grpc: compressed flag set with identity or empty encoding")
@@ -432,10 +433,10 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     }
 
     private void sendResponseHeaders() {
-        byte[] block = responseHeaders;
+        byte[] headerBlock = responseHeaders;
         responseHeaders = null;
         responseHeadersSent = true;
-        connection.writer().send(outboundStream, block, null, null);
+        connection.writer().send(outboundStream, headerBlock, null, null);
     }
 
     /**
@@ -459,16 +460,16 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 return;
             }
         }
-        boolean identity = compressor == Codec.Identity.NONE || !compressMessages;
-        byte[] framed =
-                identity
+        boolean uncompressed = compressor == Codec.Identity.NONE || !compressMessages;
+        byte[] framedMessage =
+                uncompressed
                         ? GrpcMessageCodec.frame(method.getResponseMarshaller(), message)
                         : GrpcMessageCodec.frame(
                                 method.getResponseMarshaller(), message, compressor);
         if (method.getType().serverSendsOneMessage() && pendingResponse == null) {
-            pendingResponse = framed;
+            pendingResponse = framedMessage;
         } else {
-            SendBatch.send(connection.writer(), outboundStream, null, framed, null);
+            SendBatch.send(connection.writer(), outboundStream, null, framedMessage, null);
         }
     }
 

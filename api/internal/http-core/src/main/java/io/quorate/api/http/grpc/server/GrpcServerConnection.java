@@ -70,8 +70,8 @@ public final class GrpcServerConnection {
     private static final int STREAMS_PER_CONTROL_FRAME = 256;
 
     private static final int HEADER_TABLE_BYTES = 4096;
-    private static final long KEEPALIVE_PING = 0x716b_6565_7061_6c76L;
-    private static final long DRAIN_PING = 0x7164_7261_696e_696eL;
+    private static final long KEEPALIVE_PING_PAYLOAD = 0x716b_6565_7061_6c76L;
+    private static final long DRAIN_PING_PAYLOAD = 0x7164_7261_696e_696eL;
 
     /** How long a client may take to acknowledge the shutdown PING, or to read the final GOAWAY. */
     private static final long CLOSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -92,16 +92,17 @@ public final class GrpcServerConnection {
     private final HttpHandler httpHandler;
     private final Http2Writer writer;
     private final Http2FrameReader frameReader;
-    private final HpackDecoder hpack;
+    private final HpackDecoder hpackDecoder;
     private final HeaderBlockAssembler headerAssembler;
     private final KeepAliveEnforcer keepAliveEnforcer;
     private final FloodGuard resetGuard;
     private final FloodGuard controlFrameGuard;
-    private final ReassemblyBudget budget;
+    private final ReassemblyBudget reassemblyBudget;
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final AtomicLong streamCostBytes = new AtomicLong();
     private final RecentStreams recentStreams = new RecentStreams();
-    private final ConcurrentHashMap<Integer, ServerStream> calls = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Integer, ServerStream> activeStreams =
+            new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<Runnable> deferredTasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean sinkClosed = new AtomicBoolean();
     private final KeepAliveManager keepAlive;
@@ -119,7 +120,8 @@ public final class GrpcServerConnection {
 
                 @Override
                 public void sendKeepAlivePing() {
-                    writer.queueUnlimitedControlFrame(Http2Frames.ping(false, KEEPALIVE_PING));
+                    writer.queueUnlimitedControlFrame(
+                            Http2Frames.ping(false, KEEPALIVE_PING_PAYLOAD));
                     writer.flushAsync();
                 }
 
@@ -158,13 +160,13 @@ public final class GrpcServerConnection {
                 new Http2Writer(
                         sink,
                         server.executor(),
-                        bytes -> server.trafficListener().sent((int) bytes),
+                        bytes -> server.trafficListener().recordBytesSent((int) bytes),
                         settings.streamQueueBytes(),
                         settings.outboundBufferBytes(),
                         this::abort,
-                        this::startDeferred);
+                        this::startDeferredTasks);
         this.frameReader = new Http2FrameReader(Http2Frames.preface(), this::onFrame);
-        this.hpack = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
+        this.hpackDecoder = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
         this.headerAssembler =
                 new HeaderBlockAssembler(
                         settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
@@ -176,7 +178,7 @@ public final class GrpcServerConnection {
         this.controlFrameGuard =
                 new FloodGuard(
                         "control frames", settings.maxControlFrames(), floodIntervalNanos, ticker);
-        this.budget =
+        this.reassemblyBudget =
                 new ReassemblyBudget(
                         Math.max(settings.maxMessageBytes(), settings.inboundBufferBytes() / 4));
         this.lastReadNanos = ticker.nanoTime();
@@ -188,26 +190,26 @@ public final class GrpcServerConnection {
                         settings.keepAliveInterval(),
                         settings.keepAliveTimeout());
         writer.queueUnlimitedControlFrame(initialSettings());
-        int extraWindow = settings.connectionWindowBytes() - Http2Frames.DEFAULT_WINDOW_BYTES;
-        if (extraWindow > 0) {
-            writer.queueUnlimitedControlFrame(Http2Frames.windowUpdate(0, extraWindow));
-            receiveWindow += extraWindow;
+        int windowIncrement = settings.connectionWindowBytes() - Http2Frames.DEFAULT_WINDOW_BYTES;
+        if (windowIncrement > 0) {
+            writer.queueUnlimitedControlFrame(Http2Frames.windowUpdate(0, windowIncrement));
+            receiveWindow += windowIncrement;
         }
         keepAlive.start();
         writer.flush();
     }
 
     private byte[] initialSettings() {
-        List<Integer> entries = new ArrayList<>();
+        List<Integer> idsAndValues = new ArrayList<>();
         if (settings.maxConcurrentStreams() != GrpcServerSettings.UNLIMITED_STREAMS) {
-            entries.add(Http2Frames.SETTING_MAX_CONCURRENT_STREAMS);
-            entries.add((int) settings.maxConcurrentStreams());
+            idsAndValues.add(Http2Frames.SETTING_MAX_CONCURRENT_STREAMS);
+            idsAndValues.add((int) settings.maxConcurrentStreams());
         }
-        entries.add(Http2Frames.SETTING_INITIAL_WINDOW_SIZE);
-        entries.add(settings.streamWindowBytes());
-        entries.add(Http2Frames.SETTING_MAX_HEADER_LIST_SIZE);
-        entries.add(settings.maxHeaderListBytes());
-        return Http2Frames.settings(entries.stream().mapToInt(Integer::intValue).toArray());
+        idsAndValues.add(Http2Frames.SETTING_INITIAL_WINDOW_SIZE);
+        idsAndValues.add(settings.streamWindowBytes());
+        idsAndValues.add(Http2Frames.SETTING_MAX_HEADER_LIST_SIZE);
+        idsAndValues.add(settings.maxHeaderListBytes());
+        return Http2Frames.settings(idsAndValues.stream().mapToInt(Integer::intValue).toArray());
     }
 
     // ---- Reader thread
@@ -224,7 +226,7 @@ public final class GrpcServerConnection {
             return false;
         }
         lastReadNanos = server.ticker().nanoTime();
-        server.trafficListener().received(length);
+        server.trafficListener().recordBytesReceived(length);
         try {
             frameReader.receive(bytes, offset, length);
         } catch (Http2ConnectionException e) {
@@ -251,65 +253,66 @@ public final class GrpcServerConnection {
         return lastStreamId > 0;
     }
 
-    private boolean onFrame(int type, int flags, int stream, byte[] payload, int offset, int length)
+    private boolean onFrame(
+            int type, int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         if (headerAssembler.isInProgress()
-                && (type != Http2Frames.CONTINUATION || stream != headerAssembler.stream())) {
+                && (type != Http2Frames.CONTINUATION || streamId != headerAssembler.streamId())) {
             throw protocolError("header block interrupted by another frame");
         }
         if (!settingsSeen && type != Http2Frames.SETTINGS) {
             throw protocolError("the first frame is not SETTINGS");
         }
         switch (type) {
-            case Http2Frames.DATA -> onData(flags, stream, payload, offset, length);
-            case Http2Frames.HEADERS -> onHeaders(flags, stream, payload, offset, length);
+            case Http2Frames.DATA -> onData(flags, streamId, payload, offset, length);
+            case Http2Frames.HEADERS -> onHeaders(flags, streamId, payload, offset, length);
             case Http2Frames.CONTINUATION -> onContinuation(flags, payload, offset, length);
-            case Http2Frames.PRIORITY -> onPriority(stream, payload, offset, length);
-            case Http2Frames.RST_STREAM -> onRstStream(stream, length);
-            case Http2Frames.SETTINGS -> onSettings(flags, stream, payload, offset, length);
+            case Http2Frames.PRIORITY -> onPriority(streamId, payload, offset, length);
+            case Http2Frames.RST_STREAM -> onRstStream(streamId, length);
+            case Http2Frames.SETTINGS -> onSettings(flags, streamId, payload, offset, length);
             case Http2Frames.PUSH_PROMISE -> throw protocolError("PUSH_PROMISE from a client");
-            case Http2Frames.PING -> onPing(flags, stream, payload, offset, length);
-            case Http2Frames.GOAWAY -> onGoAway(stream, length);
-            case Http2Frames.WINDOW_UPDATE -> onWindowUpdate(stream, payload, offset, length);
+            case Http2Frames.PING -> onPing(flags, streamId, payload, offset, length);
+            case Http2Frames.GOAWAY -> onGoAway(streamId, length);
+            case Http2Frames.WINDOW_UPDATE -> onWindowUpdate(streamId, payload, offset, length);
             default ->
                     controlFrameGuard.recordEvent(); // Unknown types are ignored (RFC 9113 §5.5).
         }
         return phase != Phase.CLOSED;
     }
 
-    private void onData(int flags, int stream, byte[] payload, int offset, int length)
+    private void onData(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        requireNonIdleStream(stream, "DATA");
+        requireNonIdleStream(streamId, "DATA");
         consumeConnectionWindow(length);
         int start = Http2FrameValidator.dataStart(flags, offset);
         int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
         boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
-        boolean maySend = recentStreams.state(stream) == RecentStreams.State.MAY_SEND;
-        if (endStream) recentStreams.recordEnded(stream);
-        ServerStream call = calls.get(stream);
-        if (call == null) {
+        boolean maySend = recentStreams.state(streamId) == RecentStreams.State.MAY_SEND;
+        if (endStream) recentStreams.recordEnded(streamId);
+        ServerStream serverStream = activeStreams.get(streamId);
+        if (serverStream == null) {
             // The stream has been closed or reset, which the client may not know yet.
             if (length == 0 || !maySend) controlFrameGuard.recordEvent();
             if (!maySend) {
                 writer.queueControlFrame(
-                        Http2Frames.resetStream(stream, Http2ErrorCode.STREAM_CLOSED));
+                        Http2Frames.resetStream(streamId, Http2ErrorCode.STREAM_CLOSED));
             }
             return;
         }
-        if (call.outboundStream().remoteClosed) {
-            resetStream(call, Http2ErrorCode.STREAM_CLOSED);
+        if (serverStream.outboundStream().remoteClosed) {
+            resetStream(serverStream, Http2ErrorCode.STREAM_CLOSED);
             return;
         }
-        if (!call.requestHeaders().acceptContent(end - start, endStream)) {
-            resetStream(call, Http2ErrorCode.PROTOCOL_ERROR);
+        if (!serverStream.requestHeaders().acceptContent(end - start, endStream)) {
+            resetStream(serverStream, Http2ErrorCode.PROTOCOL_ERROR);
             return;
         }
         if (start == end && !endStream) {
             controlFrameGuard.recordEvent();
         }
-        call.onData(payload, start, end - start, length, endStream);
+        serverStream.onData(payload, start, end - start, length, endStream);
         if (bufferedBytes.get() > settings.inboundBufferBytes()) {
-            call.fail(
+            serverStream.fail(
                     Status.RESOURCE_EXHAUSTED.withDescription(
                             "grpc: connection holds more than "
                                     + settings.inboundBufferBytes()
@@ -318,8 +321,9 @@ public final class GrpcServerConnection {
     }
 
     /**
-     * Replenishes the connection window as data arrives. It bounds only the data in flight; see
-     * {@link GrpcServerSettings}.
+     * Deducts a DATA frame from the connection window and replenishes the window without waiting
+     * for the data to be consumed. The window therefore bounds only the data in flight; see {@link
+     * GrpcServerSettings}.
      */
     private void consumeConnectionWindow(int length) throws Http2ConnectionException {
         receiveWindow -= length;
@@ -335,21 +339,21 @@ public final class GrpcServerConnection {
         }
     }
 
-    private void onHeaders(int flags, int stream, byte[] payload, int offset, int length)
+    private void onHeaders(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        if (stream == 0 || stream % 2 == 0) {
-            throw protocolError("HEADERS on stream " + stream);
+        if (streamId == 0 || streamId % 2 == 0) {
+            throw protocolError("HEADERS on stream " + streamId);
         }
         int start = Http2FrameValidator.fragmentStart(flags, offset);
         int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
         if ((flags & Http2Frames.FLAG_PRIORITY) != 0) {
-            checkDependency(stream, payload, start - PRIORITY_BYTES);
+            checkNoSelfDependency(streamId, payload, start - PRIORITY_BYTES);
         }
         boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
         if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
-            onHeaderBlock(stream, endStream, payload, start, end - start);
+            onHeaderBlock(streamId, endStream, payload, start, end - start);
         } else {
-            headerAssembler.begin(stream, endStream, payload, start, end - start);
+            headerAssembler.begin(streamId, endStream, payload, start, end - start);
         }
     }
 
@@ -360,63 +364,65 @@ public final class GrpcServerConnection {
         }
         headerAssembler.add(payload, offset, length);
         if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
-            int stream = headerAssembler.stream();
+            int streamId = headerAssembler.streamId();
             boolean endStream = headerAssembler.endStream();
             byte[] block = headerAssembler.block();
             int blockLength = headerAssembler.length();
             headerAssembler.reset();
-            onHeaderBlock(stream, endStream, block, 0, blockLength);
+            onHeaderBlock(streamId, endStream, block, 0, blockLength);
         }
     }
 
     /** Handles a complete header block: request headers or trailers. */
     private void onHeaderBlock(
-            int stream, boolean endStream, byte[] payload, int offset, int length)
+            int streamId, boolean endStream, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        ReceivedHeaders headers = hpack.decode(payload, offset, length);
-        if (stream <= lastStreamId) {
-            onTrailers(stream, endStream, headers);
+        ReceivedHeaders headers = hpackDecoder.decode(payload, offset, length);
+        if (streamId <= lastStreamId) {
+            onTrailers(streamId, endStream, headers);
             return;
         }
         if (phase == Phase.CLOSING || phase == Phase.CLOSED) {
             // The final GOAWAY has told the client that this stream will not be processed.
             return;
         }
-        lastStreamId = stream;
-        recentStreams.recordOpened(stream);
-        if (endStream) recentStreams.recordEnded(stream);
-        onRequest(stream, endStream, headers);
+        lastStreamId = streamId;
+        recentStreams.recordOpened(streamId);
+        if (endStream) recentStreams.recordEnded(streamId);
+        onRequest(streamId, endStream, headers);
     }
 
-    private void onTrailers(int stream, boolean endStream, ReceivedHeaders trailers)
+    private void onTrailers(int streamId, boolean endStream, ReceivedHeaders trailers)
             throws Http2ConnectionException {
-        RecentStreams.State state = recentStreams.state(stream);
-        if (endStream) recentStreams.recordEnded(stream);
-        ServerStream call = calls.get(stream);
-        if (call == null) {
+        RecentStreams.State state = recentStreams.state(streamId);
+        if (endStream) recentStreams.recordEnded(streamId);
+        ServerStream serverStream = activeStreams.get(streamId);
+        if (serverStream == null) {
             switch (state) {
                 case MAY_SEND -> controlFrameGuard.recordEvent();
-                case SKIPPED -> throw protocolError("stream " + stream + " after " + lastStreamId);
+                case SKIPPED ->
+                        throw protocolError("stream " + streamId + " after " + lastStreamId);
                 case ENDED ->
                         throw new Http2ConnectionException(
-                                Http2ErrorCode.STREAM_CLOSED, "HEADERS on closed stream " + stream);
+                                Http2ErrorCode.STREAM_CLOSED,
+                                "HEADERS on closed stream " + streamId);
             }
-        } else if (call.outboundStream().remoteClosed) {
-            resetStream(call, Http2ErrorCode.STREAM_CLOSED);
+        } else if (serverStream.outboundStream().remoteClosed) {
+            resetStream(serverStream, Http2ErrorCode.STREAM_CLOSED);
         } else if (!endStream
                 || trailers.isMalformedTrailers()
-                || !call.requestHeaders().acceptContent(0, true)) {
-            resetStream(call, Http2ErrorCode.PROTOCOL_ERROR);
+                || !serverStream.requestHeaders().acceptContent(0, true)) {
+            resetStream(serverStream, Http2ErrorCode.PROTOCOL_ERROR);
         } else {
-            call.onRequestEnd();
+            serverStream.onRequestEnd();
         }
     }
 
-    private void onRequest(int stream, boolean endStream, ReceivedHeaders headers)
+    private void onRequest(int streamId, boolean endStream, ReceivedHeaders headers)
             throws Http2ConnectionException {
         if (headers.isTooLarge()) {
             sendImmediateResponse(
-                    stream,
+                    streamId,
                     endStream,
                     GrpcHeaders.httpError(
                             431,
@@ -427,12 +433,12 @@ public final class GrpcServerConnection {
         } else if (headers.isMalformedRequest() || !headers.acceptContent(0, endStream)) {
             resetGuard.recordEvent();
             writer.queueControlFrame(
-                    Http2Frames.resetStream(stream, Http2ErrorCode.PROTOCOL_ERROR));
+                    Http2Frames.resetStream(streamId, Http2ErrorCode.PROTOCOL_ERROR));
         } else if (!headers.hasGrpcContentType()) {
-            openHttpStream(stream, endStream, headers);
+            openHttpStream(streamId, endStream, headers);
         } else if (!headers.method().equals("POST")) {
             sendImmediateResponse(
-                    stream,
+                    streamId,
                     endStream,
                     GrpcHeaders.httpError(
                             405,
@@ -441,19 +447,19 @@ public final class GrpcServerConnection {
                                             + truncate(headers.method())
                                             + '"')));
         } else {
-            openGrpcStream(stream, endStream, headers);
+            openGrpcStream(streamId, endStream, headers);
         }
     }
 
     /** Handles a request that is not gRPC. */
-    private void openHttpStream(int stream, boolean endStream, ReceivedHeaders headers)
+    private void openHttpStream(int streamId, boolean endStream, ReceivedHeaders headers)
             throws Http2ConnectionException {
         HttpRequest request =
                 new HttpRequest(
                         headers.method(), headers.path(), headers.fieldsWithHost(), attributes);
         if (!httpHandler.canHandle(request)) {
             sendImmediateResponse(
-                    stream,
+                    streamId,
                     endStream,
                     GrpcHeaders.httpError(
                             415,
@@ -464,15 +470,15 @@ public final class GrpcServerConnection {
             return;
         }
         if (isAtCapacity(headers)) {
-            refuseStream(stream);
+            refuseStream(streamId);
             return;
         }
         plainHttpSeen = true;
-        PlainHttpStream call = new PlainHttpStream(this, stream, headers, request);
-        register(call);
-        call.open(httpHandler);
+        PlainHttpStream serverStream = new PlainHttpStream(this, streamId, headers, request);
+        registerStream(serverStream);
+        serverStream.open(httpHandler);
         if (endStream) {
-            call.onRequestEnd();
+            serverStream.onRequestEnd();
         }
     }
 
@@ -481,7 +487,7 @@ public final class GrpcServerConnection {
      * bytes.
      */
     private boolean isAtCapacity(ReceivedHeaders headers) {
-        return calls.size() >= settings.maxConcurrentStreams()
+        return activeStreams.size() >= settings.maxConcurrentStreams()
                 || bufferedBytes.get() + streamCostBytes.get() + streamCost(headers)
                         > settings.inboundBufferBytes();
     }
@@ -494,33 +500,35 @@ public final class GrpcServerConnection {
         return Math.max(MIN_STREAM_COST_BYTES, headers.listBytes());
     }
 
-    private void register(ServerStream call) {
-        streamCostBytes.addAndGet(streamCost(call.requestHeaders()));
-        calls.put(call.outboundStream().id, call);
+    private void registerStream(ServerStream serverStream) {
+        streamCostBytes.addAndGet(streamCost(serverStream.requestHeaders()));
+        activeStreams.put(serverStream.outboundStream().id, serverStream);
     }
 
     /** Removes and returns a stream, or returns null if it was not open. */
-    private @Nullable ServerStream unregister(int stream) {
-        ServerStream call = calls.remove(stream);
-        if (call != null) streamCostBytes.addAndGet(-streamCost(call.requestHeaders()));
-        return call;
+    private @Nullable ServerStream unregisterStream(int streamId) {
+        ServerStream serverStream = activeStreams.remove(streamId);
+        if (serverStream != null) {
+            streamCostBytes.addAndGet(-streamCost(serverStream.requestHeaders()));
+        }
+        return serverStream;
     }
 
-    private void refuseStream(int stream) throws Http2ConnectionException {
+    private void refuseStream(int streamId) throws Http2ConnectionException {
         resetGuard.recordEvent();
-        writer.queueControlFrame(Http2Frames.resetStream(stream, Http2ErrorCode.REFUSED_STREAM));
+        writer.queueControlFrame(Http2Frames.resetStream(streamId, Http2ErrorCode.REFUSED_STREAM));
     }
 
-    private void openGrpcStream(int stream, boolean endStream, ReceivedHeaders headers)
+    private void openGrpcStream(int streamId, boolean endStream, ReceivedHeaders headers)
             throws Http2ConnectionException {
         if (isAtCapacity(headers)) {
-            refuseStream(stream);
+            refuseStream(streamId);
             return;
         }
-        Optional<ServerMethodDefinition<?, ?>> method = server.methods().find(headers.path());
+        Optional<ServerMethodDefinition<?, ?>> method = server.methods().findByPath(headers.path());
         if (method.isEmpty()) {
             sendImmediateResponse(
-                    stream,
+                    streamId,
                     endStream,
                     GrpcHeaders.trailers(
                             server.methods().unimplementedStatus(truncate(headers.path())),
@@ -533,16 +541,16 @@ public final class GrpcServerConnection {
             timeout = GrpcTimeout.parse(headers.firstValue("grpc-timeout"));
         } catch (IllegalArgumentException e) {
             sendImmediateResponse(
-                    stream,
+                    streamId,
                     endStream,
                     GrpcHeaders.httpError(400, Status.INTERNAL.withDescription(e.getMessage())));
             return;
         }
-        startGrpcCall(stream, endStream, method.get(), headers, timeout);
+        startGrpcCall(streamId, endStream, method.get(), headers, timeout);
     }
 
     private <ReqT, RespT> void startGrpcCall(
-            int stream,
+            int streamId,
             boolean endStream,
             ServerMethodDefinition<ReqT, RespT> method,
             ReceivedHeaders headers,
@@ -554,22 +562,22 @@ public final class GrpcServerConnection {
                                 Deadline.after(
                                         timeout.getAsLong(), TimeUnit.NANOSECONDS, server.ticker()),
                                 server.timer());
-        GrpcServerCall<ReqT, RespT> call =
-                new GrpcServerCall<>(this, stream, method, headers, context);
-        register(call);
+        GrpcServerCall<ReqT, RespT> serverStream =
+                new GrpcServerCall<>(this, streamId, method, headers, context);
+        registerStream(serverStream);
         if (timeout.isPresent()) {
             context.addListener(
                     cancelledContext -> {
                         if (cancelledContext.cancellationCause() instanceof TimeoutException) {
-                            call.onDeadline();
+                            serverStream.onDeadline();
                         }
                     },
                     server.executor());
         }
         if (endStream) {
-            call.onRequestEnd();
+            serverStream.onRequestEnd();
         } else {
-            call.onRegistered();
+            serverStream.onRegistered();
         }
     }
 
@@ -577,63 +585,63 @@ public final class GrpcServerConnection {
      * Responds to a request that is not dispatched to a handler. The response counts as a control
      * frame, so a client that triggers thousands of them without reading is treated as a flood.
      */
-    private void sendImmediateResponse(int stream, boolean endStream, byte[] fields)
+    private void sendImmediateResponse(int streamId, boolean endStream, byte[] headerBlock)
             throws Http2ConnectionException {
-        byte[] block = writer.withTableSizeUpdate(fields);
+        byte[] block = writer.withTableSizeUpdate(headerBlock);
         byte[] frame = new byte[Http2Frames.HEADER_BYTES + block.length];
         int flags = Http2Frames.FLAG_END_HEADERS | Http2Frames.FLAG_END_STREAM;
-        Http2Frames.putHeader(frame, 0, block.length, Http2Frames.HEADERS, flags, stream);
+        Http2Frames.putHeader(frame, 0, block.length, Http2Frames.HEADERS, flags, streamId);
         System.arraycopy(block, 0, frame, Http2Frames.HEADER_BYTES, block.length);
         writer.queueControlFrame(frame);
         if (!endStream) {
-            writer.queueControlFrame(Http2Frames.resetStream(stream, Http2ErrorCode.NO_ERROR));
+            writer.queueControlFrame(Http2Frames.resetStream(streamId, Http2ErrorCode.NO_ERROR));
         }
     }
 
-    private void onPriority(int stream, byte[] payload, int offset, int length)
+    private void onPriority(int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         controlFrameGuard.recordEvent();
-        if (stream == 0) throw protocolError("PRIORITY on stream 0");
+        if (streamId == 0) throw protocolError("PRIORITY on stream 0");
         if (length != PRIORITY_BYTES) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.FRAME_SIZE_ERROR, "malformed PRIORITY");
         }
-        checkDependency(stream, payload, offset);
+        checkNoSelfDependency(streamId, payload, offset);
     }
 
     /** Priorities are ignored, but a stream must not depend on itself (RFC 7540 §5.3.1). */
-    private static void checkDependency(int stream, byte[] payload, int offset)
+    private static void checkNoSelfDependency(int streamId, byte[] payload, int offset)
             throws Http2ConnectionException {
-        if ((Http2Frames.getInt(payload, offset) & 0x7fffffff) == stream) {
-            throw protocolError("stream " + stream + " depends on itself");
+        if ((Http2Frames.getInt(payload, offset) & 0x7fffffff) == streamId) {
+            throw protocolError("stream " + streamId + " depends on itself");
         }
     }
 
-    private void onRstStream(int stream, int length) throws Http2ConnectionException {
+    private void onRstStream(int streamId, int length) throws Http2ConnectionException {
         if (length != 4) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.FRAME_SIZE_ERROR, "malformed RST_STREAM");
         }
-        requireNonIdleStream(stream, "RST_STREAM");
-        recentStreams.recordEnded(stream);
-        ServerStream call = unregister(stream);
-        if (call == null) {
+        requireNonIdleStream(streamId, "RST_STREAM");
+        recentStreams.recordEnded(streamId);
+        ServerStream serverStream = unregisterStream(streamId);
+        if (serverStream == null) {
             controlFrameGuard.recordEvent();
             return;
         }
         // Cancelling a watch after it has delivered events is normal. Resetting thousands of
         // streams before any response is a Rapid Reset attack (CVE-2023-44487).
-        if (!writer.hasResponded(call.outboundStream())) {
+        if (!writer.hasResponded(serverStream.outboundStream())) {
             resetGuard.recordEvent();
         }
-        call.cancel();
-        closeIfDone();
+        serverStream.cancel();
+        closeIfDrained();
     }
 
-    private void onSettings(int flags, int stream, byte[] payload, int offset, int length)
+    private void onSettings(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         boolean ack = (flags & Http2Frames.FLAG_ACK) != 0;
-        Http2FrameValidator.checkSettingsFrame(ack, stream, length);
+        Http2FrameValidator.checkSettingsFrame(ack, streamId, length);
         controlFrameGuard.recordEvent();
         if (!settingsSeen && ack) {
             throw protocolError("the first frame is not SETTINGS");
@@ -649,7 +657,8 @@ public final class GrpcServerConnection {
         switch (id) {
             case Http2Frames.SETTING_INITIAL_WINDOW_SIZE -> {
                 Http2FrameValidator.checkInitialWindowSize(value);
-                controlFrameGuard.recordEvents(1 + calls.size() / STREAMS_PER_CONTROL_FRAME);
+                controlFrameGuard.recordEvents(
+                        1 + activeStreams.size() / STREAMS_PER_CONTROL_FRAME);
                 writer.setInitialWindowSize(value, this::outboundStreams);
             }
             case Http2Frames.SETTING_MAX_FRAME_SIZE -> {
@@ -669,73 +678,77 @@ public final class GrpcServerConnection {
     }
 
     private List<OutboundStream> outboundStreams() {
-        List<OutboundStream> outboundStreams = new ArrayList<>(calls.size());
-        calls.values().forEach(call -> outboundStreams.add(call.outboundStream()));
+        List<OutboundStream> outboundStreams = new ArrayList<>(activeStreams.size());
+        activeStreams
+                .values()
+                .forEach(serverStream -> outboundStreams.add(serverStream.outboundStream()));
         return outboundStreams;
     }
 
-    private void onPing(int flags, int stream, byte[] payload, int offset, int length)
+    private void onPing(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        if (stream != 0) throw protocolError("PING on a stream");
+        if (streamId != 0) throw protocolError("PING on a stream");
         if (length != 8) {
             throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed PING");
         }
         long opaqueData = Http2Frames.getLong(payload, offset);
         controlFrameGuard.recordEvent();
         if ((flags & Http2Frames.FLAG_ACK) != 0) {
-            if (opaqueData == DRAIN_PING) {
+            if (opaqueData == DRAIN_PING_PAYLOAD) {
                 server.executor().execute(this::sendFinalGoAway);
             }
             return;
         }
         if (!plainHttpSeen) {
-            if (writer.takeStreamFramesSent()) {
+            if (writer.getAndClearStreamFramesSent()) {
                 keepAliveEnforcer.resetStrikes();
             }
-            keepAliveEnforcer.onPing(!calls.isEmpty());
+            keepAliveEnforcer.onPing(!activeStreams.isEmpty());
         }
         writer.queueControlFrame(Http2Frames.ping(true, opaqueData));
     }
 
     /** Validates a client's GOAWAY. Its active calls run to completion. */
-    private void onGoAway(int stream, int length) throws Http2ConnectionException {
-        if (stream != 0) throw protocolError("GOAWAY on a stream");
+    private void onGoAway(int streamId, int length) throws Http2ConnectionException {
+        if (streamId != 0) throw protocolError("GOAWAY on a stream");
         if (length < 8) {
             throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed GOAWAY");
         }
         controlFrameGuard.recordEvent();
     }
 
-    private void onWindowUpdate(int stream, byte[] payload, int offset, int length)
+    private void onWindowUpdate(int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         if (length != 4) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.FRAME_SIZE_ERROR, "malformed WINDOW_UPDATE");
         }
         int increment = Http2Frames.getInt(payload, offset) & 0x7fffffff;
-        if (stream == 0) {
+        if (streamId == 0) {
             if (increment == 0) {
                 throw protocolError("WINDOW_UPDATE of 0");
             }
-            writer.connectionWindowUpdate(increment);
+            writer.increaseConnectionWindow(increment);
             return;
         }
-        requireNonIdleStream(stream, "WINDOW_UPDATE");
-        ServerStream call = calls.get(stream);
-        if (call == null) {
+        requireNonIdleStream(streamId, "WINDOW_UPDATE");
+        ServerStream serverStream = activeStreams.get(streamId);
+        if (serverStream == null) {
             return;
         }
         if (increment == 0) {
-            resetStream(call, Http2ErrorCode.PROTOCOL_ERROR);
-        } else if (!writer.streamWindowUpdate(call.outboundStream(), increment)) {
-            resetStream(call, Http2ErrorCode.FLOW_CONTROL_ERROR);
+            resetStream(serverStream, Http2ErrorCode.PROTOCOL_ERROR);
+        } else if (!writer.increaseStreamWindow(serverStream.outboundStream(), increment)) {
+            resetStream(serverStream, Http2ErrorCode.FLOW_CONTROL_ERROR);
         }
     }
 
-    private void requireNonIdleStream(int stream, String frameType)
+    private void requireNonIdleStream(int streamId, String frameType)
             throws Http2ConnectionException {
-        if (stream == 0 || stream % 2 == 0 || stream > lastStreamId && phase != Phase.CLOSING) {
-            throw protocolError(frameType + " on idle stream " + stream);
+        if (streamId == 0
+                || streamId % 2 == 0
+                || streamId > lastStreamId && phase != Phase.CLOSING) {
+            throw protocolError(frameType + " on idle stream " + streamId);
         }
     }
 
@@ -743,16 +756,17 @@ public final class GrpcServerConnection {
      * Resets a stream because of a client error. This also counts toward the reset limit, because a
      * client can provoke it at will.
      */
-    private void resetStream(ServerStream call, Http2ErrorCode code)
+    private void resetStream(ServerStream serverStream, Http2ErrorCode code)
             throws Http2ConnectionException {
         resetGuard.recordEvent();
-        unregister(call.outboundStream().id);
-        if (!writer.abort(call.outboundStream(), code)) {
-            // The response ended concurrently.
-            writer.queueControlFrame(Http2Frames.resetStream(call.outboundStream().id, code));
+        unregisterStream(serverStream.outboundStream().id);
+        if (!writer.abort(serverStream.outboundStream(), code)) {
+            // The response ended concurrently, so the writer did not send RST_STREAM.
+            writer.queueControlFrame(
+                    Http2Frames.resetStream(serverStream.outboundStream().id, code));
         }
-        call.cancel();
-        closeIfDone();
+        serverStream.cancel();
+        closeIfDrained();
     }
 
     /**
@@ -780,17 +794,18 @@ public final class GrpcServerConnection {
         return attributes;
     }
 
-    MessageDeframer newDeframer(int stream, int initialDemand) {
+    MessageDeframer newDeframer(int streamId, int initialDemand) {
         return new MessageDeframer(
                 settings.streamWindowBytes(),
                 settings.maxMessageBytes(),
                 initialDemand,
                 bufferedBytes,
-                budget,
+                reassemblyBudget,
                 increment -> {
                     // Any thread may free window space, and the client may be blocked until it
                     // receives the update.
-                    writer.queueUnlimitedControlFrame(Http2Frames.windowUpdate(stream, increment));
+                    writer.queueUnlimitedControlFrame(
+                            Http2Frames.windowUpdate(streamId, increment));
                     writer.flushAsync();
                 });
     }
@@ -816,7 +831,7 @@ public final class GrpcServerConnection {
         execute(task);
     }
 
-    private void startDeferred() {
+    private void startDeferredTasks() {
         for (var task = deferredTasks.poll(); task != null; task = deferredTasks.poll()) {
             execute(task);
         }
@@ -828,10 +843,10 @@ public final class GrpcServerConnection {
     }
 
     /** Unregisters a closed stream. Called with the writer's lock held. */
-    void onStreamClosed(int stream) {
-        unregister(stream);
-        if (phase == Phase.CLOSING && calls.isEmpty()) {
-            server.executor().execute(this::closeIfDone);
+    void onStreamClosed(int streamId) {
+        unregisterStream(streamId);
+        if (phase == Phase.CLOSING && activeStreams.isEmpty()) {
+            server.executor().execute(this::closeIfDrained);
         }
     }
 
@@ -874,13 +889,13 @@ public final class GrpcServerConnection {
     }
 
     private void cancelCalls() {
-        for (Integer stream : calls.keySet()) {
-            ServerStream call = unregister(stream);
-            if (call != null) {
-                call.cancel();
+        for (Integer streamId : activeStreams.keySet()) {
+            ServerStream serverStream = unregisterStream(streamId);
+            if (serverStream != null) {
+                serverStream.cancel();
             }
         }
-        startDeferred();
+        startDeferredTasks();
     }
 
     private void scheduleSinkClose() {
@@ -914,7 +929,7 @@ public final class GrpcServerConnection {
         }
         writer.queueUnlimitedControlFrame(
                 Http2Frames.goAway(Http2Frames.MAX_STREAM_ID, Http2ErrorCode.NO_ERROR, "stopping"));
-        writer.queueUnlimitedControlFrame(Http2Frames.ping(false, DRAIN_PING));
+        writer.queueUnlimitedControlFrame(Http2Frames.ping(false, DRAIN_PING_PAYLOAD));
         writer.flushAsync();
         server.schedule(this::sendFinalGoAway, CLOSE_TIMEOUT_NANOS);
     }
@@ -929,12 +944,12 @@ public final class GrpcServerConnection {
         writer.queueUnlimitedControlFrame(
                 Http2Frames.goAway(lastStreamId, Http2ErrorCode.NO_ERROR, "stopping"));
         writer.flushAsync();
-        closeIfDone();
+        closeIfDrained();
     }
 
-    private void closeIfDone() {
+    private void closeIfDrained() {
         synchronized (this) {
-            if (phase != Phase.CLOSING || !calls.isEmpty()) {
+            if (phase != Phase.CLOSING || !activeStreams.isEmpty()) {
                 return;
             }
             phase = Phase.CLOSED;
@@ -947,7 +962,7 @@ public final class GrpcServerConnection {
 
     /** Returns the number of active calls. */
     public int activeCallCount() {
-        return calls.size();
+        return activeStreams.size();
     }
 
     /** Returns the number of request bytes buffered for all calls. */

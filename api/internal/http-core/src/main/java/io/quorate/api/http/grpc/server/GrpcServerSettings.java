@@ -149,7 +149,8 @@ public record GrpcServerSettings(
     }
 
     /** Returns a copy with the values of etcd's three {@code --grpc-keepalive-*} flags. */
-    public GrpcServerSettings withKeepAlive(Duration minTime, Duration interval, Duration timeout) {
+    public GrpcServerSettings withKeepAlive(
+            Duration minClientPingInterval, Duration interval, Duration timeout) {
         return new GrpcServerSettings(
                 maxMessageBytes,
                 maxHeaderListBytes,
@@ -161,7 +162,7 @@ public record GrpcServerSettings(
                 outboundBufferBytes,
                 interval,
                 timeout,
-                minTime,
+                minClientPingInterval,
                 permitKeepAliveWithoutCalls,
                 maxResets,
                 maxControlFrames,

@@ -31,7 +31,7 @@ final class KeepAliveEnforcer {
         this.ticker = ticker;
     }
 
-    /** Called if HEADERS or DATA frames have been sent since the last PING. */
+    /** Resets the strikes. Called if HEADERS or DATA frames have been sent since the last PING. */
     void resetStrikes() {
         pingSeen = false;
         strikes = 0;

@@ -13,8 +13,8 @@ import java.util.Set;
 
 /** The methods of a server, indexed by {@code :path}. Immutable. */
 final class MethodRegistry {
-    private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
-    private final Set<String> services = new HashSet<>();
+    private final Map<String, ServerMethodDefinition<?, ?>> methodsByPath = new HashMap<>();
+    private final Set<String> serviceNames = new HashSet<>();
 
     /**
      * Indexes the methods of the given services.
@@ -23,18 +23,18 @@ final class MethodRegistry {
      */
     MethodRegistry(Collection<ServerServiceDefinition> definitions) {
         for (ServerServiceDefinition service : definitions) {
-            services.add(service.getServiceDescriptor().getName());
+            serviceNames.add(service.getServiceDescriptor().getName());
             for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
                 String name = method.getMethodDescriptor().getFullMethodName();
-                if (methods.put("/" + name, method) != null) {
+                if (methodsByPath.put("/" + name, method) != null) {
                     throw new IllegalArgumentException("two services define the method " + name);
                 }
             }
         }
     }
 
-    Optional<ServerMethodDefinition<?, ?>> find(String path) {
-        return Optional.ofNullable(methods.get(path));
+    Optional<ServerMethodDefinition<?, ?>> findByPath(String path) {
+        return Optional.ofNullable(methodsByPath.get(path));
     }
 
     /** Returns the status for an unknown path, with grpc-go's description. */
@@ -46,7 +46,7 @@ final class MethodRegistry {
         String service = path.substring(1, slash);
         String method = path.substring(slash + 1);
         return Status.UNIMPLEMENTED.withDescription(
-                services.contains(service)
+                serviceNames.contains(service)
                         ? "unknown method " + method + " for service " + service
                         : "unknown service " + service);
     }

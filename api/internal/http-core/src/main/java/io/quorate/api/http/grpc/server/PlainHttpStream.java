@@ -41,12 +41,15 @@ final class PlainHttpStream
     private final HttpRequest request;
     private final OutboundStream outboundStream;
 
-    /** Null until the handler has returned it. The handler may respond before that. */
+    /**
+     * The request listener; null until {@link HttpHandler#open} returns. The handler may respond
+     * before then.
+     */
     @SuppressWarnings("NullAway.Init") // Set by open(), before any request data is delivered.
     private volatile HttpRequestListener listener;
 
     // Confined to the responding thread.
-    private byte[] extraHeaders = EMPTY;
+    private byte[] encodedExtraHeaders = EMPTY;
 
     /** The encoded head of a streaming response until it is sent; null otherwise. */
     private byte @Nullable [] pendingHead;
@@ -62,11 +65,14 @@ final class PlainHttpStream
     private boolean cancelled;
 
     PlainHttpStream(
-            GrpcServerConnection connection, int id, ReceivedHeaders headers, HttpRequest request) {
+            GrpcServerConnection connection,
+            int streamId,
+            ReceivedHeaders headers,
+            HttpRequest request) {
         this.connection = connection;
         this.headers = headers;
         this.request = request;
-        this.outboundStream = connection.writer().newServerStream(id, this);
+        this.outboundStream = connection.writer().newServerStream(streamId, this);
         this.receiveWindow = connection.settings().streamWindowBytes();
     }
 
@@ -234,15 +240,17 @@ final class PlainHttpStream
 
     @Override
     public void addHeaders(HeaderFields fields) {
-        byte[] combined =
-                Arrays.copyOf(extraHeaders, extraHeaders.length + fields.encodeHttp2().length);
+        byte[] combinedHeaders =
+                Arrays.copyOf(
+                        encodedExtraHeaders,
+                        encodedExtraHeaders.length + fields.encodeHttp2().length);
         System.arraycopy(
                 fields.encodeHttp2(),
                 0,
-                combined,
-                extraHeaders.length,
+                combinedHeaders,
+                encodedExtraHeaders.length,
                 fields.encodeHttp2().length);
-        extraHeaders = combined;
+        encodedExtraHeaders = combinedHeaders;
     }
 
     @Override
@@ -252,7 +260,7 @@ final class PlainHttpStream
         if (body.length == 0 || request.method().equals("HEAD")) {
             connection.writer().offer(outboundStream, null, null, block);
         } else {
-            connection.writer().offerLast(outboundStream, block, body);
+            connection.writer().offerCompleteResponse(outboundStream, block, body);
         }
         connection.writer().flushCoalesced();
     }
@@ -264,9 +272,9 @@ final class PlainHttpStream
 
     private HeaderBlockBuilder encodeHead(ResponseHead head) {
         return new HeaderBlockBuilder()
-                .status(head.status())
+                .addStatus(head.status())
                 .add(head.fields().encodeHttp2())
-                .add(extraHeaders);
+                .add(encodedExtraHeaders);
     }
 
     @Override

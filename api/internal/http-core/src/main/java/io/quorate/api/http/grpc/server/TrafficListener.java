@@ -9,15 +9,15 @@ public interface TrafficListener {
     TrafficListener NONE =
             new TrafficListener() {
                 @Override
-                public void received(int bytes) {}
+                public void recordBytesReceived(int bytes) {}
 
                 @Override
-                public void sent(int bytes) {}
+                public void recordBytesSent(int bytes) {}
             };
 
     /** Records a positive number of bytes read from a client. */
-    void received(int bytes);
+    void recordBytesReceived(int bytes);
 
     /** Records a positive number of bytes written to a client. */
-    void sent(int bytes);
+    void recordBytesSent(int bytes);
 }

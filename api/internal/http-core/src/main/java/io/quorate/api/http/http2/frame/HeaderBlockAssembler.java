@@ -17,8 +17,8 @@ public final class HeaderBlockAssembler {
     private final int maxBytes;
     private byte[] block = new byte[0];
     private int length;
-    private int fragments;
-    private int stream;
+    private int fragmentCount;
+    private int streamId;
     private boolean endStream;
 
     public HeaderBlockAssembler(int maxBytes) {
@@ -27,11 +27,11 @@ public final class HeaderBlockAssembler {
 
     /** Returns true between a HEADERS frame without END_HEADERS and the frame that sets it. */
     public boolean isInProgress() {
-        return stream != 0;
+        return streamId != 0;
     }
 
-    public int stream() {
-        return stream;
+    public int streamId() {
+        return streamId;
     }
 
     public boolean endStream() {
@@ -46,17 +46,17 @@ public final class HeaderBlockAssembler {
         return length;
     }
 
-    public void begin(int streamId, boolean isEndStream, byte[] source, int offset, int count)
+    public void begin(int newStreamId, boolean isEndStream, byte[] source, int offset, int count)
             throws Http2ConnectionException {
-        stream = streamId;
+        streamId = newStreamId;
         endStream = isEndStream;
         length = 0;
-        fragments = 0;
+        fragmentCount = 0;
         add(source, offset, count);
     }
 
     public void add(byte[] source, int offset, int count) throws Http2ConnectionException {
-        if (++fragments > MAX_FRAGMENTS || length + count > maxBytes) {
+        if (++fragmentCount > MAX_FRAGMENTS || length + count > maxBytes) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.ENHANCE_YOUR_CALM, "header block too large");
         }
@@ -69,7 +69,7 @@ public final class HeaderBlockAssembler {
 
     /** Releases the block after it has been decoded. */
     public void reset() {
-        stream = 0;
+        streamId = 0;
         block = new byte[0];
         length = 0;
     }

@@ -13,7 +13,7 @@ public final class Http2FrameReader {
          *
          * @return false to stop reading and ignore the remaining input
          */
-        boolean onFrame(int type, int flags, int stream, byte[] payload, int offset, int length)
+        boolean onFrame(int type, int flags, int streamId, byte[] payload, int offset, int length)
                 throws Http2ConnectionException;
     }
 
@@ -99,10 +99,10 @@ public final class Http2FrameReader {
         if (partialFrame.length < partialBytes + length) {
             // Grows once, from the header size to the maximum frame size, to avoid repeated
             // copying.
-            byte[] larger =
+            byte[] newBuffer =
                     new byte[Http2Frames.HEADER_BYTES + Http2Frames.DEFAULT_MAX_FRAME_BYTES];
-            System.arraycopy(partialFrame, 0, larger, 0, partialBytes);
-            partialFrame = larger;
+            System.arraycopy(partialFrame, 0, newBuffer, 0, partialBytes);
+            partialFrame = newBuffer;
         }
         System.arraycopy(bytes, position, partialFrame, partialBytes, length);
         partialBytes += length;

@@ -43,9 +43,9 @@ public final class Http2FrameValidator {
     }
 
     /** Checks the stream and length of a SETTINGS frame (RFC 9113 §6.5). */
-    public static void checkSettingsFrame(boolean ack, int stream, int length)
+    public static void checkSettingsFrame(boolean ack, int streamId, int length)
             throws Http2ConnectionException {
-        if (stream != 0) {
+        if (streamId != 0) {
             throw protocolError("SETTINGS on a stream");
         }
         if (length % SETTING_BYTES != 0 || ack && length != 0) {

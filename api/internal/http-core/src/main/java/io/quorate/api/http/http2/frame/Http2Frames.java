@@ -54,13 +54,13 @@ public final class Http2Frames {
 
     /** Writes a 9-byte frame header at the given offset. */
     public static void putHeader(
-            byte[] target, int offset, int length, int type, int flags, int stream) {
+            byte[] target, int offset, int length, int type, int flags, int streamId) {
         target[offset] = (byte) (length >> 16);
         target[offset + 1] = (byte) (length >> 8);
         target[offset + 2] = (byte) length;
         target[offset + 3] = (byte) type;
         target[offset + 4] = (byte) flags;
-        putInt(target, offset + 5, stream);
+        putInt(target, offset + 5, streamId);
     }
 
     public static void putInt(byte[] target, int offset, int value) {
@@ -88,17 +88,17 @@ public final class Http2Frames {
                 | source[offset + 2] & 255;
     }
 
-    public static byte[] windowUpdate(int stream, int increment) {
-        return frameWithInt(WINDOW_UPDATE, stream, increment);
+    public static byte[] windowUpdate(int streamId, int increment) {
+        return frameWithInt(WINDOW_UPDATE, streamId, increment);
     }
 
-    public static byte[] resetStream(int stream, Http2ErrorCode code) {
-        return frameWithInt(RST_STREAM, stream, code.ordinal());
+    public static byte[] resetStream(int streamId, Http2ErrorCode code) {
+        return frameWithInt(RST_STREAM, streamId, code.ordinal());
     }
 
-    private static byte[] frameWithInt(int type, int stream, int value) {
+    private static byte[] frameWithInt(int type, int streamId, int value) {
         byte[] frame = new byte[HEADER_BYTES + 4];
-        putHeader(frame, 0, 4, type, 0, stream);
+        putHeader(frame, 0, 4, type, 0, streamId);
         putInt(frame, HEADER_BYTES, value);
         return frame;
     }
@@ -130,11 +130,11 @@ public final class Http2Frames {
         return frame;
     }
 
-    public static byte[] goAway(int lastStream, Http2ErrorCode code, String debugMessage) {
+    public static byte[] goAway(int lastStreamId, Http2ErrorCode code, String debugMessage) {
         byte[] debugData = debugMessage.getBytes(StandardCharsets.UTF_8);
         byte[] frame = new byte[HEADER_BYTES + 8 + debugData.length];
         putHeader(frame, 0, 8 + debugData.length, GOAWAY, 0, 0);
-        putInt(frame, HEADER_BYTES, lastStream);
+        putInt(frame, HEADER_BYTES, lastStreamId);
         putInt(frame, HEADER_BYTES + 4, code.ordinal());
         System.arraycopy(debugData, 0, frame, HEADER_BYTES + 8, debugData.length);
         return frame;

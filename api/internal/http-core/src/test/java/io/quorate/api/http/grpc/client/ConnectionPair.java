@@ -22,9 +22,9 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A client connection and a server connection joined by in-memory pipes. {@link #run} transfers the
- * bytes in chunks of random size and runs the tasks of both sides on the test thread, until both
- * are idle.
+ * A client connection and a server connection joined by in-memory pipes. {@link #runUntilIdle}
+ * transfers the bytes in chunks of random size and runs the tasks of both sides on the test thread,
+ * until both are idle.
  */
 public final class ConnectionPair {
     final ManualScheduler scheduler = new ManualScheduler();
@@ -33,7 +33,7 @@ public final class ConnectionPair {
     final GrpcClientConnection clientConnection;
     final Pipe toServer = new Pipe();
     final Pipe toClient = new Pipe();
-    final List<String> events = new ArrayList<>();
+    final List<String> clientConnectionEvents = new ArrayList<>();
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final Random random;
 
@@ -64,17 +64,17 @@ public final class ConnectionPair {
                         new GrpcClientConnection.Listener() {
                             @Override
                             public void onEstablished() {
-                                events.add("established");
+                                clientConnectionEvents.add("established");
                             }
 
                             @Override
                             public void onGoAway() {
-                                events.add("goingAway");
+                                clientConnectionEvents.add("goingAway");
                             }
 
                             @Override
                             public void onClosed(Status reason) {
-                                events.add("closed " + reason.getCode());
+                                clientConnectionEvents.add("closed " + reason.getCode());
                             }
                         });
     }
@@ -82,12 +82,12 @@ public final class ConnectionPair {
     /** The bytes that one side has written and the other has not read yet. */
     public static final class Pipe implements ByteSink {
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        int writes;
+        int writeCount;
         boolean closed;
 
         @Override
         public void write(byte[] source, int offset, int length) {
-            writes++;
+            writeCount++;
             bytes.write(source, offset, length);
         }
 
@@ -103,7 +103,7 @@ public final class ConnectionPair {
         }
     }
 
-    void run() {
+    void runUntilIdle() {
         while (true) {
             byte[] clientBytes = toServer.take();
             byte[] serverBytes = toClient.take();
@@ -130,16 +130,16 @@ public final class ConnectionPair {
 
     void advanceTime(long amount, TimeUnit unit) {
         scheduler.advanceTime(amount, unit);
-        run();
+        runUntilIdle();
     }
 
-    RecordingCall call(
+    RecordingCall startCall(
             MethodDescriptor<byte[], byte[]> method, CallOptions options, Metadata metadata) {
         return new RecordingCall(clientConnection.newCall(method, options), metadata);
     }
 
-    RecordingCall call(MethodDescriptor<byte[], byte[]> method) {
-        return call(method, CallOptions.DEFAULT, new Metadata());
+    RecordingCall startCall(MethodDescriptor<byte[], byte[]> method) {
+        return startCall(method, CallOptions.DEFAULT, new Metadata());
     }
 
     /** A client call that records its listener callbacks. */
@@ -156,7 +156,7 @@ public final class ConnectionPair {
             call.start(this, metadata);
         }
 
-        public RecordingCall unary(byte[] request) {
+        public RecordingCall sendUnaryRequest(byte[] request) {
             call.request(2);
             call.sendMessage(request);
             call.halfClose();

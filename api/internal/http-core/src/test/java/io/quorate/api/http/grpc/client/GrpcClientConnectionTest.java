@@ -38,9 +38,9 @@ final class GrpcClientConnectionTest {
             TestService.method("Fail", MethodDescriptor.MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> UNKNOWN_METHOD =
             TestService.method("Nowhere", MethodDescriptor.MethodType.UNARY);
-    private static final Metadata.Key<String> TEXT =
+    private static final Metadata.Key<String> TEXT_KEY =
             Metadata.Key.of("k", Metadata.ASCII_STRING_MARSHALLER);
-    private static final Metadata.Key<byte[]> BINARY =
+    private static final Metadata.Key<byte[]> BINARY_KEY =
             Metadata.Key.of("k-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     private final long seed = Long.getLong("seed", System.nanoTime());
@@ -50,11 +50,11 @@ final class GrpcClientConnectionTest {
         System.out.println("seed " + seed);
     }
 
-    private ConnectionPair pair() {
-        return pair(GrpcServerSettings.DEFAULTS, GrpcClientSettings.DEFAULTS);
+    private ConnectionPair newConnectionPair() {
+        return newConnectionPair(GrpcServerSettings.DEFAULTS, GrpcClientSettings.DEFAULTS);
     }
 
-    private ConnectionPair pair(
+    private ConnectionPair newConnectionPair(
             GrpcServerSettings serverSettings, GrpcClientSettings clientSettings) {
         return new ConnectionPair(
                 seed, serverSettings, clientSettings, service.definition(), failingService());
@@ -69,7 +69,7 @@ final class GrpcClientConnectionTest {
                                 .setRequestMarshaller(FAIL.getRequestMarshaller())
                                 .setResponseMarshaller(FAIL.getResponseMarshaller())
                                 .build(),
-                        (call, headers) -> fail(call, headers))
+                        (call, headers) -> failWithEchoedMetadata(call, headers))
                 .build();
     }
 
@@ -77,16 +77,16 @@ final class GrpcClientConnectionTest {
      * Echoes the request metadata in the trailers, with a status description that needs
      * percent-encoding.
      */
-    private static ServerCall.Listener<byte[]> fail(
+    private static ServerCall.Listener<byte[]> failWithEchoedMetadata(
             ServerCall<byte[], byte[]> call, Metadata headers) {
         Metadata trailers = new Metadata();
-        trailers.put(TEXT, headers.get(TEXT));
-        trailers.put(BINARY, headers.get(BINARY));
+        trailers.put(TEXT_KEY, headers.get(TEXT_KEY));
+        trailers.put(BINARY_KEY, headers.get(BINARY_KEY));
         call.close(Status.NOT_FOUND.withDescription("\u00e9t\u00e9 100% \n two"), trailers);
         return new ServerCall.Listener<>() {};
     }
 
-    private static byte[] bytes(int size) {
+    private static byte[] pseudoRandomBytes(int size) {
         byte[] bytes = new byte[size];
         new Random(size).nextBytes(bytes);
         return bytes;
@@ -94,126 +94,128 @@ final class GrpcClientConnectionTest {
 
     @Test
     void firstCallIsSentInOneWriteWithPreface() {
-        var pair = pair();
-        var call = pair.call(ECHO).unary(bytes(100));
-        assertEquals(1, pair.toServer.writes);
-        pair.run();
+        var pair = newConnectionPair();
+        var call = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(100));
+        assertEquals(1, pair.toServer.writeCount);
+        pair.runUntilIdle();
         assertTrue(call.status.isOk(), () -> call.status.toString());
-        assertArrayEquals(bytes(100), call.messages.getFirst());
-        assertEquals(List.of("established"), pair.events);
+        assertArrayEquals(pseudoRandomBytes(100), call.messages.getFirst());
+        assertEquals(List.of("established"), pair.clientConnectionEvents);
         assertEquals(0, pair.clientConnection.activeCallCount());
     }
 
     @Test
     void emptyAndLargeMessagesRoundTrip() {
-        var settings = GrpcServerSettings.DEFAULTS.withMaxMessageBytes(8 << 20);
+        var serverSettings = GrpcServerSettings.DEFAULTS.withMaxMessageBytes(8 << 20);
         var clientSettings =
                 GrpcClientSettings.DEFAULTS.withMaxMessageBytes(Integer.MAX_VALUE, 8 << 20);
-        var pair = pair(settings, clientSettings);
+        var pair = newConnectionPair(serverSettings, clientSettings);
         for (int size : new int[] {0, 1, 65_535, 65_536, 300_000, 5 << 20}) {
-            var call = pair.call(ECHO);
+            var call = pair.startCall(ECHO);
             // A second message would block on flow control, and this thread also transfers the
             // bytes.
             call.call.request(2);
-            call.call.sendMessage(bytes(size));
+            call.call.sendMessage(pseudoRandomBytes(size));
             call.call.halfClose();
-            pair.run();
+            pair.runUntilIdle();
             assertTrue(call.status.isOk(), () -> size + ": " + call.status);
-            assertArrayEquals(bytes(size), call.messages.getFirst());
+            assertArrayEquals(pseudoRandomBytes(size), call.messages.getFirst());
         }
     }
 
     @Test
-    void manyCallsShareTheConnection() {
-        var pair = pair();
+    void concurrentCallsSucceedOnOneConnection() {
+        var pair = newConnectionPair();
         List<ConnectionPair.RecordingCall> calls = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
-            calls.add(pair.call(ECHO).unary(bytes(i * 40)));
+            calls.add(pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(i * 40)));
         }
-        pair.run();
+        pair.runUntilIdle();
         for (int i = 0; i < calls.size(); i++) {
             assertTrue(calls.get(i).status.isOk());
-            assertArrayEquals(bytes(i * 40), calls.get(i).messages.getFirst());
+            assertArrayEquals(pseudoRandomBytes(i * 40), calls.get(i).messages.getFirst());
         }
     }
 
     @Test
     void callsBeyondStreamLimitAreQueued() {
         var pair =
-                pair(
+                newConnectionPair(
                         GrpcServerSettings.DEFAULTS.withMaxConcurrentStreams(2),
                         GrpcClientSettings.DEFAULTS);
         pair.clientConnection.flush();
-        pair.run();
-        var first = pair.call(STREAM);
-        var second = pair.call(STREAM);
-        var third = pair.call(ECHO).unary(bytes(10));
-        pair.run();
-        assertNull(third.status);
-        first.call.cancel("enough", null);
-        pair.run();
-        assertEquals(Status.Code.CANCELLED, first.status.getCode());
-        assertTrue(third.status.isOk(), () -> third.status.toString());
-        assertNull(second.status);
+        pair.runUntilIdle();
+        var firstCall = pair.startCall(STREAM);
+        var secondCall = pair.startCall(STREAM);
+        var thirdCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(10));
+        pair.runUntilIdle();
+        assertNull(thirdCall.status);
+        firstCall.call.cancel("enough", null);
+        pair.runUntilIdle();
+        assertEquals(Status.Code.CANCELLED, firstCall.status.getCode());
+        assertTrue(thirdCall.status.isOk(), () -> thirdCall.status.toString());
+        assertNull(secondCall.status);
     }
 
     @Test
     void callRefusedBeforeSettingsIsMarkedNotProcessed() {
         var pair =
-                pair(
+                newConnectionPair(
                         GrpcServerSettings.DEFAULTS.withMaxConcurrentStreams(1),
                         GrpcClientSettings.DEFAULTS);
-        pair.call(STREAM);
-        var second = pair.call(ECHO).unary(bytes(10));
-        pair.run();
-        assertEquals(Status.Code.UNAVAILABLE, second.status.getCode());
-        assertTrue(NotProcessedException.isCauseOf(second.status));
+        pair.startCall(STREAM);
+        var secondCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(10));
+        pair.runUntilIdle();
+        assertEquals(Status.Code.UNAVAILABLE, secondCall.status.getCode());
+        assertTrue(NotProcessedException.isCauseOf(secondCall.status));
     }
 
     @Test
-    void statusDescriptionAndTrailersArrive() {
-        var pair = pair();
+    void clientReceivesStatusDescriptionAndTrailers() {
+        var pair = newConnectionPair();
         Metadata metadata = new Metadata();
-        metadata.put(TEXT, "value");
-        metadata.put(BINARY, new byte[] {0, 1, (byte) 0xff});
+        metadata.put(TEXT_KEY, "value");
+        metadata.put(BINARY_KEY, new byte[] {0, 1, (byte) 0xff});
         var method =
                 FAIL.toBuilder(FAIL.getRequestMarshaller(), FAIL.getResponseMarshaller())
                         .setFullMethodName("t.F/Fail")
                         .build();
-        var call = pair.call(method, CallOptions.DEFAULT, metadata).unary(bytes(3));
-        pair.run();
+        var call =
+                pair.startCall(method, CallOptions.DEFAULT, metadata)
+                        .sendUnaryRequest(pseudoRandomBytes(3));
+        pair.runUntilIdle();
         assertEquals(Status.Code.NOT_FOUND, call.status.getCode());
         assertEquals("\u00e9t\u00e9 100% \n two", call.status.getDescription());
-        assertEquals("value", call.trailers.get(TEXT));
-        assertArrayEquals(new byte[] {0, 1, (byte) 0xff}, call.trailers.get(BINARY));
+        assertEquals("value", call.trailers.get(TEXT_KEY));
+        assertArrayEquals(new byte[] {0, 1, (byte) 0xff}, call.trailers.get(BINARY_KEY));
         assertTrue(call.messages.isEmpty());
     }
 
     @Test
     void unknownMethodIsUnimplemented() {
-        var pair = pair();
-        var call = pair.call(UNKNOWN_METHOD).unary(bytes(3));
-        pair.run();
+        var pair = newConnectionPair();
+        var call = pair.startCall(UNKNOWN_METHOD).sendUnaryRequest(pseudoRandomBytes(3));
+        pair.runUntilIdle();
         assertEquals(Status.Code.UNIMPLEMENTED, call.status.getCode());
     }
 
     @Test
     void bidiStreamExchangesMessagesUntilClosed() {
-        var pair = pair();
-        var call = pair.call(STREAM);
+        var pair = newConnectionPair();
+        var call = pair.startCall(STREAM);
         call.call.request(10);
-        pair.run();
+        pair.runUntilIdle();
         service.call.request(10);
         service.call.sendHeaders(new Metadata());
         for (int i = 1; i <= 3; i++) {
-            call.call.sendMessage(bytes(i));
-            service.call.sendMessage(bytes(100 + i));
-            pair.run();
+            call.call.sendMessage(pseudoRandomBytes(i));
+            service.call.sendMessage(pseudoRandomBytes(100 + i));
+            pair.runUntilIdle();
         }
         call.call.halfClose();
-        pair.run();
+        pair.runUntilIdle();
         service.call.close(Status.OK, new Metadata());
-        pair.run();
+        pair.runUntilIdle();
         assertTrue(call.status.isOk());
         assertEquals(3, call.messages.size());
         assertEquals(
@@ -230,22 +232,22 @@ final class GrpcClientConnectionTest {
 
     @Test
     void statusIsDeliveredAfterUnrequestedMessages() {
-        var pair = pair();
-        var call = pair.call(STREAM);
-        pair.run();
+        var pair = newConnectionPair();
+        var call = pair.startCall(STREAM);
+        pair.runUntilIdle();
         service.call.sendHeaders(new Metadata());
-        service.call.sendMessage(bytes(1));
-        service.call.sendMessage(bytes(2));
+        service.call.sendMessage(pseudoRandomBytes(1));
+        service.call.sendMessage(pseudoRandomBytes(2));
         service.call.close(Status.OK, new Metadata());
-        pair.run();
+        pair.runUntilIdle();
         assertTrue(call.messages.isEmpty());
         assertNull(call.status);
         call.call.request(1);
-        pair.run();
+        pair.runUntilIdle();
         assertEquals(1, call.messages.size());
         assertNull(call.status);
         call.call.request(5);
-        pair.run();
+        pair.runUntilIdle();
         assertEquals(2, call.messages.size());
         assertTrue(call.status.isOk());
     }
@@ -253,31 +255,31 @@ final class GrpcClientConnectionTest {
     @Test
     void slowReaderBlocksOnlyItsOwnStream() {
         var clientSettings = GrpcClientSettings.DEFAULTS.withWindows(65_535, 65_535);
-        var pair = pair(GrpcServerSettings.DEFAULTS, clientSettings);
-        var slowCall = pair.call(STREAM);
-        pair.run();
+        var pair = newConnectionPair(GrpcServerSettings.DEFAULTS, clientSettings);
+        var slowCall = pair.startCall(STREAM);
+        pair.runUntilIdle();
         service.call.sendHeaders(new Metadata());
         for (int i = 0; i < 10; i++) {
-            service.call.sendMessage(bytes(20_000));
-            pair.run();
+            service.call.sendMessage(pseudoRandomBytes(20_000));
+            pair.runUntilIdle();
         }
         assertFalse(service.call.isReady());
-        var fastCall = pair.call(ECHO).unary(bytes(50_000));
-        pair.run();
+        var fastCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(50_000));
+        pair.runUntilIdle();
         assertTrue(fastCall.status.isOk());
         slowCall.call.request(10);
-        pair.run();
+        pair.runUntilIdle();
         assertEquals(10, slowCall.messages.size());
         assertTrue(service.call.isReady());
     }
 
     @Test
     void cancelReachesTheServer() {
-        var pair = pair();
-        var call = pair.call(STREAM);
-        pair.run();
+        var pair = newConnectionPair();
+        var call = pair.startCall(STREAM);
+        pair.runUntilIdle();
         call.call.cancel("enough", null);
-        pair.run();
+        pair.runUntilIdle();
         assertEquals(Status.Code.CANCELLED, call.status.getCode());
         assertEquals("enough", call.status.getDescription());
         assertEquals("cancel", service.events.getLast());
@@ -286,12 +288,12 @@ final class GrpcClientConnectionTest {
 
     @Test
     void deadlineEndsTheCallOnBothSides() {
-        var pair = pair();
+        var pair = newConnectionPair();
         var options =
                 CallOptions.DEFAULT.withDeadline(
                         io.grpc.Deadline.after(2, TimeUnit.SECONDS, pair.scheduler.ticker()));
-        var call = pair.call(STREAM, options, new Metadata());
-        pair.run();
+        var call = pair.startCall(STREAM, options, new Metadata());
+        pair.runUntilIdle();
         pair.advanceTime(1, TimeUnit.SECONDS);
         assertNull(call.status);
         pair.advanceTime(1500, TimeUnit.MILLISECONDS);
@@ -302,17 +304,19 @@ final class GrpcClientConnectionTest {
 
     @Test
     void expiredDeadlineSendsNothing() {
-        var pair = pair();
+        var pair = newConnectionPair();
         pair.clientConnection.flush();
-        pair.run();
-        int writes = pair.toServer.writes;
+        pair.runUntilIdle();
+        int initialWriteCount = pair.toServer.writeCount;
         var options =
                 CallOptions.DEFAULT.withDeadline(
                         io.grpc.Deadline.after(-1, TimeUnit.SECONDS, pair.scheduler.ticker()));
-        var call = pair.call(ECHO, options, new Metadata()).unary(bytes(1));
-        pair.run();
+        var call =
+                pair.startCall(ECHO, options, new Metadata())
+                        .sendUnaryRequest(pseudoRandomBytes(1));
+        pair.runUntilIdle();
         assertEquals(Status.Code.DEADLINE_EXCEEDED, call.status.getCode());
-        assertEquals(writes, pair.toServer.writes);
+        assertEquals(initialWriteCount, pair.toServer.writeCount);
     }
 
     @Test
@@ -322,88 +326,88 @@ final class GrpcClientConnectionTest {
         assertEquals("100000u", GrpcTimeout.format(100_000_000));
         assertEquals("5000000u", GrpcTimeout.format(5_000_000_000L));
         for (long nanos : new long[] {1, 123_456_789, 86_400_000_000_000L, Long.MAX_VALUE}) {
-            long parsed = GrpcTimeout.parse(GrpcTimeout.format(nanos)).orElseThrow();
-            assertTrue(parsed >= nanos, () -> nanos + " became " + parsed);
-            assertTrue(parsed - nanos <= nanos / 1000, () -> nanos + " became " + parsed);
+            long parsedNanos = GrpcTimeout.parse(GrpcTimeout.format(nanos)).orElseThrow();
+            assertTrue(parsedNanos >= nanos, () -> nanos + " became " + parsedNanos);
+            assertTrue(parsedNanos - nanos <= nanos / 1000, () -> nanos + " became " + parsedNanos);
         }
     }
 
     @Test
     void gracefulServerStopCompletesActiveCallsAndRejectsNewOnes() {
-        var pair = pair();
-        var activeCall = pair.call(STREAM);
+        var pair = newConnectionPair();
+        var activeCall = pair.startCall(STREAM);
         activeCall.call.request(5);
-        pair.run();
+        pair.runUntilIdle();
         pair.server.stop(Duration.ofSeconds(60));
-        pair.run();
-        assertEquals(List.of("established", "goingAway"), pair.events);
+        pair.runUntilIdle();
+        assertEquals(List.of("established", "goingAway"), pair.clientConnectionEvents);
         assertFalse(pair.clientConnection.isUsable());
-        var lateCall = pair.call(ECHO).unary(bytes(1));
-        pair.run();
+        var lateCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1));
+        pair.runUntilIdle();
         assertEquals(Status.Code.UNAVAILABLE, lateCall.status.getCode());
         assertTrue(NotProcessedException.isCauseOf(lateCall.status));
         service.call.sendHeaders(new Metadata());
-        service.call.sendMessage(bytes(7));
+        service.call.sendMessage(pseudoRandomBytes(7));
         service.call.close(Status.OK, new Metadata());
-        pair.run();
+        pair.runUntilIdle();
         assertTrue(activeCall.status.isOk());
-        assertEquals("closed UNAVAILABLE", pair.events.getLast());
+        assertEquals("closed UNAVAILABLE", pair.clientConnectionEvents.getLast());
         assertTrue(pair.toServer.closed);
     }
 
     @Test
     void disconnectFailsActiveCallsWithUnknownOutcome() {
-        var pair = pair();
-        var call = pair.call(STREAM);
-        pair.run();
+        var pair = newConnectionPair();
+        var call = pair.startCall(STREAM);
+        pair.runUntilIdle();
         pair.clientConnection.disconnected("gone");
-        pair.run();
+        pair.runUntilIdle();
         assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
         assertEquals("gone", call.status.getDescription());
         assertFalse(NotProcessedException.isCauseOf(call.status));
-        var lateCall = pair.call(ECHO).unary(bytes(1));
-        pair.run();
+        var lateCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1));
+        pair.runUntilIdle();
         assertTrue(NotProcessedException.isCauseOf(lateCall.status));
     }
 
     @Test
-    void oversizedMessagesExceedSendAndReceiveLimits() {
+    void oversizedRequestAndResponseFailWithResourceExhausted() {
         var clientSettings = GrpcClientSettings.DEFAULTS.withMaxMessageBytes(1000, 2000);
-        var pair = pair(GrpcServerSettings.DEFAULTS, clientSettings);
-        var oversizedRequestCall = pair.call(ECHO).unary(bytes(2001));
-        pair.run();
+        var pair = newConnectionPair(GrpcServerSettings.DEFAULTS, clientSettings);
+        var oversizedRequestCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(2001));
+        pair.runUntilIdle();
         assertEquals(Status.Code.RESOURCE_EXHAUSTED, oversizedRequestCall.status.getCode());
         assertEquals(
                 "trying to send message larger than max (2001 vs. 2000)",
                 oversizedRequestCall.status.getDescription());
-        var oversizedResponseCall = pair.call(ECHO).unary(bytes(1001));
-        pair.run();
+        var oversizedResponseCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1001));
+        pair.runUntilIdle();
         assertEquals(Status.Code.RESOURCE_EXHAUSTED, oversizedResponseCall.status.getCode());
         assertEquals(
                 "grpc: received message larger than max (1001 vs. 1000)",
                 oversizedResponseCall.status.getDescription());
-        var callWithinLimits = pair.call(ECHO).unary(bytes(1000));
-        pair.run();
+        var callWithinLimits = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1000));
+        pair.runUntilIdle();
         assertTrue(callWithinLimits.status.isOk());
     }
 
     @Test
     void supportsCompressedRequestsAndResponses() {
-        var pair = pair();
+        var pair = newConnectionPair();
         byte[] text = "abc".repeat(10_000).getBytes(StandardCharsets.US_ASCII);
         var options = CallOptions.DEFAULT.withCompression("gzip");
-        var call = pair.call(ECHO, options, new Metadata()).unary(text);
-        pair.run();
+        var call = pair.startCall(ECHO, options, new Metadata()).sendUnaryRequest(text);
+        pair.runUntilIdle();
         assertTrue(call.status.isOk(), () -> call.status.toString());
         assertArrayEquals(text, call.messages.getFirst());
-        var stream = pair.call(STREAM, options, new Metadata());
-        stream.call.request(2);
-        pair.run();
+        var streamingCall = pair.startCall(STREAM, options, new Metadata());
+        streamingCall.call.request(2);
+        pair.runUntilIdle();
         service.call.setCompression("gzip");
         service.call.sendHeaders(new Metadata());
         service.call.sendMessage(text);
-        pair.run();
-        assertArrayEquals(text, stream.messages.getFirst());
+        pair.runUntilIdle();
+        assertArrayEquals(text, streamingCall.messages.getFirst());
     }
 
     @Test
@@ -411,16 +415,16 @@ final class GrpcClientConnectionTest {
         var clientSettings =
                 GrpcClientSettings.DEFAULTS.withKeepAlive(
                         Duration.ofSeconds(10), Duration.ofSeconds(3), false);
-        var pair = pair(GrpcServerSettings.DEFAULTS, clientSettings);
-        var call = pair.call(STREAM);
-        pair.run();
+        var pair = newConnectionPair(GrpcServerSettings.DEFAULTS, clientSettings);
+        var call = pair.startCall(STREAM);
+        pair.runUntilIdle();
         // The PING is acknowledged, so the call stays open.
         pair.advanceTime(10, TimeUnit.SECONDS);
         pair.advanceTime(4, TimeUnit.SECONDS);
         assertNull(call.status);
         // No bytes are transferred, so the PING is not acknowledged.
         pair.scheduler.advanceTime(20, TimeUnit.SECONDS);
-        pair.run();
+        pair.runUntilIdle();
         assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
         assertEquals(
                 "keepalive ping failed to receive ACK within timeout",
@@ -432,18 +436,18 @@ final class GrpcClientConnectionTest {
         var clientSettings =
                 GrpcClientSettings.DEFAULTS.withKeepAlive(
                         Duration.ofSeconds(10), Duration.ofSeconds(3), false);
-        var pair = pair(GrpcServerSettings.DEFAULTS, clientSettings);
-        pair.call(ECHO).unary(bytes(1));
-        pair.run();
-        int writes = pair.toServer.writes;
+        var pair = newConnectionPair(GrpcServerSettings.DEFAULTS, clientSettings);
+        pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1));
+        pair.runUntilIdle();
+        int initialWriteCount = pair.toServer.writeCount;
         pair.advanceTime(300, TimeUnit.SECONDS);
-        assertEquals(writes, pair.toServer.writes);
+        assertEquals(initialWriteCount, pair.toServer.writeCount);
         assertTrue(pair.clientConnection.isUsable());
     }
 
     @Test
     void listenerExceptionCancelsOnlyItsCall() {
-        var pair = pair();
+        var pair = newConnectionPair();
         var call = pair.clientConnection.newCall(ECHO, CallOptions.DEFAULT);
         List<Status> statuses = new ArrayList<>();
         call.start(
@@ -460,25 +464,25 @@ final class GrpcClientConnectionTest {
                 },
                 new Metadata());
         call.request(2);
-        call.sendMessage(bytes(1));
+        call.sendMessage(pseudoRandomBytes(1));
         call.halfClose();
-        pair.run();
+        pair.runUntilIdle();
         assertEquals(1, statuses.size());
         assertEquals(Status.Code.CANCELLED, statuses.getFirst().getCode());
-        var nextCall = pair.call(ECHO).unary(bytes(1));
-        pair.run();
+        var nextCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1));
+        pair.runUntilIdle();
         assertTrue(nextCall.status.isOk());
     }
 
     @Test
     void protocolErrorClosesConnection() {
-        var pair = pair();
-        var call = pair.call(STREAM);
-        pair.run();
-        byte[] data = new byte[Http2Frames.HEADER_BYTES + 1];
-        Http2Frames.putHeader(data, 0, 1, Http2Frames.DATA, 0, 0);
-        pair.clientConnection.receive(data, 0, data.length);
-        pair.run();
+        var pair = newConnectionPair();
+        var call = pair.startCall(STREAM);
+        pair.runUntilIdle();
+        byte[] dataFrame = new byte[Http2Frames.HEADER_BYTES + 1];
+        Http2Frames.putHeader(dataFrame, 0, 1, Http2Frames.DATA, 0, 0);
+        pair.clientConnection.receive(dataFrame, 0, dataFrame.length);
+        pair.runUntilIdle();
         assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
         assertTrue(call.status.getDescription().contains("PROTOCOL_ERROR"));
         assertTrue(pair.toServer.closed);
@@ -488,33 +492,33 @@ final class GrpcClientConnectionTest {
     void randomWorkloadDeliversAllResponses() {
         Random random = new Random(seed);
         var pair =
-                pair(
+                newConnectionPair(
                         GrpcServerSettings.DEFAULTS.withMaxConcurrentStreams(
                                 1 + random.nextInt(20)),
                         GrpcClientSettings.DEFAULTS.withWindows(
                                 65_535 + random.nextInt(100_000), 65_535));
         pair.clientConnection.flush();
-        pair.run();
-        List<ConnectionPair.RecordingCall> echoes = new ArrayList<>();
+        pair.runUntilIdle();
+        List<ConnectionPair.RecordingCall> echoCalls = new ArrayList<>();
         List<Integer> sizes = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             int size = random.nextInt(100_000);
-            var call = pair.call(ECHO).unary(bytes(size));
+            var call = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(size));
             if (random.nextInt(10) == 0) {
                 call.call.cancel("cancelled by the test", null);
             } else {
-                echoes.add(call);
+                echoCalls.add(call);
                 sizes.add(size);
             }
             if (random.nextInt(5) == 0) {
-                pair.run();
+                pair.runUntilIdle();
             }
         }
-        pair.run();
-        for (int i = 0; i < echoes.size(); i++) {
-            var call = echoes.get(i);
+        pair.runUntilIdle();
+        for (int i = 0; i < echoCalls.size(); i++) {
+            var call = echoCalls.get(i);
             assertTrue(call.status != null && call.status.isOk(), () -> "seed " + seed);
-            assertArrayEquals(bytes(sizes.get(i)), call.messages.getFirst());
+            assertArrayEquals(pseudoRandomBytes(sizes.get(i)), call.messages.getFirst());
         }
         assertEquals(0, pair.clientConnection.activeCallCount());
         assertEquals(0, pair.serverConnection.activeCallCount());

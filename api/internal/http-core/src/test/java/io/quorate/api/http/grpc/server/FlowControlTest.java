@@ -31,9 +31,9 @@ final class FlowControlTest {
     private final TestService service = new TestService();
     private final RawHttp2Client client = RawHttp2Client.connect(SETTINGS, service.definition());
 
-    private void echo(int stream, int bytes, String... headers) {
+    private void sendEchoRequest(int stream, int messageBytes, String... headers) {
         client.headers(stream, TestService.ECHO, headers);
-        byte[] message = RawHttp2Client.message(new byte[bytes]);
+        byte[] message = RawHttp2Client.lengthPrefixed(new byte[messageBytes]);
         for (int position = 0; position < message.length; position += FRAME_BYTES) {
             int end = Math.min(message.length, position + FRAME_BYTES);
             client.data(stream, Arrays.copyOfRange(message, position, end), end == message.length);
@@ -41,7 +41,7 @@ final class FlowControlTest {
         client.send();
     }
 
-    private int windowIncrements(int stream) {
+    private int takeWindowIncrementSum(int stream) {
         return client.takeFrames().stream()
                 .filter(f -> f.type() == Http2Frames.WINDOW_UPDATE && f.stream() == stream)
                 .mapToInt(f -> f.intAt(0))
@@ -52,11 +52,11 @@ final class FlowControlTest {
     void closeIsIgnoredAfterMalformedMessageEndedStream() {
         client.headers(1, TestService.STREAM).send();
         service.call.request(1);
-        byte[] message = RawHttp2Client.message(new byte[1]);
+        byte[] message = RawHttp2Client.lengthPrefixed(new byte[1]);
         message[0] = 1; // Sets the compression flag, although the request declares no encoding.
         client.data(1, message, false).send();
-        int frames = client.takeFrames().size();
-        assertTrue(frames > 0);
+        int frameCount = client.takeFrames().size();
+        assertTrue(frameCount > 0);
 
         service.call.close(Status.CANCELLED, new Metadata());
 
@@ -68,7 +68,9 @@ final class FlowControlTest {
         client.headers(1, TestService.STREAM).send();
         service.call.request(100);
         ByteArrayOutputStream messages = new ByteArrayOutputStream();
-        for (int i = 0; i < 10; i++) messages.writeBytes(RawHttp2Client.message(new byte[300_000]));
+        for (int i = 0; i < 10; i++) {
+            messages.writeBytes(RawHttp2Client.lengthPrefixed(new byte[300_000]));
+        }
         byte[] allBytes = messages.toByteArray();
         int window = WINDOW_BYTES;
         for (int position = 0; position < allBytes.length; ) {
@@ -76,7 +78,7 @@ final class FlowControlTest {
             assertTrue(count > 0, "stalled after " + position + " bytes");
             client.data(1, Arrays.copyOfRange(allBytes, position, position + count), false).send();
             position += count;
-            window += windowIncrements(1) - count;
+            window += takeWindowIncrementSum(1) - count;
         }
         assertEquals(10, service.events.stream().filter("message 300000"::equals).count());
     }
@@ -84,21 +86,23 @@ final class FlowControlTest {
     @Test
     void windowUpdateIsSentWhenHandlerRequestsOutsideCallback() {
         client.headers(1, TestService.STREAM).send();
-        byte[] message = RawHttp2Client.message(new byte[100_000]);
+        byte[] message = RawHttp2Client.lengthPrefixed(new byte[100_000]);
         client.data(1, Arrays.copyOf(message, FRAME_BYTES), false)
                 .data(1, new byte[FRAME_BYTES], false)
                 .send();
-        assertEquals(0, windowIncrements(1));
+        assertEquals(0, takeWindowIncrementSum(1));
         service.call.request(1);
         client.runTasks();
-        assertEquals(2 * FRAME_BYTES, windowIncrements(1));
+        assertEquals(2 * FRAME_BYTES, takeWindowIncrementSum(1));
     }
 
     @Test
     void streamsAlternateWhenTheConnectionWindowOpensInSmallSteps() {
-        echo(1, WINDOW_BYTES - 5);
-        client.headers(3, TestService.ECHO).data(3, RawHttp2Client.message(new byte[5_000]), true);
-        client.headers(5, TestService.ECHO).data(5, RawHttp2Client.message(new byte[5_000]), true);
+        sendEchoRequest(1, WINDOW_BYTES - 5);
+        client.headers(3, TestService.ECHO)
+                .data(3, RawHttp2Client.lengthPrefixed(new byte[5_000]), true);
+        client.headers(5, TestService.ECHO)
+                .data(5, RawHttp2Client.lengthPrefixed(new byte[5_000]), true);
         client.send();
         client.takeFrames();
         List<Integer> servedStreams = new ArrayList<>();
@@ -111,15 +115,15 @@ final class FlowControlTest {
 
     @Test
     void expiredResponseThatWaitsForTheWindowDoesNotBlockLaterRequests() {
-        echo(1, WINDOW_BYTES - 5);
-        echo(3, 30_000, "grpc-timeout", "1S");
+        sendEchoRequest(1, WINDOW_BYTES - 5);
+        sendEchoRequest(3, 30_000, "grpc-timeout", "1S");
         client.takeFrames();
         client.advanceTime(1, TimeUnit.SECONDS);
         var trailers = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
-        assertEquals("4", RawHttp2Client.field(trailers.payload(), "grpc-status"));
+        assertEquals("4", RawHttp2Client.headerValue(trailers.payload(), "grpc-status"));
         assertEquals(0, client.connection.writer().pendingBytes());
         assertEquals(0, client.connection.activeCallCount());
-        echo(5, 7);
+        sendEchoRequest(5, 7);
         assertTrue(service.events.contains("echo 7"), service.events::toString);
     }
 

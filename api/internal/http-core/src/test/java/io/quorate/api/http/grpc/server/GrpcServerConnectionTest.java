@@ -45,12 +45,12 @@ final class GrpcServerConnectionTest {
     }
 
     private static String grpcStatus(List<RawHttp2Client.Frame> frames) {
-        var last =
+        var trailers =
                 frames.stream()
                         .filter(f -> f.type() == Http2Frames.HEADERS && f.endStream())
                         .toList()
                         .getLast();
-        return RawHttp2Client.field(last.payload(), "grpc-status");
+        return RawHttp2Client.headerValue(trailers.payload(), "grpc-status");
     }
 
     // ---- Responses
@@ -58,18 +58,19 @@ final class GrpcServerConnectionTest {
     @Test
     void unaryResponseIsSentInOneWrite() {
         RawHttp2Client client = connect();
-        int writes = client.sink.writes;
+        int writesBefore = client.sink.writeCount;
         client.headers(1, TestService.ECHO)
-                .data(1, RawHttp2Client.message(new byte[] {1, 2, 3}), true)
+                .data(1, RawHttp2Client.lengthPrefixed(new byte[] {1, 2, 3}), true)
                 .send();
         var frames = client.takeFrames();
         assertEquals(
                 List.of(Http2Frames.HEADERS, Http2Frames.DATA, Http2Frames.HEADERS),
                 frames.stream().map(RawHttp2Client.Frame::type).toList());
-        assertEquals("200", RawHttp2Client.field(frames.get(0).payload(), ":status"));
-        assertArrayEquals(RawHttp2Client.message(new byte[] {1, 2, 3}), frames.get(1).payload());
+        assertEquals("200", RawHttp2Client.headerValue(frames.get(0).payload(), ":status"));
+        assertArrayEquals(
+                RawHttp2Client.lengthPrefixed(new byte[] {1, 2, 3}), frames.get(1).payload());
         assertEquals("0", grpcStatus(frames));
-        assertEquals(1, client.sink.writes - writes);
+        assertEquals(1, client.sink.writeCount - writesBefore);
         assertEquals(List.of("echo 3", "complete"), service.events);
         assertEquals(0, client.connection.activeCallCount());
         assertEquals(0, client.connection.bufferedBytes());
@@ -78,13 +79,13 @@ final class GrpcServerConnectionTest {
     @Test
     void concurrentResponsesAreCoalescedIntoOneWrite() {
         RawHttp2Client client = connect();
-        int writes = client.sink.writes;
+        int writesBefore = client.sink.writeCount;
         client.headers(1, TestService.ECHO)
-                .data(1, RawHttp2Client.message(new byte[1]), true)
+                .data(1, RawHttp2Client.lengthPrefixed(new byte[1]), true)
                 .headers(3, TestService.ECHO)
-                .data(3, RawHttp2Client.message(new byte[2]), true)
+                .data(3, RawHttp2Client.lengthPrefixed(new byte[2]), true)
                 .headers(5, TestService.ECHO)
-                .data(5, RawHttp2Client.message(new byte[3]), true)
+                .data(5, RawHttp2Client.lengthPrefixed(new byte[3]), true)
                 .send();
         assertEquals(
                 List.of(1, 3, 5),
@@ -92,7 +93,7 @@ final class GrpcServerConnectionTest {
                         .filter(RawHttp2Client.Frame::endStream)
                         .map(RawHttp2Client.Frame::stream)
                         .toList());
-        assertEquals(1, client.sink.writes - writes);
+        assertEquals(1, client.sink.writeCount - writesBefore);
     }
 
     @Test
@@ -100,14 +101,14 @@ final class GrpcServerConnectionTest {
         RawHttp2Client client =
                 new RawHttp2Client(SETTINGS, HttpHandler.NONE, service.definition());
         byte[] message = new byte[40_000];
-        byte[] framed = RawHttp2Client.message(message);
+        byte[] framedMessage = RawHttp2Client.lengthPrefixed(message);
         client.bytes(Http2Frames.preface())
                 .bytes(Http2Frames.settings(4, 1 << 20))
                 .headers(1, TestService.ECHO)
-                .data(1, Arrays.copyOfRange(framed, 0, 3), false)
-                .data(1, Arrays.copyOfRange(framed, 3, 16_387), false)
-                .data(1, Arrays.copyOfRange(framed, 16_387, 32_000), false)
-                .data(1, Arrays.copyOfRange(framed, 32_000, framed.length), true)
+                .data(1, Arrays.copyOfRange(framedMessage, 0, 3), false)
+                .data(1, Arrays.copyOfRange(framedMessage, 3, 16_387), false)
+                .data(1, Arrays.copyOfRange(framedMessage, 16_387, 32_000), false)
+                .data(1, Arrays.copyOfRange(framedMessage, 32_000, framedMessage.length), true)
                 .sendByteByByte();
         assertEquals("0", grpcStatus(client.takeFrames()));
         assertEquals(List.of("echo 40000", "complete"), service.events);
@@ -117,9 +118,9 @@ final class GrpcServerConnectionTest {
     void severalMessagesMayShareAFrame() {
         RawHttp2Client client = connect();
         ByteArrayOutputStream payload = new ByteArrayOutputStream();
-        payload.writeBytes(RawHttp2Client.message(new byte[7]));
-        payload.writeBytes(RawHttp2Client.message(new byte[0]));
-        payload.writeBytes(Arrays.copyOf(RawHttp2Client.message(new byte[9]), 8));
+        payload.writeBytes(RawHttp2Client.lengthPrefixed(new byte[7]));
+        payload.writeBytes(RawHttp2Client.lengthPrefixed(new byte[0]));
+        payload.writeBytes(Arrays.copyOf(RawHttp2Client.lengthPrefixed(new byte[9]), 8));
         client.headers(1, TestService.STREAM).data(1, payload.toByteArray(), false).send();
         service.call.request(10);
         client.runTasks();
@@ -132,7 +133,7 @@ final class GrpcServerConnectionTest {
     @Test
     void assemblesHeaderBlockFromContinuations() {
         RawHttp2Client client = connect();
-        byte[] block = RawHttp2Client.requestBlock(TestService.ECHO, "x", "y".repeat(200));
+        byte[] block = RawHttp2Client.requestHeaderBlock(TestService.ECHO, "x", "y".repeat(200));
         client.frame(Http2Frames.HEADERS, 0, 1, Arrays.copyOfRange(block, 0, 10))
                 .frame(Http2Frames.CONTINUATION, 0, 1, Arrays.copyOfRange(block, 10, 20))
                 .frame(
@@ -140,7 +141,7 @@ final class GrpcServerConnectionTest {
                         Http2Frames.FLAG_END_HEADERS,
                         1,
                         Arrays.copyOfRange(block, 20, block.length))
-                .data(1, RawHttp2Client.message(new byte[1]), true)
+                .data(1, RawHttp2Client.lengthPrefixed(new byte[1]), true)
                 .send();
         assertEquals("0", grpcStatus(client.takeFrames()));
     }
@@ -148,11 +149,11 @@ final class GrpcServerConnectionTest {
     @Test
     void paddingAndPriorityAreSkipped() {
         RawHttp2Client client = connect();
-        byte[] block = RawHttp2Client.requestBlock(TestService.ECHO);
-        byte[] padded = new byte[6 + block.length + 3];
-        padded[0] = 3;
-        System.arraycopy(block, 0, padded, 6, block.length);
-        byte[] message = RawHttp2Client.message(new byte[] {9});
+        byte[] block = RawHttp2Client.requestHeaderBlock(TestService.ECHO);
+        byte[] paddedHeaders = new byte[6 + block.length + 3];
+        paddedHeaders[0] = 3;
+        System.arraycopy(block, 0, paddedHeaders, 6, block.length);
+        byte[] message = RawHttp2Client.lengthPrefixed(new byte[] {9});
         byte[] paddedData = new byte[1 + message.length + 200];
         paddedData[0] = (byte) 200;
         System.arraycopy(message, 0, paddedData, 1, message.length);
@@ -162,7 +163,7 @@ final class GrpcServerConnectionTest {
                                 | Http2Frames.FLAG_PADDED
                                 | Http2Frames.FLAG_PRIORITY,
                         1,
-                        padded)
+                        paddedHeaders)
                 .frame(
                         Http2Frames.DATA,
                         Http2Frames.FLAG_PADDED | Http2Frames.FLAG_END_STREAM,
@@ -199,13 +200,15 @@ final class GrpcServerConnectionTest {
     @Test
     void unknownMethodIsUnimplemented() {
         RawHttp2Client client = connect();
-        client.headers(1, "/t.T/Nope").data(1, RawHttp2Client.message(new byte[1]), true).send();
+        client.headers(1, "/t.T/Nope")
+                .data(1, RawHttp2Client.lengthPrefixed(new byte[1]), true)
+                .send();
         var response = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
-        assertEquals("200", RawHttp2Client.field(response.payload(), ":status"));
-        assertEquals("12", RawHttp2Client.field(response.payload(), "grpc-status"));
+        assertEquals("200", RawHttp2Client.headerValue(response.payload(), ":status"));
+        assertEquals("12", RawHttp2Client.headerValue(response.payload(), "grpc-status"));
         assertEquals(
                 "unknown method Nope for service t.T",
-                RawHttp2Client.field(response.payload(), "grpc-message"));
+                RawHttp2Client.headerValue(response.payload(), "grpc-message"));
         client.headers(3, "/x.Y/Z").send();
         assertEquals("12", grpcStatus(client.takeFrames()));
     }
@@ -222,7 +225,7 @@ final class GrpcServerConnectionTest {
                         .build();
         client.frame(Http2Frames.HEADERS, Http2Frames.FLAG_END_HEADERS, 1, block).send();
         var response = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
-        assertEquals("415", RawHttp2Client.field(response.payload(), ":status"));
+        assertEquals("415", RawHttp2Client.headerValue(response.payload(), ":status"));
     }
 
     @Test
@@ -234,17 +237,17 @@ final class GrpcServerConnectionTest {
         client.headers(1, TestService.ECHO).data(1, prefix, false).send();
         var frames = client.takeFrames();
         var trailers = client.singleFrame(frames, Http2Frames.HEADERS);
-        assertEquals("8", RawHttp2Client.field(trailers.payload(), "grpc-status"));
+        assertEquals("8", RawHttp2Client.headerValue(trailers.payload(), "grpc-status"));
         assertEquals(
                 "grpc: received message larger than max (1048577 vs. 1048576)",
-                RawHttp2Client.field(trailers.payload(), "grpc-message"));
+                RawHttp2Client.headerValue(trailers.payload(), "grpc-message"));
         assertEquals(
                 Http2ErrorCode.NO_ERROR,
                 client.singleFrame(frames, Http2Frames.RST_STREAM).errorCode());
     }
 
     @Test
-    void compressedFlagWithoutEncodingIsInternal() {
+    void compressedFlagWithoutEncodingIsInternalError() {
         RawHttp2Client client = connect();
         client.headers(1, TestService.ECHO).data(1, new byte[] {1, 0, 0, 0, 1, 7}, true).send();
         assertEquals("13", grpcStatus(client.takeFrames()));
@@ -266,7 +269,7 @@ final class GrpcServerConnectionTest {
         client.bytes(Http2Frames.preface())
                 .bytes(Http2Frames.settings(Http2Frames.SETTING_INITIAL_WINDOW_SIZE, 10))
                 .headers(1, TestService.ECHO)
-                .data(1, RawHttp2Client.message(new byte[20]), true)
+                .data(1, RawHttp2Client.lengthPrefixed(new byte[20]), true)
                 .send();
         var frames = client.takeFrames();
         assertEquals(10, client.singleFrame(frames, Http2Frames.DATA).payload().length);
@@ -290,7 +293,7 @@ final class GrpcServerConnectionTest {
         client.bytes(Http2Frames.preface())
                 .bytes(Http2Frames.settings(Http2Frames.SETTING_INITIAL_WINDOW_SIZE, 0))
                 .headers(1, TestService.ECHO)
-                .data(1, RawHttp2Client.message(new byte[20]), true)
+                .data(1, RawHttp2Client.lengthPrefixed(new byte[20]), true)
                 .send();
         assertTrue(client.takeFrames().stream().noneMatch(f -> f.type() == Http2Frames.DATA));
 
@@ -309,7 +312,7 @@ final class GrpcServerConnectionTest {
                 .bytes(Http2Frames.settings(Http2Frames.SETTING_INITIAL_WINDOW_SIZE, 1 << 20));
         for (int stream : new int[] {1, 3}) {
             client.headers(stream, TestService.ECHO);
-            byte[] message = RawHttp2Client.message(new byte[60_000]);
+            byte[] message = RawHttp2Client.lengthPrefixed(new byte[60_000]);
             for (int position = 0; position < message.length; position += 16_384) {
                 int end = Math.min(message.length, position + 16_384);
                 client.data(
@@ -317,25 +320,25 @@ final class GrpcServerConnectionTest {
             }
         }
         client.send();
-        var first = client.takeFrames();
+        var framesBeforeUpdate = client.takeFrames();
         int sentBytes =
-                first.stream()
+                framesBeforeUpdate.stream()
                         .filter(f -> f.type() == Http2Frames.DATA)
                         .mapToInt(f -> f.payload().length)
                         .sum();
         assertEquals(
                 65_535, sentBytes, "all streams together must use exactly the connection window");
         client.bytes(Http2Frames.windowUpdate(0, 1 << 20)).send();
-        var rest = client.takeFrames();
+        var framesAfterUpdate = client.takeFrames();
         assertEquals(
                 120_010 - 65_535,
-                rest.stream()
+                framesAfterUpdate.stream()
                         .filter(f -> f.type() == Http2Frames.DATA)
                         .mapToInt(f -> f.payload().length)
                         .sum());
         assertEquals(
                 2,
-                Stream.concat(first.stream(), rest.stream())
+                Stream.concat(framesBeforeUpdate.stream(), framesAfterUpdate.stream())
                         .filter(f -> f.type() == Http2Frames.HEADERS && f.endStream())
                         .count());
     }
@@ -347,9 +350,9 @@ final class GrpcServerConnectionTest {
         client.bytes(Http2Frames.preface())
                 .bytes(Http2Frames.settings(Http2Frames.SETTING_INITIAL_WINDOW_SIZE, 10))
                 .headers(1, TestService.ECHO)
-                .data(1, RawHttp2Client.message(new byte[5_000]), true)
+                .data(1, RawHttp2Client.lengthPrefixed(new byte[5_000]), true)
                 .headers(3, TestService.ECHO)
-                .data(3, RawHttp2Client.message(new byte[5]), true)
+                .data(3, RawHttp2Client.lengthPrefixed(new byte[5]), true)
                 .send();
         var trailerFrames =
                 client.takeFrames().stream()
@@ -359,7 +362,7 @@ final class GrpcServerConnectionTest {
     }
 
     @Test
-    void windowOverflowIsAnError() {
+    void windowOverflowClosesConnection() {
         RawHttp2Client client = connect();
         client.bytes(Http2Frames.windowUpdate(0, Integer.MAX_VALUE)).send();
         assertGoAway(client, Http2ErrorCode.FLOW_CONTROL_ERROR, 0);
@@ -369,7 +372,7 @@ final class GrpcServerConnectionTest {
     void windowIsReplenishedWhenMessagesAreConsumed() {
         RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM);
-        byte[] message = RawHttp2Client.message(new byte[16_379]);
+        byte[] message = RawHttp2Client.lengthPrefixed(new byte[16_379]);
         for (int i = 0; i < 16; i++) {
             client.data(1, message, false);
         }
@@ -394,7 +397,7 @@ final class GrpcServerConnectionTest {
         RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM).send();
         for (int i = 0; i < 17; i++) {
-            client.data(1, RawHttp2Client.message(new byte[16_379]), false);
+            client.data(1, RawHttp2Client.lengthPrefixed(new byte[16_379]), false);
         }
         client.send();
         assertGoAway(client, Http2ErrorCode.FLOW_CONTROL_ERROR, 1);
@@ -403,7 +406,8 @@ final class GrpcServerConnectionTest {
 
     @Test
     void largeMessagesAreReassembledInFifoOrder() {
-        // The budget fits one large message at a time, so the second gets no more than its window.
+        // The reassembly budget fits one large message at a time, so the second stream gets no
+        // WINDOW_UPDATE until the first releases its reservation.
         GrpcServerSettings smallBufferSettings =
                 SETTINGS.withBuffers(65_535, 4L << 20, 65_535, 1L << 20);
         RawHttp2Client client = connect(smallBufferSettings);
@@ -442,8 +446,8 @@ final class GrpcServerConnectionTest {
         int refusedCount = 0;
         for (int stream = 1; stream < 100; stream += 2) {
             client.headers(stream, TestService.STREAM)
-                    .data(stream, RawHttp2Client.message(new byte[16_000]), false)
-                    .data(stream, RawHttp2Client.message(new byte[16_000]), false)
+                    .data(stream, RawHttp2Client.lengthPrefixed(new byte[16_000]), false)
+                    .data(stream, RawHttp2Client.lengthPrefixed(new byte[16_000]), false)
                     .send();
             for (var frame : client.takeFrames()) {
                 if (frame.type() == Http2Frames.RST_STREAM) {
@@ -514,7 +518,7 @@ final class GrpcServerConnectionTest {
         RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM, "grpc-timeout", "soon").send();
         var response = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
-        assertEquals("400", RawHttp2Client.field(response.payload(), ":status"));
+        assertEquals("400", RawHttp2Client.headerValue(response.payload(), ":status"));
     }
 
     // ---- PING, SETTINGS and GOAWAY
@@ -526,9 +530,9 @@ final class GrpcServerConnectionTest {
                 .bytes(Http2Frames.ping(false, 0x0102030405060708L))
                 .send();
         var frames = client.takeFrames();
-        assertTrue(client.singleFrame(frames, Http2Frames.SETTINGS).ack());
+        assertTrue(client.singleFrame(frames, Http2Frames.SETTINGS).isAck());
         var pong = client.singleFrame(frames, Http2Frames.PING);
-        assertTrue(pong.ack());
+        assertTrue(pong.isAck());
         assertArrayEquals(new byte[] {1, 2, 3, 4, 5, 6, 7, 8}, pong.payload());
     }
 
@@ -585,7 +589,7 @@ final class GrpcServerConnectionTest {
         RawHttp2Client client = connect();
         client.advanceTime(2, TimeUnit.HOURS);
         var ping = client.singleFrame(client.takeFrames(), Http2Frames.PING);
-        assertFalse(ping.ack());
+        assertFalse(ping.isAck());
         client.advanceTime(19, TimeUnit.SECONDS);
         assertFalse(client.sink.closed);
         client.advanceTime(1, TimeUnit.SECONDS);
@@ -619,9 +623,9 @@ final class GrpcServerConnectionTest {
         client.headers(3, TestService.STREAM)
                 .frame(Http2Frames.PING, Http2Frames.FLAG_ACK, 0, ping.payload())
                 .send();
-        var last = client.singleFrame(client.takeFrames(), Http2Frames.GOAWAY);
-        assertEquals(3, last.intAt(0));
-        assertEquals(Http2ErrorCode.NO_ERROR, last.errorCode());
+        var finalGoAway = client.singleFrame(client.takeFrames(), Http2Frames.GOAWAY);
+        assertEquals(3, finalGoAway.intAt(0));
+        assertEquals(Http2ErrorCode.NO_ERROR, finalGoAway.errorCode());
         assertEquals(2, client.connection.activeCallCount());
         client.headers(5, TestService.STREAM).send();
         assertEquals(
@@ -676,7 +680,9 @@ final class GrpcServerConnectionTest {
     void hpackBombReturns431() {
         RawHttp2Client client = connect();
         byte[] requestHeaders =
-                new HeaderBlockBuilder().add(RawHttp2Client.requestBlock(TestService.ECHO)).build();
+                new HeaderBlockBuilder()
+                        .add(RawHttp2Client.requestHeaderBlock(TestService.ECHO))
+                        .build();
         ByteArrayOutputStream bomb = new ByteArrayOutputStream();
         bomb.writeBytes(requestHeaders);
         // Adds a 3 kB entry to the table, then refers to it 12,000 times with one byte each.
@@ -684,9 +690,9 @@ final class GrpcServerConnectionTest {
         bomb.write(1);
         bomb.write('b');
         bomb.write(127);
-        int rest = 3000 - 127;
-        bomb.write(rest & 127 | 128);
-        bomb.write(rest >> 7);
+        int lengthRemainder = 3000 - 127;
+        bomb.write(lengthRemainder & 127 | 128);
+        bomb.write(lengthRemainder >> 7);
         bomb.writeBytes("v".repeat(3000).getBytes(java.nio.charset.StandardCharsets.US_ASCII));
         for (int i = 0; i < 12_000; i++) {
             bomb.write(0x80 | 62);
@@ -697,11 +703,13 @@ final class GrpcServerConnectionTest {
                         1,
                         bomb.toByteArray())
                 .headers(3, TestService.ECHO)
-                .data(3, RawHttp2Client.message(new byte[1]), true)
+                .data(3, RawHttp2Client.lengthPrefixed(new byte[1]), true)
                 .send();
         var frames = client.takeFrames();
-        var first = frames.stream().filter(f -> f.stream() == 1).toList();
-        assertEquals("431", RawHttp2Client.field(first.getFirst().payload(), ":status"));
+        var bombStreamFrames = frames.stream().filter(f -> f.stream() == 1).toList();
+        assertEquals(
+                "431",
+                RawHttp2Client.headerValue(bombStreamFrames.getFirst().payload(), ":status"));
         assertEquals("0", grpcStatus(frames.stream().filter(f -> f.stream() == 3).toList()));
     }
 
@@ -834,7 +842,9 @@ final class GrpcServerConnectionTest {
         for (String path : List.of(TestService.ECHO, "/t.T/Nope")) {
             RawHttp2Client client = connect();
             client.bytes(Http2Frames.settings(Http2Frames.SETTING_HEADER_TABLE_SIZE, 0));
-            client.headers(1, path).data(1, RawHttp2Client.message(new byte[1]), true).send();
+            client.headers(1, path)
+                    .data(1, RawHttp2Client.lengthPrefixed(new byte[1]), true)
+                    .send();
             var blocks =
                     client.takeFrames().stream()
                             .filter(f -> f.type() == Http2Frames.HEADERS)

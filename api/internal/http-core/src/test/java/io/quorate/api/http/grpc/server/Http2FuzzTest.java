@@ -100,8 +100,8 @@ class Http2FuzzTest {
                 // This description would mean that the server caught and logged an unexpected
                 // exception.
                 String text = new String(frame.payload(), StandardCharsets.ISO_8859_1);
-                boolean trailers = frame.type() == Http2Frames.HEADERS;
-                assertTrue(!trailers || !text.endsWith("Application error processing RPC"));
+                boolean isHeadersFrame = frame.type() == Http2Frames.HEADERS;
+                assertTrue(!isHeadersFrame || !text.endsWith("Application error processing RPC"));
             }
             assertEquals(0, client.connection.activeCallCount());
             assertEquals(0, client.connection.bufferedBytes());
@@ -113,30 +113,32 @@ class Http2FuzzTest {
     }
 
     static List<byte[]> serverSeeds() {
-        byte[] echo = RawHttp2Client.requestBlock(TestService.ECHO, "a-bin", "AQ,Ag", "b", "c");
-        byte[] gzip = RawHttp2Client.requestBlock(TestService.ECHO, "grpc-encoding", "gzip");
+        byte[] echoBlock =
+                RawHttp2Client.requestHeaderBlock(TestService.ECHO, "a-bin", "AQ,Ag", "b", "c");
+        byte[] gzipBlock =
+                RawHttp2Client.requestHeaderBlock(TestService.ECHO, "grpc-encoding", "gzip");
         byte[] blockWithTimeout =
-                RawHttp2Client.requestBlock(TestService.ECHO, "grpc-timeout", "5m");
+                RawHttp2Client.requestHeaderBlock(TestService.ECHO, "grpc-timeout", "5m");
         byte[] plainRequest =
                 new HeaderBlockBuilder()
-                        .post(false, "a", "/p?q")
+                        .addPostPseudoHeaders(false, "a", "/p?q")
                         .add("content-length", "3")
                         .build();
-        byte[] message = RawHttp2Client.message(new byte[80]);
+        byte[] message = RawHttp2Client.lengthPrefixed(new byte[80]);
         return List.of(
-                join(
-                        frame(Http2Frames.HEADERS, 4, 1, echo),
+                concat(
+                        frame(Http2Frames.HEADERS, 4, 1, echoBlock),
                         frame(Http2Frames.DATA, 1, 1, message)),
-                join(
-                        frame(Http2Frames.HEADERS, 4, 1, gzip),
+                concat(
+                        frame(Http2Frames.HEADERS, 4, 1, gzipBlock),
                         frame(Http2Frames.DATA, 1, 1, compressedMessage())),
-                join(
+                concat(
                         Http2Frames.settings(Http2Frames.SETTING_INITIAL_WINDOW_SIZE, 0),
                         frame(Http2Frames.HEADERS, 4, 1, blockWithTimeout),
                         frame(Http2Frames.DATA, 1, 1, message),
                         Http2Frames.windowUpdate(1, 9),
                         Http2Frames.windowUpdate(0, 9)),
-                join(
+                concat(
                         frame(Http2Frames.HEADERS, 0, 3, plainRequest),
                         frame(Http2Frames.CONTINUATION, 4, 3, new byte[0]),
                         frame(
@@ -149,12 +151,12 @@ class Http2FuzzTest {
                                 END_FLAGS,
                                 3,
                                 new HeaderBlockBuilder().add("t", "v").build())),
-                join(
+                concat(
                         frame(
                                 Http2Frames.HEADERS,
                                 4,
                                 1,
-                                RawHttp2Client.requestBlock(TestService.STREAM)),
+                                RawHttp2Client.requestHeaderBlock(TestService.STREAM)),
                         frame(Http2Frames.PRIORITY, 0, 1, new byte[5]),
                         Http2Frames.ping(false, 1),
                         Http2Frames.resetStream(1, Http2ErrorCode.CANCEL),
@@ -187,7 +189,7 @@ class Http2FuzzTest {
                 calls.add(new ConnectionPair.RecordingCall(call, new Metadata()));
                 call.request(Integer.MAX_VALUE);
             }
-            calls.getFirst().unary(new byte[10]);
+            calls.getFirst().sendUnaryRequest(new byte[10]);
             int chunkBytes = readSize(input);
             for (int position = 0; position < input.length; position += chunkBytes) {
                 connection.receive(input, position, Math.min(chunkBytes, input.length - position));
@@ -211,17 +213,17 @@ class Http2FuzzTest {
 
     static List<byte[]> clientSeeds() {
         byte[] settings = Http2Frames.settings(3, 100, 4, 1000, 5, 20_000);
-        byte[] ok = GrpcHeaders.trailers(Status.OK, new Metadata(), true);
-        byte[] failed =
+        byte[] okTrailers = GrpcHeaders.trailers(Status.OK, new Metadata(), true);
+        byte[] abortedTrailers =
                 GrpcHeaders.trailers(Status.ABORTED.withDescription("é%"), new Metadata(), false);
         return List.of(
-                join(
+                concat(
                         settings,
                         frame(Http2Frames.HEADERS, 4, 1, GrpcHeaders.defaultResponseHeaders()),
-                        frame(Http2Frames.DATA, 0, 1, RawHttp2Client.message(new byte[9])),
-                        frame(Http2Frames.HEADERS, END_FLAGS, 1, ok),
-                        frame(Http2Frames.HEADERS, END_FLAGS, 3, failed)),
-                join(
+                        frame(Http2Frames.DATA, 0, 1, RawHttp2Client.lengthPrefixed(new byte[9])),
+                        frame(Http2Frames.HEADERS, END_FLAGS, 1, okTrailers),
+                        frame(Http2Frames.HEADERS, END_FLAGS, 3, abortedTrailers)),
+                concat(
                         settings,
                         frame(
                                 Http2Frames.HEADERS,
@@ -240,7 +242,7 @@ class Http2FuzzTest {
      * The input is one header block, decoded twice so that it can refer to its own table entries.
      * The fields must round-trip.
      */
-    @FuzzTarget(rejects = Http2ConnectionException.class)
+    @FuzzTarget(allowedExceptions = Http2ConnectionException.class)
     void hpack(byte[] input) throws Http2ConnectionException {
         HpackDecoder decoder = new HpackDecoder(4096, 8192);
         decoder.decode(input, 0, input.length);
@@ -248,9 +250,10 @@ class Http2FuzzTest {
         assertTrue(headers.listBytes() <= 8192);
         HeaderBlockBuilder block = new HeaderBlockBuilder();
         for (int i = 0; i < headers.size(); i++) block.add(headers.name(i), headers.value(i));
-        byte[] literal = block.build();
+        byte[] literalBlock = block.build();
         try {
-            assertEquals(fields(headers), fields(decoder.decode(literal, 0, literal.length)));
+            assertEquals(
+                    fields(headers), fields(decoder.decode(literalBlock, 0, literalBlock.length)));
         } catch (Http2ConnectionException e) {
             throw new AssertionError(e);
         }
@@ -259,7 +262,7 @@ class Http2FuzzTest {
             GrpcHeaders.toMetadata(headers);
             assertTrue(GrpcTimeout.parse(headers.firstValue("grpc-timeout")).orElse(0) >= 0);
         } catch (IllegalArgumentException e) {
-            // Documented for malformed values.
+            // Expected: the parsers are documented to throw this for malformed values.
         }
     }
 
@@ -269,7 +272,8 @@ class Http2FuzzTest {
                 HexFormat.of().parseHex("828684410f7777772e6578616d706c652e636f6d"),
                 HexFormat.of().parseHex("3fe101828684418cf1e3c2e5f23a6ba0ab90f4ff"),
                 HexFormat.of().parseHex("488264025885aec3771a4bbe"),
-                RawHttp2Client.requestBlock("/a/b", "grpc-timeout", "99999999H", "k-bin", "AQ=="),
+                RawHttp2Client.requestHeaderBlock(
+                        "/a/b", "grpc-timeout", "99999999H", "k-bin", "AQ=="),
                 new HeaderBlockBuilder()
                         .add("grpc-status", "3")
                         .add("grpc-message", "%C3%A9")
@@ -294,9 +298,10 @@ class Http2FuzzTest {
     }
 
     static List<byte[]> messagesSeeds() {
-        byte[] large = RawHttp2Client.message(new byte[700]);
+        byte[] largeMessage = RawHttp2Client.lengthPrefixed(new byte[700]);
         return List.of(
-                join(RawHttp2Client.message(new byte[0]), compressedMessage()), join(large, large));
+                concat(RawHttp2Client.lengthPrefixed(new byte[0]), compressedMessage()),
+                concat(largeMessage, largeMessage));
     }
 
     /**
@@ -307,7 +312,7 @@ class Http2FuzzTest {
             throws Http2ConnectionException {
         AtomicLong bufferedBytes = new AtomicLong();
         AtomicLong window = new AtomicLong(256);
-        var messages =
+        var deframer =
                 new MessageDeframer(
                         256,
                         MAX_MESSAGE_BYTES,
@@ -321,17 +326,19 @@ class Http2FuzzTest {
             int count = (int) Math.min(Math.min(frameBytes, window.get()), input.length - position);
             assertNotEquals(0, count, "the sender is stalled");
             window.addAndGet(-count);
-            failure = messages.onData(input, position, count, count);
+            failure = deframer.onData(input, position, count, count);
             position += count;
-            while (messages.hasMessage()) results.add(parse(messages.poll().orElseThrow()));
+            while (deframer.hasMessage()) {
+                results.add(describeMessage(deframer.poll().orElseThrow()));
+            }
         }
         failure.ifPresent(status -> results.add(status.getDescription()));
-        messages.discard();
+        deframer.discard();
         assertEquals(0, bufferedBytes.get());
         return results;
     }
 
-    private static String parse(MessageDeframer.Message message) {
+    private static String describeMessage(MessageDeframer.Message message) {
         try {
             var marshaller = UNARY.getRequestMarshaller();
             byte[] bytes =
@@ -356,12 +363,12 @@ class Http2FuzzTest {
     private static byte[] frame(int type, int flags, int stream, byte[] payload) {
         byte[] header = new byte[Http2Frames.HEADER_BYTES];
         Http2Frames.putHeader(header, 0, payload.length, type, flags, stream);
-        return join(header, payload);
+        return concat(header, payload);
     }
 
-    private static byte[] join(byte[]... parts) {
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        for (byte[] part : parts) all.writeBytes(part);
-        return all.toByteArray();
+    private static byte[] concat(byte[]... parts) {
+        ByteArrayOutputStream result = new ByteArrayOutputStream();
+        for (byte[] part : parts) result.writeBytes(part);
+        return result.toByteArray();
     }
 }

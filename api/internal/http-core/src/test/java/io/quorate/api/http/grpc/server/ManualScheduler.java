@@ -14,7 +14,7 @@ public final class ManualScheduler extends ScheduledThreadPoolExecutor {
     private record Task(long dueNanos, Runnable work, ScheduledFuture<?> future) {}
 
     private final List<Task> tasks = new ArrayList<>();
-    private long now = 1_000_000_000L;
+    private long nowNanos = 1_000_000_000L;
 
     public ManualScheduler() {
         super(0);
@@ -25,7 +25,7 @@ public final class ManualScheduler extends ScheduledThreadPoolExecutor {
             @Override
             public long nanoTime() {
                 synchronized (ManualScheduler.this) {
-                    return now;
+                    return nowNanos;
                 }
             }
         };
@@ -33,28 +33,28 @@ public final class ManualScheduler extends ScheduledThreadPoolExecutor {
 
     /** Advances the clock and runs the tasks that become due, in order. */
     public void advanceTime(long amount, TimeUnit unit) {
-        long target;
+        long targetNanos;
         synchronized (this) {
-            target = now + unit.toNanos(amount);
+            targetNanos = nowNanos + unit.toNanos(amount);
         }
-        for (Task task = pollDueTask(target); task != null; task = pollDueTask(target)) {
+        for (Task task = pollDueTask(targetNanos); task != null; task = pollDueTask(targetNanos)) {
             if (!task.future().isCancelled()) {
                 task.work().run();
             }
         }
         synchronized (this) {
-            now = target;
+            nowNanos = targetNanos;
         }
     }
 
-    private synchronized Task pollDueTask(long target) {
+    private synchronized Task pollDueTask(long targetNanos) {
         var next =
                 tasks.stream()
-                        .filter(candidate -> candidate.dueNanos() <= target)
+                        .filter(candidate -> candidate.dueNanos() <= targetNanos)
                         .min(Comparator.comparingLong(Task::dueNanos));
         next.ifPresent(task -> {
             tasks.remove(task);
-            now = Math.max(now, task.dueNanos());
+            nowNanos = Math.max(nowNanos, task.dueNanos());
         });
         return next.orElse(null);
     }
@@ -64,7 +64,7 @@ public final class ManualScheduler extends ScheduledThreadPoolExecutor {
         // Returns a real future, so that callers can cancel it. Its delay is so long that it never
         // fires.
         ScheduledFuture<?> future = super.schedule(work, 1_000_000, TimeUnit.DAYS);
-        tasks.add(new Task(now + unit.toNanos(delay), work, future));
+        tasks.add(new Task(nowNanos + unit.toNanos(delay), work, future));
         return future;
     }
 }

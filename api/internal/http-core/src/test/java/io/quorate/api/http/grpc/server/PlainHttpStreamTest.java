@@ -70,7 +70,8 @@ final class PlainHttpStreamTest {
     private final RawHttp2Client client =
             RawHttp2Client.connect(GrpcServerSettings.DEFAULTS, handler, service.definition());
 
-    private RawHttp2Client request(int stream, String method, String path, boolean end) {
+    private RawHttp2Client bufferRequestHeaders(
+            int stream, String method, String path, boolean endStream) {
         byte[] block =
                 new HeaderBlockBuilder()
                         .add(":method", method)
@@ -78,7 +79,7 @@ final class PlainHttpStreamTest {
                         .add(":path", path)
                         .add(":authority", "a:1")
                         .build();
-        int flags = Http2Frames.FLAG_END_HEADERS | (end ? Http2Frames.FLAG_END_STREAM : 0);
+        int flags = Http2Frames.FLAG_END_HEADERS | (endStream ? Http2Frames.FLAG_END_STREAM : 0);
         return client.frame(Http2Frames.HEADERS, flags, stream, block);
     }
 
@@ -86,30 +87,30 @@ final class PlainHttpStreamTest {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    private List<Integer> types(List<RawHttp2Client.Frame> frames) {
+    private List<Integer> frameTypes(List<RawHttp2Client.Frame> frames) {
         return frames.stream().map(RawHttp2Client.Frame::type).toList();
     }
 
     @Test
     void connectionServesPlainHttpAndGrpc() {
-        request(1, "POST", "/page?x=1", false).data(1, ascii("body"), true).send();
+        bufferRequestHeaders(1, "POST", "/page?x=1", false).data(1, ascii("body"), true).send();
         assertEquals(List.of("POST a:1 x=1", "body 4", "end"), handler.events);
-        int writes = client.sink.writes;
+        int writesBefore = client.sink.writeCount;
         handler.response.addHeaders(HeaderFields.of("More", "of it"));
         handler.response.send(OK, ascii("answer"));
         var frames = client.takeFrames();
-        assertEquals(List.of(Http2Frames.HEADERS, Http2Frames.DATA), types(frames));
-        assertEquals(1, client.sink.writes - writes);
+        assertEquals(List.of(Http2Frames.HEADERS, Http2Frames.DATA), frameTypes(frames));
+        assertEquals(1, client.sink.writeCount - writesBefore);
         byte[] head = frames.get(0).payload();
-        assertEquals("200", RawHttp2Client.field(head, ":status"));
-        assertEquals("plain", RawHttp2Client.field(head, "kind"));
-        assertEquals("of it", RawHttp2Client.field(head, "more"));
-        assertEquals("6", RawHttp2Client.field(head, "content-length"));
+        assertEquals("200", RawHttp2Client.headerValue(head, ":status"));
+        assertEquals("plain", RawHttp2Client.headerValue(head, "kind"));
+        assertEquals("of it", RawHttp2Client.headerValue(head, "more"));
+        assertEquals("6", RawHttp2Client.headerValue(head, "content-length"));
         assertArrayEquals(ascii("answer"), frames.get(1).payload());
         assertTrue(frames.get(1).endStream());
 
         client.headers(3, TestService.ECHO)
-                .data(3, RawHttp2Client.message(new byte[1]), true)
+                .data(3, RawHttp2Client.lengthPrefixed(new byte[1]), true)
                 .send();
         assertEquals(List.of("echo 1", "complete"), service.events);
         assertEquals(0, client.connection.activeCallCount());
@@ -118,20 +119,22 @@ final class PlainHttpStreamTest {
 
     @Test
     void requestBodyIsReadWhileResponseIsStreamed() {
-        request(1, "POST", "/page", false).data(1, ascii("one"), false).send();
+        bufferRequestHeaders(1, "POST", "/page", false).data(1, ascii("one"), false).send();
         handler.response.begin(OK);
         handler.response.write(ascii("1"));
-        assertEquals(List.of(Http2Frames.HEADERS, Http2Frames.DATA), types(client.takeFrames()));
+        assertEquals(
+                List.of(Http2Frames.HEADERS, Http2Frames.DATA), frameTypes(client.takeFrames()));
         client.data(1, ascii("more"), false).send();
         handler.response.write(ascii("2"));
         assertEquals(List.of("POST a:1 ", "body 3", "body 4"), handler.events);
         // The response ends before the request, so the server asks the client to stop sending.
         handler.response.end();
-        var last = client.takeFrames();
+        var finalFrames = client.takeFrames();
         assertEquals(
-                List.of(Http2Frames.DATA, Http2Frames.DATA, Http2Frames.RST_STREAM), types(last));
-        assertTrue(last.get(1).endStream());
-        assertEquals(Http2ErrorCode.NO_ERROR, last.get(2).errorCode());
+                List.of(Http2Frames.DATA, Http2Frames.DATA, Http2Frames.RST_STREAM),
+                frameTypes(finalFrames));
+        assertTrue(finalFrames.get(1).endStream());
+        assertEquals(Http2ErrorCode.NO_ERROR, finalFrames.get(2).errorCode());
         client.data(1, ascii("late"), true).send();
         assertEquals(3, handler.events.size());
         assertFalse(client.sink.closed);
@@ -140,8 +143,8 @@ final class PlainHttpStreamTest {
     @Test
     void consumedBodyReplenishesStreamWindow() {
         byte[] chunk = new byte[Http2Frames.DEFAULT_MAX_FRAME_BYTES];
-        request(1, "POST", "/page", false);
-        for (int sent = 0; sent < WINDOW_BYTES / 2; sent += chunk.length) {
+        bufferRequestHeaders(1, "POST", "/page", false);
+        for (int sentBytes = 0; sentBytes < WINDOW_BYTES / 2; sentBytes += chunk.length) {
             client.data(1, chunk, false);
         }
         client.send();
@@ -157,7 +160,7 @@ final class PlainHttpStreamTest {
 
     @Test
     void slowClientAppliesBackpressure() {
-        request(1, "GET", "/page", true).send();
+        bufferRequestHeaders(1, "GET", "/page", true).send();
         handler.response.begin(OK);
         assertTrue(handler.response.isReady());
         // Exceeds the client's window by the readiness threshold.
@@ -173,9 +176,9 @@ final class PlainHttpStreamTest {
 
     @Test
     void resetAndDisconnectCancelRequests() {
-        request(1, "GET", "/page", true).send();
+        bufferRequestHeaders(1, "GET", "/page", true).send();
         client.frame(Http2Frames.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8}).send();
-        request(3, "GET", "/page", true).send();
+        bufferRequestHeaders(3, "GET", "/page", true).send();
         client.connection.disconnected();
         client.runTasks();
         assertEquals(
@@ -185,24 +188,24 @@ final class PlainHttpStreamTest {
 
     @Test
     void headResponseIsSingleFrame() {
-        request(1, "HEAD", "/page", true).send();
+        bufferRequestHeaders(1, "HEAD", "/page", true).send();
         handler.response.send(OK, ascii("not sent"));
         var headers = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
         assertTrue(headers.endStream());
-        assertEquals("8", RawHttp2Client.field(headers.payload(), "content-length"));
+        assertEquals("8", RawHttp2Client.headerValue(headers.payload(), "content-length"));
     }
 
     @Test
     void unhandledRequestReturns415() {
-        request(1, "GET", "/other", true).send();
+        bufferRequestHeaders(1, "GET", "/other", true).send();
         var headers = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
-        assertEquals("415", RawHttp2Client.field(headers.payload(), ":status"));
+        assertEquals("415", RawHttp2Client.headerValue(headers.payload(), ":status"));
     }
 
     /** Browsers ping before they reuse a connection, and do not follow gRPC's keepalive policy. */
     @Test
     void pingPolicyDoesNotApplyToPlainHttpClient() {
-        request(1, "GET", "/page", true).send();
+        bufferRequestHeaders(1, "GET", "/page", true).send();
         for (int i = 0; i < 20; i++) client.bytes(Http2Frames.ping(false, i));
         assertTrue(client.send());
         assertEquals(20, client.takeFrames().size());

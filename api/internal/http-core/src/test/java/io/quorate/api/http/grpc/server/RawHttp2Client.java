@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 final class RawHttp2Client {
     /** A frame sent by the server. */
     record Frame(int type, int flags, int stream, byte[] payload) {
-        boolean ack() {
+        boolean isAck() {
             return (flags & Http2Frames.FLAG_ACK) != 0;
         }
 
@@ -54,7 +54,7 @@ final class RawHttp2Client {
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
     private final List<Frame> receivedFrames = new ArrayList<>();
     private final Http2FrameReader reader;
-    private final ByteArrayOutputStream batch = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream unsentBytes = new ByteArrayOutputStream();
     private int readOffset;
 
     RawHttp2Client(
@@ -99,12 +99,12 @@ final class RawHttp2Client {
     /** Collects the server's output in memory. */
     static final class Sink implements ByteSink {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        int writes;
+        int writeCount;
         boolean closed;
 
         @Override
         public synchronized void write(byte[] source, int offset, int length) {
-            writes++;
+            writeCount++;
             bytes.write(source, offset, length);
         }
 
@@ -121,7 +121,7 @@ final class RawHttp2Client {
     // ---- Sending
 
     RawHttp2Client bytes(byte[] data) {
-        batch.writeBytes(data);
+        unsentBytes.writeBytes(data);
         return this;
     }
 
@@ -131,7 +131,7 @@ final class RawHttp2Client {
         return bytes(header).bytes(payload);
     }
 
-    static byte[] requestBlock(String path, String... extraHeaders) {
+    static byte[] requestHeaderBlock(String path, String... extraHeaders) {
         HeaderBlockBuilder block =
                 new HeaderBlockBuilder()
                         .add(":method", "POST")
@@ -151,18 +151,20 @@ final class RawHttp2Client {
                 Http2Frames.HEADERS,
                 Http2Frames.FLAG_END_HEADERS,
                 stream,
-                requestBlock(path, extraHeaders));
+                requestHeaderBlock(path, extraHeaders));
     }
 
-    static byte[] message(byte[] payload) {
-        byte[] framed = new byte[5 + payload.length];
-        Http2Frames.putInt(framed, 1, payload.length);
-        System.arraycopy(payload, 0, framed, 5, payload.length);
-        return framed;
+    /** Returns the payload as an uncompressed gRPC message, with its five-byte prefix. */
+    static byte[] lengthPrefixed(byte[] payload) {
+        byte[] framedMessage = new byte[5 + payload.length];
+        Http2Frames.putInt(framedMessage, 1, payload.length);
+        System.arraycopy(payload, 0, framedMessage, 5, payload.length);
+        return framedMessage;
     }
 
-    RawHttp2Client data(int stream, byte[] payload, boolean end) {
-        return frame(Http2Frames.DATA, end ? Http2Frames.FLAG_END_STREAM : 0, stream, payload);
+    RawHttp2Client data(int stream, byte[] payload, boolean endStream) {
+        return frame(
+                Http2Frames.DATA, endStream ? Http2Frames.FLAG_END_STREAM : 0, stream, payload);
     }
 
     /**
@@ -170,8 +172,8 @@ final class RawHttp2Client {
      * open.
      */
     boolean send() {
-        byte[] allBytes = batch.toByteArray();
-        batch.reset();
+        byte[] allBytes = unsentBytes.toByteArray();
+        unsentBytes.reset();
         boolean open = connection.receive(allBytes, 0, allBytes.length);
         connection.readComplete();
         runTasks();
@@ -180,8 +182,8 @@ final class RawHttp2Client {
 
     /** Delivers the buffered frames one byte at a time. */
     void sendByteByByte() {
-        byte[] allBytes = batch.toByteArray();
-        batch.reset();
+        byte[] allBytes = unsentBytes.toByteArray();
+        unsentBytes.reset();
         for (int i = 0; i < allBytes.length; i++) {
             connection.receive(allBytes, i, 1);
         }
@@ -225,19 +227,22 @@ final class RawHttp2Client {
         return matchingFrames.getFirst();
     }
 
-    /** Returns a field of a header block from the server, which never uses the dynamic table. */
-    static String field(byte[] block, String name) {
+    /**
+     * Returns the value of a header in a header block from the server, or an empty string if it is
+     * absent. Assumes that the server never uses the dynamic table.
+     */
+    static String headerValue(byte[] block, String name) {
         int position = 0;
         while (position < block.length) {
-            int first = block[position++] & 255;
-            if (first >= 0x80) {
-                if (name.equals(":status") && first == 0x88) {
+            int firstByte = block[position++] & 255;
+            if (firstByte >= 0x80) {
+                if (name.equals(":status") && firstByte == 0x88) {
                     return "200";
                 }
                 continue;
             }
             String key = ":status";
-            if (first == 0) {
+            if (firstByte == 0) {
                 int length = block[position] & 127;
                 key =
                         new String(

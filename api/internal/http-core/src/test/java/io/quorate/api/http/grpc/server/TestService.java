@@ -32,14 +32,14 @@ public final class TestService {
         return ServerServiceDefinition.builder("t.T")
                 .addMethod(
                         method("Echo", MethodDescriptor.MethodType.UNARY),
-                        (call, headers) -> echo(call))
+                        (call, headers) -> startEchoCall(call))
                 .addMethod(
                         method("Stream", MethodDescriptor.MethodType.BIDI_STREAMING),
                         (call, headers) -> stream(call))
                 .build();
     }
 
-    private ServerCall.Listener<byte[]> echo(ServerCall<byte[], byte[]> call) {
+    private ServerCall.Listener<byte[]> startEchoCall(ServerCall<byte[], byte[]> call) {
         call.request(2);
         return new ServerCall.Listener<>() {
             private byte[] message;
@@ -75,8 +75,8 @@ public final class TestService {
         };
     }
 
-    private ServerCall.Listener<byte[]> stream(ServerCall<byte[], byte[]> newCall) {
-        call = newCall;
+    private ServerCall.Listener<byte[]> stream(ServerCall<byte[], byte[]> streamingCall) {
+        call = streamingCall;
         events.add("start");
         return new ServerCall.Listener<>() {
             @Override

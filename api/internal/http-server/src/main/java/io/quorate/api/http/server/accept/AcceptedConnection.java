@@ -58,15 +58,16 @@ final class AcceptedConnection implements ServerConnection, InterruptableTask<Vo
         connection.handle(limit);
     }
 
-    private HelidonSocket wrapWithTls(SSLContext tls) {
+    private HelidonSocket wrapWithTls(SSLContext sslContext) {
         HelidonSocket socket = plainContext.serverSocket();
         SSLEngine engine;
         try {
             engine =
-                    plainContext.remotePeer().address() instanceof InetSocketAddress client
-                            ? tls.createSSLEngine(
-                                    client.getAddress().getHostAddress(), client.getPort())
-                            : tls.createSSLEngine(selector.address(), -1);
+                    plainContext.remotePeer().address() instanceof InetSocketAddress clientAddress
+                            ? sslContext.createSSLEngine(
+                                    clientAddress.getAddress().getHostAddress(),
+                                    clientAddress.getPort())
+                            : sslContext.createSSLEngine(selector.address(), -1);
         } catch (UncheckedIOException e) {
             // The cause has already been logged.
             throw new CloseConnectionException("no usable server certificate", e);
@@ -79,7 +80,7 @@ final class AcceptedConnection implements ServerConnection, InterruptableTask<Vo
                         socket.socketId());
         engine.setHandshakeApplicationProtocolSelector((ignored, offeredProtocols) ->
                 offeredProtocols.stream()
-                        .filter(selector.protocols()::contains)
+                        .filter(selector.alpnProtocols()::contains)
                         .findFirst()
                         .orElse(null));
         return tlsSocket;

@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Accepts connections before the server is ready, leaving their data in the socket until it is.
- * Like etcd, a member thereby has its ports open while it waits for its cluster.
+ * Accepts connections before the server is ready, but leaves their data in the socket until then.
+ * As in etcd, a member's ports are therefore open while it waits for its cluster.
  */
 public final class GatedConnectionSelector implements ServerConnectionSelector {
     private final ServerConnectionSelector delegate;
@@ -80,24 +80,24 @@ public final class GatedConnectionSelector implements ServerConnectionSelector {
             } catch (CompletionException e) {
                 throw new CloseConnectionException("the server failed to start", e);
             }
-            ServerConnection current = delegate.connection(context);
-            connection = current;
+            ServerConnection currentConnection = delegate.connection(context);
+            connection = currentConnection;
             // Either close() observes the connection, or this thread observes the close.
             if (closed.isDone()) throw new CloseConnectionException("closed before it was served");
-            current.handle(limit);
+            currentConnection.handle(limit);
         }
 
         @Override
         public Duration idleTime() {
-            ServerConnection current = connection;
-            return current == null ? Duration.ZERO : current.idleTime();
+            ServerConnection currentConnection = connection;
+            return currentConnection == null ? Duration.ZERO : currentConnection.idleTime();
         }
 
         @Override
         public void close(boolean interrupt) {
             closed.complete(null);
-            ServerConnection current = connection;
-            if (current != null) current.close(interrupt);
+            ServerConnection currentConnection = connection;
+            if (currentConnection != null) currentConnection.close(interrupt);
         }
     }
 }

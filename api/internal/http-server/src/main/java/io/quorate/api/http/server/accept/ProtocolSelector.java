@@ -37,7 +37,7 @@ public final class ProtocolSelector implements ServerConnectionSelector {
     private final Optional<SSLContext> tls;
     private final String address;
     private final List<ServerConnectionSelector> selectors;
-    private final Set<String> protocols = new TreeSet<>();
+    private final Set<String> alpnProtocols = new TreeSet<>();
 
     /**
      * Creates a selector.
@@ -52,7 +52,7 @@ public final class ProtocolSelector implements ServerConnectionSelector {
         this.address = address;
         this.selectors = List.copyOf(selectors);
         for (ServerConnectionSelector candidate : selectors) {
-            protocols.addAll(candidate.supportedApplicationProtocols());
+            alpnProtocols.addAll(candidate.supportedApplicationProtocols());
         }
     }
 
@@ -66,8 +66,8 @@ public final class ProtocolSelector implements ServerConnectionSelector {
     }
 
     /** Returns the protocols that ALPN may negotiate. */
-    Set<String> protocols() {
-        return protocols;
+    Set<String> alpnProtocols() {
+        return alpnProtocols;
     }
 
     Optional<SSLContext> tls() {

@@ -33,7 +33,7 @@ public final class CorsFilter implements Filter {
     private static final HeaderFields WILDCARD_HEADERS = corsHeaders(WILDCARD);
 
     private final boolean allowAnyOrigin;
-    private final OriginPolicy policy;
+    private final OriginPolicy originPolicy;
 
     /**
      * Creates a filter from the same arguments as {@link OriginPolicy}. With no origins, responses
@@ -44,9 +44,9 @@ public final class CorsFilter implements Filter {
         this(origins.isEmpty() || origins.contains(WILDCARD), new OriginPolicy(origins, hostNames));
     }
 
-    private CorsFilter(boolean allowAnyOrigin, OriginPolicy policy) {
+    private CorsFilter(boolean allowAnyOrigin, OriginPolicy originPolicy) {
         this.allowAnyOrigin = allowAnyOrigin;
-        this.policy = policy;
+        this.originPolicy = originPolicy;
     }
 
     /** Returns a filter that allows only the server's own origin and sends no CORS headers. */
@@ -54,8 +54,8 @@ public final class CorsFilter implements Filter {
         return new CorsFilter(false, new OriginPolicy(Set.of(), hostNames));
     }
 
-    OriginPolicy policy() {
-        return policy;
+    OriginPolicy originPolicy() {
+        return originPolicy;
     }
 
     @Override
@@ -72,7 +72,7 @@ public final class CorsFilter implements Filter {
             response.send(new byte[0]);
         } else if (method.equals(Method.GET)
                 || method.equals(Method.HEAD)
-                || policy.allows(PlainResponses.headers(request), request.isSecure())) {
+                || originPolicy.allows(PlainResponses.headerLookup(request), request.isSecure())) {
             chain.proceed();
         } else {
             PlainResponses.sendError(
@@ -97,7 +97,7 @@ public final class CorsFilter implements Filter {
         if (allowAnyOrigin) {
             return WILDCARD;
         }
-        return policy.isListed(origin) ? origin : "";
+        return originPolicy.isListed(origin) ? origin : "";
     }
 
     private static HeaderFields corsHeaders(String origin) {

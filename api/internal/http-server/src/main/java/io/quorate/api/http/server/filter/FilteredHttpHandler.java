@@ -15,25 +15,25 @@ import java.nio.charset.StandardCharsets;
  * {@link OriginPolicy} before it delegates to a handler.
  */
 public final class FilteredHttpHandler implements HttpHandler {
-    private static final HeaderFields TEXT =
+    private static final HeaderFields PLAIN_TEXT_HEADERS =
             HeaderFields.of(
                     "Content-Type",
                     "text/plain; charset=utf-8",
                     "X-Content-Type-Options",
                     "nosniff");
-    private static final ResponseHead MISDIRECTED = new ResponseHead(421, TEXT);
-    private static final ResponseHead FORBIDDEN = new ResponseHead(403, TEXT);
+    private static final ResponseHead MISDIRECTED = new ResponseHead(421, PLAIN_TEXT_HEADERS);
+    private static final ResponseHead FORBIDDEN = new ResponseHead(403, PLAIN_TEXT_HEADERS);
     private static final ResponseHead OPTIONS_RESPONSE = new ResponseHead(200, HeaderFields.of());
 
     private final HttpHandler delegate;
     private final HostAllowlistFilter hostAllowlist;
-    private final CorsFilter cors;
+    private final CorsFilter corsFilter;
 
     public FilteredHttpHandler(
-            HttpHandler delegate, HostAllowlistFilter hostAllowlist, CorsFilter cors) {
+            HttpHandler delegate, HostAllowlistFilter hostAllowlist, CorsFilter corsFilter) {
         this.delegate = delegate;
         this.hostAllowlist = hostAllowlist;
-        this.cors = cors;
+        this.corsFilter = corsFilter;
     }
 
     @Override
@@ -47,19 +47,20 @@ public final class FilteredHttpHandler implements HttpHandler {
         boolean encrypted =
                 Boolean.TRUE.equals(request.attributes().get(ConnectionAttributes.ENCRYPTED));
         if (!encrypted && !hostAllowlist.allows(host)) {
-            String message = HostAllowlistFilter.logRejection(host) + "\n";
+            String message = HostAllowlistFilter.logAndDescribeRejection(host) + "\n";
             return HttpRequestListener.discardingBody(
                     () -> response.send(MISDIRECTED, message.getBytes(StandardCharsets.UTF_8)));
         }
-        cors.headersFor(request.header("origin")).ifPresent(response::addHeaders);
+        corsFilter.headersFor(request.header("origin")).ifPresent(response::addHeaders);
         if (request.method().equals("OPTIONS")) {
             return HttpRequestListener.discardingBody(
                     () -> response.send(OPTIONS_RESPONSE, new byte[0]));
         }
-        if (!cors.policy().allows(request::header, encrypted)) {
-            byte[] rejection =
+        if (!corsFilter.originPolicy().allows(request::header, encrypted)) {
+            byte[] rejectionBody =
                     (OriginPolicy.REJECTION_MESSAGE + "\n").getBytes(StandardCharsets.UTF_8);
-            return HttpRequestListener.discardingBody(() -> response.send(FORBIDDEN, rejection));
+            return HttpRequestListener.discardingBody(
+                    () -> response.send(FORBIDDEN, rejectionBody));
         }
         return delegate.open(request, response);
     }

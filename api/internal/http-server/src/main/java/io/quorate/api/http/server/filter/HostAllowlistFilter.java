@@ -19,16 +19,16 @@ public final class HostAllowlistFilter implements Filter {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.http");
     private static final Status MISDIRECTED = Status.create(421, "Misdirected Request");
 
-    private final Set<String> hosts;
+    private final Set<String> allowedHosts;
 
     /**
      * Creates a filter.
      *
-     * @param hosts the allowed host names, without ports; all hosts are allowed if the set is empty
-     *     or contains {@code *}
+     * @param allowedHosts the allowed host names, without ports; all hosts are allowed if the set
+     *     is empty or contains {@code *}
      */
-    public HostAllowlistFilter(Set<String> hosts) {
-        this.hosts = Set.copyOf(hosts);
+    public HostAllowlistFilter(Set<String> allowedHosts) {
+        this.allowedHosts = Set.copyOf(allowedHosts);
     }
 
     @Override
@@ -37,7 +37,7 @@ public final class HostAllowlistFilter implements Filter {
         if (request.isSecure() || allows(host)) {
             chain.proceed();
         } else {
-            PlainResponses.sendError(request, response, MISDIRECTED, logRejection(host));
+            PlainResponses.sendError(request, response, MISDIRECTED, logAndDescribeRejection(host));
         }
     }
 
@@ -47,11 +47,13 @@ public final class HostAllowlistFilter implements Filter {
      * @param hostHeader the {@code Host} header; empty if it is absent
      */
     boolean allows(String hostHeader) {
-        return hosts.isEmpty() || hosts.contains("*") || hosts.contains(hostName(hostHeader));
+        return allowedHosts.isEmpty()
+                || allowedHosts.contains("*")
+                || allowedHosts.contains(hostName(hostHeader));
     }
 
     /** Logs the rejection of a host, and returns the error message for the client. */
-    static String logRejection(String hostHeader) {
+    static String logAndDescribeRejection(String hostHeader) {
         String host = hostName(hostHeader);
         LOG.log(
                 Level.WARNING,

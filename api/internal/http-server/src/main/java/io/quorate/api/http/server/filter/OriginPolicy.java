@@ -92,17 +92,19 @@ public final class OriginPolicy implements ServerInterceptor {
      *
      * @param headers returns the value for a lower-case header name, or an empty string
      */
-    boolean allows(UnaryOperator<String> headers, boolean tls) {
+    boolean allows(UnaryOperator<String> headers, boolean encrypted) {
         String origin = headers.apply("origin");
         if (origin.isEmpty() || isListed(origin)) return true;
         String host = headers.apply("host");
-        String name = PORT.matcher(host).replaceFirst("").toLowerCase(Locale.ROOT);
-        if (!tls && !LOCALHOST_OR_IP.matcher(name).matches() && !hostNames.contains(name)) {
+        String hostName = PORT.matcher(host).replaceFirst("").toLowerCase(Locale.ROOT);
+        if (!encrypted
+                && !LOCALHOST_OR_IP.matcher(hostName).matches()
+                && !hostNames.contains(hostName)) {
             return false;
         }
         // Behind a reverse proxy only the browser knows the server's origin.
         return headers.apply("sec-fetch-site").equals("same-origin")
-                || canonical(origin).equals(canonical((tls ? "https://" : "http://") + host));
+                || canonical(origin).equals(canonical((encrypted ? "https://" : "http://") + host));
     }
 
     @Override

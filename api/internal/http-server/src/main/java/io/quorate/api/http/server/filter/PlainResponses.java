@@ -33,7 +33,7 @@ public final class PlainResponses {
     }
 
     /** Wraps a handler so that all methods except GET, including HEAD, get status 405. */
-    public static Handler getOnly(Handler handler) {
+    public static Handler allowOnlyGet(Handler handler) {
         return (request, response) -> {
             if (request.prologue().method().equals(Method.GET)) {
                 handler.handle(request, response);
@@ -48,7 +48,7 @@ public final class PlainResponses {
      * Returns a function that looks up a request header by name, yielding an empty string if it is
      * absent.
      */
-    public static UnaryOperator<String> headers(ServerRequest request) {
+    public static UnaryOperator<String> headerLookup(ServerRequest request) {
         return name -> request.headers().first(HeaderNames.create(name)).orElse("");
     }
 

@@ -16,6 +16,7 @@ import java.util.List;
 public final class PeerAttributes {
     private PeerAttributes() {}
 
+    /** Returns the transport attributes of the given connection. */
     public static Attributes of(ConnectionContext context) {
         PeerInfo peer = context.remotePeer();
         Attributes.Builder attributes =

@@ -9,13 +9,13 @@ import io.helidon.webserver.http1.Http1ConnectionSelector;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 
 /**
- * The context of a connection on which Helidon serves exactly one request. Our own parsers
- * determine where a request ends. To prevent request smuggling, the connection is closed if Helidon
- * finds a second request, before that request is routed. Not thread-safe.
+ * The context of a connection on which Helidon serves exactly one request. Quorate's parsers, not
+ * Helidon's, determine where a request ends. To prevent request smuggling, the connection is closed
+ * if Helidon finds a second request, before that request is routed. Not thread-safe.
  */
 public abstract class SingleRequestContext extends ForwardingConnectionContext {
     /** Helidon's HTTP/1.1 implementation. Use it only with contexts of this class. */
-    public static final ServerConnectionSelector HTTP1 =
+    public static final ServerConnectionSelector HELIDON_HTTP1_SELECTOR =
             Http1ConnectionSelector.builder()
                     .config(
                             Http1Config.builder()

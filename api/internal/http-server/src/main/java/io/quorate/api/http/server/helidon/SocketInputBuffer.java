@@ -19,8 +19,8 @@ public final class SocketInputBuffer {
     private final DataReader prefetchReader;
 
     private byte[] bytes = {};
-    private int from;
-    private int to;
+    private int position;
+    private int limit;
 
     public SocketInputBuffer(HelidonSocket socket, DataReader prefetchReader) {
         this.socket = socket;
@@ -28,27 +28,27 @@ public final class SocketInputBuffer {
     }
 
     /**
-     * Returns the buffer. Unconsumed bytes lie between {@link #from()} and {@link #to()}, until the
-     * next {@link #fill}.
+     * Returns the buffer. Unconsumed bytes lie between {@link #position()} and {@link #limit()}.
+     * The array and both offsets are valid until the next {@link #fill}.
      */
     public byte[] bytes() {
         return bytes;
     }
 
-    public int from() {
-        return from;
+    public int position() {
+        return position;
     }
 
-    public int to() {
-        return to;
+    public int limit() {
+        return limit;
     }
 
     public int available() {
-        return to - from;
+        return limit - position;
     }
 
     public void consume(int count) {
-        from += count;
+        position += count;
     }
 
     /**
@@ -61,16 +61,16 @@ public final class SocketInputBuffer {
         if (chunk == null) {
             return false;
         }
-        if (from == to) {
+        if (position == limit) {
             bytes = chunk;
-            from = 0;
-            to = chunk.length;
+            position = 0;
+            limit = chunk.length;
             return true;
         }
-        byte[] combinedBytes = Arrays.copyOfRange(bytes, from, to + chunk.length);
-        System.arraycopy(chunk, 0, combinedBytes, to - from, chunk.length);
-        to = combinedBytes.length;
-        from = 0;
+        byte[] combinedBytes = Arrays.copyOfRange(bytes, position, limit + chunk.length);
+        System.arraycopy(chunk, 0, combinedBytes, limit - position, chunk.length);
+        limit = combinedBytes.length;
+        position = 0;
         bytes = combinedBytes;
         return true;
     }

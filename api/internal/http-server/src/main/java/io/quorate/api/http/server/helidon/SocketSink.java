@@ -53,8 +53,8 @@ public final class SocketSink implements ByteSink {
     }
 
     /**
-     * Closes the socket. Closing a TLS socket waits for any blocked write, so in that case the
-     * reader thread is interrupted instead, which closes the underlying channel.
+     * Closes the socket. Closing a TLS socket would wait for a blocked write, so while a write is
+     * in progress the reader thread is interrupted instead, which closes the underlying channel.
      */
     @Override
     public void close() {

@@ -28,13 +28,13 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
     private final DataReader reader = DataReader.create(this::readChunk);
     private final SocketInputBuffer input;
     private final RequestHead head;
-    private final RequestBodyReader body;
+    private final RequestBodyReader bodyReader;
 
     /** The request head; null once Helidon has read it. */
     private byte @Nullable [] headBytes;
 
     private boolean bodyEnded;
-    private boolean finished;
+    private boolean connectionReusable;
 
     /**
      * Consumes the request head from the input.
@@ -46,18 +46,18 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
         super(connection);
         this.input = input;
         this.head = head;
-        byte[] originalHead = Arrays.copyOfRange(input.bytes(), input.from(), headEnd);
+        byte[] originalHead = Arrays.copyOfRange(input.bytes(), input.position(), headEnd);
         this.headBytes =
-                head.http10() || hasExpect(head) ? rewriteHead(originalHead) : originalHead;
-        input.consume(headEnd - input.from());
-        this.body = new RequestBodyReader(input, head.bodyBytes());
+                head.http10() || hasExpectHeader(head) ? rewriteHead(originalHead) : originalHead;
+        input.consume(headEnd - input.position());
+        this.bodyReader = new RequestBodyReader(input, head.bodyBytes());
     }
 
     /**
      * Returns whether any header of the request is named {@code Expect}, which is the check that
      * Helidon makes.
      */
-    private static boolean hasExpect(RequestHead head) {
+    private static boolean hasExpectHeader(RequestHead head) {
         List<String> names = new ArrayList<>();
         head.request().forEachHeader((name, value) -> names.add(name));
         return names.contains("expect");
@@ -78,10 +78,10 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
                 new String(originalHead, StandardCharsets.ISO_8859_1)
                         .replaceAll("(?i)\r\nexpect:[^\r]*", "");
         String hostHeader = head.request().header("host").isEmpty() ? "Host: unknown\r\n" : "";
-        String rewritten =
+        String rewrittenHead =
                 text.replaceFirst(
                         " HTTP/1\\.0\r\n", " HTTP/1.1\r\nConnection: close\r\n" + hostHeader);
-        return rewritten.getBytes(StandardCharsets.ISO_8859_1);
+        return rewrittenHead.getBytes(StandardCharsets.ISO_8859_1);
     }
 
     @Override
@@ -90,8 +90,8 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
     }
 
     /** Returns whether the request was served completely, so that the connection can be reused. */
-    boolean isFinished() {
-        return finished;
+    boolean isConnectionReusable() {
+        return connectionReusable;
     }
 
     /**
@@ -101,10 +101,10 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
     void drainBody() {
         try {
             int drainedBytes = 0;
-            for (int count = body.next();
+            for (int count = bodyReader.awaitBytes();
                     count > 0 && drainedBytes < MAX_DRAIN_BYTES;
-                    count = body.next()) {
-                body.consume(count);
+                    count = bodyReader.awaitBytes()) {
+                bodyReader.consume(count);
                 drainedBytes += count;
             }
         } catch (EOFException | BadRequestException e) {
@@ -119,7 +119,7 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
             return bytes;
         }
         if (bodyEnded) {
-            finished = true;
+            connectionReusable = true;
             return null;
         }
         try {
@@ -130,9 +130,9 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
     }
 
     private byte @Nullable [] nextBodyChunk() throws EOFException, BadRequestException {
-        int count = body.next();
-        byte[] data = Arrays.copyOfRange(input.bytes(), input.from(), input.from() + count);
-        body.consume(count);
+        int count = bodyReader.awaitBytes();
+        byte[] data = Arrays.copyOfRange(input.bytes(), input.position(), input.position() + count);
+        bodyReader.consume(count);
         boolean chunked = head.bodyBytes() == RequestHead.CHUNKED;
         bodyEnded = count == 0;
         if (!chunked) {

@@ -23,14 +23,14 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     /** The space reserved for the {@code Date} header and the header that delimits the body. */
     private static final int GENERATED_HEADER_BYTES = 128;
 
-    private static final byte[] OK = ascii("HTTP/1.1 200 OK\r\n");
-    private static final byte[] DATE = ascii("Date: ");
-    private static final byte[] LENGTH = ascii("Content-Length: ");
-    private static final byte[] CHUNKED = ascii("Transfer-Encoding: chunked\r\n");
-    private static final byte[] CLOSE = ascii("Connection: close\r\n");
+    private static final byte[] OK_STATUS_LINE = ascii("HTTP/1.1 200 OK\r\n");
+    private static final byte[] DATE_PREFIX = ascii("Date: ");
+    private static final byte[] CONTENT_LENGTH_PREFIX = ascii("Content-Length: ");
+    private static final byte[] CHUNKED_HEADER = ascii("Transfer-Encoding: chunked\r\n");
+    private static final byte[] CONNECTION_CLOSE_HEADER = ascii("Connection: close\r\n");
     private static final byte[] CRLF = ascii("\r\n");
     private static final byte[] LAST_CHUNK = ascii("0\r\n\r\n");
-    private static final byte[] CONTINUE = ascii("HTTP/1.1 100 Continue\r\n\r\n");
+    private static final byte[] CONTINUE_RESPONSE = ascii("HTTP/1.1 100 Continue\r\n\r\n");
     private static final byte[] EMPTY = {};
 
     /** A response with this status has neither a body nor a {@code Content-Length}. */
@@ -39,7 +39,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     private static final int SWITCHING_PROTOCOLS = 101;
 
     private final SocketSink sink;
-    private final RequestHead request;
+    private final RequestHead requestHead;
     private final boolean closeConnection;
     private final Runnable flushAction = this::flush;
 
@@ -57,7 +57,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     private boolean closeDelimited;
 
     private boolean started;
-    private boolean complete;
+    private boolean fullyWritten;
     private boolean ended;
 
     /**
@@ -65,23 +65,23 @@ final class Http1ResponseWriter implements HttpResponseWriter {
      *
      * @param closeConnection whether to close the connection after this response
      */
-    Http1ResponseWriter(SocketSink sink, RequestHead request, boolean closeConnection) {
+    Http1ResponseWriter(SocketSink sink, RequestHead requestHead, boolean closeConnection) {
         this.sink = sink;
-        this.request = request;
+        this.requestHead = requestHead;
         this.closeConnection = closeConnection;
     }
 
     @Override
     public synchronized void addHeaders(HeaderFields fields) {
-        byte[] combined =
+        byte[] combinedHeaders =
                 Arrays.copyOf(extraHeaders, extraHeaders.length + fields.encodeHttp1().length);
         System.arraycopy(
                 fields.encodeHttp1(),
                 0,
-                combined,
+                combinedHeaders,
                 extraHeaders.length,
                 fields.encodeHttp1().length);
-        extraHeaders = combined;
+        extraHeaders = combinedHeaders;
     }
 
     @Override
@@ -98,12 +98,12 @@ final class Http1ResponseWriter implements HttpResponseWriter {
                         + GENERATED_HEADER_BYTES);
         append(head);
         if (head.status() != NO_CONTENT) {
-            append(LENGTH);
+            append(CONTENT_LENGTH_PREFIX);
             append(ascii(Integer.toString(body.length)));
             append(CRLF);
         }
         append(CRLF);
-        if (!request.request().method().equals("HEAD")) {
+        if (!requestHead.request().method().equals("HEAD")) {
             append(body);
         }
         finish();
@@ -113,18 +113,18 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     public synchronized void begin(ResponseHead head) {
         this.pendingHead = head;
         this.started = true;
-        this.closeDelimited = request.http10() || head.status() == SWITCHING_PROTOCOLS;
+        this.closeDelimited = requestHead.http10() || head.status() == SWITCHING_PROTOCOLS;
     }
 
     /** Returns whether the connection has switched to another protocol. */
     synchronized boolean isUpgraded() {
-        return closeDelimited && !request.http10();
+        return closeDelimited && !requestHead.http10();
     }
 
     /** Sends {@code 100 Continue}, unless the response has already started. */
     synchronized void sendContinue() {
         if (!started && !ended) {
-            append(CONTINUE);
+            append(CONTINUE_RESPONSE);
             flush();
         }
     }
@@ -139,7 +139,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     private void appendPendingHead() {
         if (pendingHead != null) {
             append(pendingHead);
-            append(closeDelimited ? EMPTY : CHUNKED);
+            append(closeDelimited ? EMPTY : CHUNKED_HEADER);
             append(CRLF);
             pendingHead = null;
         }
@@ -173,7 +173,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         }
         if (pendingHead != null) {
             append(pendingHead);
-            append(LENGTH);
+            append(CONTENT_LENGTH_PREFIX);
             append(ascii("0"));
             append(CRLF);
             append(CRLF);
@@ -186,7 +186,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
 
     private void finish() {
         flush();
-        complete = true;
+        fullyWritten = true;
         ended = true;
         notifyAll();
         if (closeConnection || closeDelimited) {
@@ -217,8 +217,8 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     }
 
     /** Returns whether the entire response has been written. */
-    synchronized boolean isComplete() {
-        return complete;
+    synchronized boolean isFullyWritten() {
+        return fullyWritten;
     }
 
     synchronized void awaitEnd() throws InterruptedException {
@@ -228,13 +228,13 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     }
 
     private void append(ResponseHead head) {
-        append(head.status() == 200 ? OK : statusLine(head));
+        append(head.status() == 200 ? OK_STATUS_LINE : statusLine(head));
         append(head.fields().encodeHttp1());
         append(extraHeaders);
-        append(DATE);
+        append(DATE_PREFIX);
         append(DateTime.http1Bytes());
         if (closeConnection && head.status() != SWITCHING_PROTOCOLS) {
-            append(CLOSE);
+            append(CONNECTION_CLOSE_HEADER);
         }
     }
 
@@ -255,7 +255,8 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     /** Writes the buffer to the socket, and closes the connection if that fails. */
     private synchronized void flush() {
         if (bufferedBytes == 0) {
-            return; // A batch may end after this response, when the next one has already started.
+            return; // A deferred SendBatch flush may run after this response has ended and the next
+            // has started, and must then not touch the socket.
         }
         try {
             sink.write(buffer, 0, bufferedBytes);

@@ -18,12 +18,13 @@ public final class Http1Selector implements ServerConnectionSelector {
 
     private final HttpHandler handler;
     private final ReadHeaderTimeout headerTimeout;
-    private final ServerConnectionSelector helidonSelector = SingleRequestContext.HTTP1;
+    private final ServerConnectionSelector helidonSelector =
+            SingleRequestContext.HELIDON_HTTP1_SELECTOR;
 
     /**
      * Creates a selector.
      *
-     * @param handler handles requests ahead of Helidon's routing
+     * @param handler handles the requests that it accepts; all others go to Helidon's routing
      */
     public Http1Selector(HttpHandler handler, ReadHeaderTimeout headerTimeout) {
         this.handler = handler;

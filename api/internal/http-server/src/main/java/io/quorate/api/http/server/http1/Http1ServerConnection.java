@@ -33,7 +33,7 @@ public final class Http1ServerConnection implements ServerConnection {
     private static final int MAX_HEAD_BYTES = 64 << 10;
 
     /** The first byte of a ClientHello (RFC 8446, section 5.1). */
-    private static final byte TLS_HANDSHAKE = 22;
+    private static final byte TLS_HANDSHAKE_RECORD_TYPE = 22;
 
     private static final HeaderFields ERROR_HEADERS =
             HeaderFields.of("Content-Type", "text/plain; charset=utf-8", "Connection", "close");
@@ -79,7 +79,7 @@ public final class Http1ServerConnection implements ServerConnection {
     public void handle(Limit limit) throws InterruptedException {
         sink.setReaderThread(Thread.currentThread());
         try {
-            while (serveNext(limit)) {
+            while (serveNextRequest(limit)) {
                 lastActivityNanos = System.nanoTime();
             }
         } catch (BadRequestException e) {
@@ -93,7 +93,7 @@ public final class Http1ServerConnection implements ServerConnection {
             // A pending timeout would retain the connection's buffers for minutes, so it is
             // cancelled.
             headerTimeout.cancel(context);
-            if (exchange != null && !exchange.response().isComplete()) {
+            if (exchange != null && !exchange.response().isFullyWritten()) {
                 exchange.listener().onCancel();
             }
             sink.close();
@@ -101,13 +101,13 @@ public final class Http1ServerConnection implements ServerConnection {
     }
 
     /** Serves one request. Returns false if the connection must be closed. */
-    private boolean serveNext(Limit limit)
+    private boolean serveNextRequest(Limit limit)
             throws EOFException, BadRequestException, InterruptedException {
-        int headEnd = awaitHead();
+        int headEnd = awaitRequestHead();
         if (exchange != null) {
             exchange.response().awaitEnd();
         }
-        RequestHead head = RequestHead.parse(input.bytes(), input.from(), headEnd, attributes);
+        RequestHead head = RequestHead.parse(input.bytes(), input.position(), headEnd, attributes);
         boolean closeAfterResponse = head.closeConnection() || stopping;
         Http1ResponseWriter response = new Http1ResponseWriter(sink, head, closeAfterResponse);
         if (!handler.canHandle(head.request())) {
@@ -118,7 +118,7 @@ public final class Http1ServerConnection implements ServerConnection {
         }
         HttpRequestListener listener = handler.open(head.request(), response);
         exchange = new Exchange(listener, response);
-        input.consume(headEnd - input.from());
+        input.consume(headEnd - input.position());
         readBody(listener, head, response);
         return !(closeAfterResponse || stopping) || !response.isEnded();
     }
@@ -126,17 +126,20 @@ public final class Http1ServerConnection implements ServerConnection {
     /**
      * Blocks until a complete request head has arrived, and returns its end offset in the input.
      */
-    private int awaitHead() throws EOFException, BadRequestException {
-        int scanned = 0;
+    private int awaitRequestHead() throws EOFException, BadRequestException {
+        int scannedBytes = 0;
         boolean timeoutStarted = false;
         while (true) {
             skipLeadingLineBreaks();
-            if (input.available() > 0 && input.bytes()[input.from()] == TLS_HANDSHAKE) {
+            if (input.available() > 0
+                    && input.bytes()[input.position()] == TLS_HANDSHAKE_RECORD_TYPE) {
                 // Rejects a TLS client immediately. It would never complete a request head, and
                 // would wait until its own timeout.
                 throw new BadRequestException(400);
             }
-            int end = RequestHead.findEnd(input.bytes(), input.from() + scanned, input.to());
+            int end =
+                    RequestHead.findEnd(
+                            input.bytes(), input.position() + scannedBytes, input.limit());
             if (end > 0) {
                 if (timeoutStarted) {
                     headerTimeout.cancel(context);
@@ -151,7 +154,7 @@ public final class Http1ServerConnection implements ServerConnection {
                 headerTimeout.start(context);
             }
             // The last three bytes may be the start of the terminating CRLF CRLF.
-            scanned = Math.max(0, input.available() - 3);
+            scannedBytes = Math.max(0, input.available() - 3);
             idle = !timeoutStarted;
             boolean open = input.fill();
             idle = false;
@@ -161,9 +164,9 @@ public final class Http1ServerConnection implements ServerConnection {
         }
     }
 
-    /** Old clients send an extra CRLF after a request body (RFC 9112 §2.2). */
+    /** Skips the extra CRLF that old clients send after a request body (RFC 9112 §2.2). */
     private void skipLeadingLineBreaks() {
-        while (input.available() > 0 && "\r\n".indexOf(input.bytes()[input.from()]) >= 0) {
+        while (input.available() > 0 && "\r\n".indexOf(input.bytes()[input.position()]) >= 0) {
             input.consume(1);
         }
     }
@@ -174,12 +177,12 @@ public final class Http1ServerConnection implements ServerConnection {
         if (head.expectsContinue()) {
             response.sendContinue();
         }
-        RequestBodyReader body =
+        RequestBodyReader bodyReader =
                 new RequestBodyReader(
                         input, response.isUpgraded() ? Long.MAX_VALUE : head.bodyBytes());
-        for (int count = body.next(); count > 0; count = body.next()) {
-            listener.onBody(input.bytes(), input.from(), count);
-            body.consume(count);
+        for (int count = bodyReader.awaitBytes(); count > 0; count = bodyReader.awaitBytes()) {
+            listener.onBody(input.bytes(), input.position(), count);
+            bodyReader.consume(count);
         }
         listener.onRequestEnd();
     }
@@ -190,8 +193,8 @@ public final class Http1ServerConnection implements ServerConnection {
      */
     private boolean delegateToHelidon(RequestHead head, int headEnd, Limit limit)
             throws InterruptedException {
-        HelidonHttp1Bridge request = new HelidonHttp1Bridge(context, input, head, headEnd);
-        ServerConnection connection = helidonSelector.connection(request);
+        HelidonHttp1Bridge bridge = new HelidonHttp1Bridge(context, input, head, headEnd);
+        ServerConnection connection = helidonSelector.connection(bridge);
         helidonConnection = connection;
         try {
             connection.handle(limit);
@@ -201,10 +204,10 @@ public final class Http1ServerConnection implements ServerConnection {
         } finally {
             helidonConnection = null;
         }
-        if (!request.isFinished()) {
-            request.drainBody();
+        if (!bridge.isConnectionReusable()) {
+            bridge.drainBody();
         }
-        return request.isFinished();
+        return bridge.isConnectionReusable();
     }
 
     private void sendError(int status) {

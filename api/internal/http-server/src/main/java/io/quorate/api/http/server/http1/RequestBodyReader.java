@@ -10,8 +10,8 @@ import java.nio.charset.StandardCharsets;
  * the reader thread.
  *
  * <pre>
- *   while ((count = body.next()) > 0) {
- *     ... input.bytes(), input.from() ...
+ *   while ((count = body.awaitBytes()) > 0) {
+ *     ... input.bytes(), input.position() ...
  *     body.consume(count);
  *   }
  * </pre>
@@ -26,10 +26,10 @@ final class RequestBodyReader {
     private final boolean chunked;
 
     /** The unread bytes of the body, or of the current chunk. */
-    private long remaining;
+    private long remainingBytes;
 
     /** Whether the CRLF of the previous chunk precedes the next chunk-size line. */
-    private boolean inChunk;
+    private boolean expectChunkTerminator;
 
     private boolean ended;
 
@@ -41,7 +41,7 @@ final class RequestBodyReader {
     RequestBodyReader(SocketInputBuffer input, long bytes) {
         this.input = input;
         this.chunked = bytes == RequestHead.CHUNKED;
-        this.remaining = chunked ? 0 : bytes;
+        this.remainingBytes = chunked ? 0 : bytes;
         this.ended = bytes == 0;
     }
 
@@ -52,9 +52,9 @@ final class RequestBodyReader {
      * @throws EOFException if the client disconnects before the end of the body
      * @throws BadRequestException if a chunk is malformed
      */
-    int next() throws EOFException, BadRequestException {
-        if (remaining == 0 && !ended) {
-            nextChunk();
+    int awaitBytes() throws EOFException, BadRequestException {
+        if (remainingBytes == 0 && !ended) {
+            readChunkHeader();
         }
         if (ended) {
             return 0;
@@ -62,41 +62,42 @@ final class RequestBodyReader {
         if (input.available() == 0) {
             fill();
         }
-        return (int) Math.min(remaining, input.available());
+        return (int) Math.min(remainingBytes, input.available());
     }
 
-    /** Consumes some or all of the bytes that {@link #next} reported. */
+    /** Consumes some or all of the bytes that {@link #awaitBytes} reported. */
     void consume(int count) {
         input.consume(count);
-        remaining -= count;
-        ended = remaining == 0 && !chunked;
+        remainingBytes -= count;
+        ended = remainingBytes == 0 && !chunked;
     }
 
-    private void nextChunk() throws EOFException, BadRequestException {
-        if (inChunk && !readLine().isEmpty()) {
+    private void readChunkHeader() throws EOFException, BadRequestException {
+        if (expectChunkTerminator && !readLine().isEmpty()) {
             throw new BadRequestException(400);
         }
-        inChunk = true;
+        expectChunkTerminator = true;
         String line = readLine();
-        int extension = line.indexOf(';');
-        String digits = (extension < 0 ? line : line.substring(0, extension)).stripTrailing();
+        int extensionStart = line.indexOf(';');
+        String digits =
+                (extensionStart < 0 ? line : line.substring(0, extensionStart)).stripTrailing();
         if (digits.isEmpty()
                 || digits.length() > MAX_CHUNK_SIZE_DIGITS
                 || digits.chars().anyMatch(c -> Character.digit(c, 16) < 0)) {
             throw new BadRequestException(400);
         }
-        remaining = Long.parseLong(digits, 16);
-        if (remaining == 0) {
+        remainingBytes = Long.parseLong(digits, 16);
+        if (remainingBytes == 0) {
             ended = true;
             skipTrailers();
         }
     }
 
     private void skipTrailers() throws EOFException, BadRequestException {
-        int bytes = 0;
+        int trailerBytes = 0;
         for (String line = readLine(); !line.isEmpty(); line = readLine()) {
-            bytes += line.length();
-            if (bytes > MAX_LINE_BYTES) {
+            trailerBytes += line.length();
+            if (trailerBytes > MAX_LINE_BYTES) {
                 throw new BadRequestException(431);
             }
         }
@@ -107,12 +108,12 @@ final class RequestBodyReader {
         int length = 0;
         while (true) {
             for (; length + 1 < input.available(); length++) {
-                int position = input.from() + length;
+                int position = input.position() + length;
                 if (input.bytes()[position] == '\r' && input.bytes()[position + 1] == '\n') {
                     String line =
                             new String(
                                     input.bytes(),
-                                    input.from(),
+                                    input.position(),
                                     length,
                                     StandardCharsets.ISO_8859_1);
                     // A proxy might treat a bare CR or LF as a line terminator (RFC 9112 §2.2).

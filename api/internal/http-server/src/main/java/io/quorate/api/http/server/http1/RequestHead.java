@@ -72,8 +72,8 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
         private final List<String> fields = new ArrayList<>(16);
         private String contentLength = "";
         private String transferEncoding = "";
-        private String connection = "";
-        private int hostCount;
+        private String connectionOptions = "";
+        private int hostHeaderCount;
 
         Parser(byte[] bytes, int from, int to) {
             this.bytes = bytes;
@@ -95,7 +95,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
             while (position < end) {
                 readField();
             }
-            if (hostCount != 1 && !(http10 && hostCount == 0)) {
+            if (hostHeaderCount != 1 && !(http10 && hostHeaderCount == 0)) {
                 throw new BadRequestException(400);
             }
             // HTTP/1.0 has no transfer codings (RFC 9112 §6.1).
@@ -103,8 +103,8 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
             HttpRequest request = new HttpRequest(method, target, fields, attributes);
             boolean closeConnection =
                     http10
-                            ? !containsToken(connection, "keep-alive")
-                            : containsToken(connection, "close");
+                            ? !containsToken(connectionOptions, "keep-alive")
+                            : containsToken(connectionOptions, "close");
             return new RequestHead(request, http10, bodyBytes(), closeConnection);
         }
 
@@ -125,7 +125,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
             String value = readFieldValue();
             fields.add(name);
             fields.add(value);
-            recordField(name, value);
+            recordFramingField(name, value);
         }
 
         /** Reads a field name and its colon, and returns the name in lower case. */
@@ -173,7 +173,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
             return c == ' ' || c == '\t';
         }
 
-        private void recordField(String name, String value) throws BadRequestException {
+        private void recordFramingField(String name, String value) throws BadRequestException {
             switch (name) {
                 case "content-length" -> {
                     if (value.isEmpty()
@@ -188,8 +188,8 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
                     }
                     transferEncoding = value;
                 }
-                case "connection" -> connection += "," + value;
-                case "host" -> hostCount++;
+                case "connection" -> connectionOptions += "," + value;
+                case "host" -> hostHeaderCount++;
                 default -> {
                     // Irrelevant to framing and connection management.
                 }

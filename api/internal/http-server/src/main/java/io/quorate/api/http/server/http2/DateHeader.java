@@ -8,7 +8,7 @@ import java.util.Arrays;
 
 /** The {@code Date} header of HTTP/2 responses, cached for the current second. Thread-safe. */
 final class DateHeader {
-    private static volatile DateHeader cached = new DateHeader(new byte[0]);
+    private static volatile DateHeader cachedHeader = new DateHeader(new byte[0]);
 
     private final byte[] date;
     private final HeaderFields fields;
@@ -25,11 +25,11 @@ final class DateHeader {
 
     static HeaderFields now() {
         byte[] date = DateTime.http1Bytes();
-        DateHeader current = cached;
-        if (!Arrays.equals(current.date, date)) {
-            current = new DateHeader(date);
-            cached = current;
+        DateHeader header = cachedHeader;
+        if (!Arrays.equals(header.date, date)) {
+            header = new DateHeader(date);
+            cachedHeader = header;
         }
-        return current.fields;
+        return header.fields;
     }
 }

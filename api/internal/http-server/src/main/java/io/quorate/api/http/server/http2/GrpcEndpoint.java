@@ -30,7 +30,7 @@ public final class GrpcEndpoint implements AutoCloseable {
     private GrpcEndpoint(
             List<ServerServiceDefinition> services,
             GrpcServerSettings settings,
-            TrafficListener traffic) {
+            TrafficListener trafficListener) {
         ThreadFactory threadFactory = Thread.ofVirtual().name("grpc-", 0).factory();
         // Not an ExecutorService, because the final callbacks of a stopped server must never be
         // rejected.
@@ -43,7 +43,12 @@ public final class GrpcEndpoint implements AutoCloseable {
         timer.setRemoveOnCancelPolicy(true);
         this.server =
                 new GrpcServer(
-                        services, settings, executor, timer, Deadline.getSystemTicker(), traffic);
+                        services,
+                        settings,
+                        executor,
+                        timer,
+                        Deadline.getSystemTicker(),
+                        trafficListener);
     }
 
     /** Installs HTTP/2 on a gRPC-only listener. */
@@ -51,8 +56,8 @@ public final class GrpcEndpoint implements AutoCloseable {
             ListenerConfig.BuilderBase<?, ?> listener,
             List<ServerServiceDefinition> services,
             GrpcServerSettings settings,
-            TrafficListener traffic) {
-        return install(listener, services, Optional.empty(), settings, traffic);
+            TrafficListener trafficListener) {
+        return install(listener, services, Optional.empty(), settings, trafficListener);
     }
 
     /**
@@ -63,7 +68,7 @@ public final class GrpcEndpoint implements AutoCloseable {
      *     ServerInterceptors.intercept})
      * @param httpHandler handles plain HTTP requests ahead of the listener's routing; empty for a
      *     gRPC-only listener
-     * @param traffic counts the bytes read and written
+     * @param trafficListener counts the bytes read and written
      * @throws IllegalArgumentException if two services define the same method
      */
     public static GrpcEndpoint install(
@@ -71,8 +76,8 @@ public final class GrpcEndpoint implements AutoCloseable {
             List<ServerServiceDefinition> services,
             Optional<HttpHandler> httpHandler,
             GrpcServerSettings settings,
-            TrafficListener traffic) {
-        GrpcEndpoint endpoint = new GrpcEndpoint(services, settings, traffic);
+            TrafficListener trafficListener) {
+        GrpcEndpoint endpoint = new GrpcEndpoint(services, settings, trafficListener);
         listener.addConnectionSelector(new Http2ConnectionSelector(endpoint.server, httpHandler));
         return endpoint;
     }

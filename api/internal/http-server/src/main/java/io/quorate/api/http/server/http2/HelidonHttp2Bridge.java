@@ -23,7 +23,10 @@ import java.util.Set;
 public final class HelidonHttp2Bridge extends SingleRequestContext implements HttpRequestListener {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.http.server");
 
-    /** The number of body chunks that Helidon has not read, above which the client is blocked. */
+    /**
+     * The maximum number of body chunks that Helidon has not read yet. At this limit, {@link
+     * #onBody} blocks, which applies backpressure to the client.
+     */
     private static final int MAX_QUEUED_CHUNKS = 4;
 
     private static final byte[] LAST_CHUNK = "0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -39,14 +42,14 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
     private final boolean chunked;
 
     /** The encoded request head; null once Helidon has read it. */
-    private byte @Nullable [] head;
+    private byte @Nullable [] headBytes;
 
     // Guarded by this.
-    private final ArrayDeque<byte[]> body = new ArrayDeque<>();
+    private final ArrayDeque<byte[]> bodyChunks = new ArrayDeque<>();
     private boolean bodyEnded;
     private boolean lastChunkSent;
     private boolean cancelled;
-    private boolean served;
+    private boolean routingFinished;
 
     public HelidonHttp2Bridge(
             ConnectionContext connection, HttpRequest request, HttpResponseWriter response) {
@@ -55,7 +58,7 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
         this.bodyEnded = lengthUnknown && METHODS_WITHOUT_BODY.contains(request.method());
         this.lastChunkSent = bodyEnded;
         this.chunked = lengthUnknown && !bodyEnded;
-        this.head = encodeHead(request).getBytes(StandardCharsets.ISO_8859_1);
+        this.headBytes = encodeHead(request).getBytes(StandardCharsets.ISO_8859_1);
         this.translator =
                 new Http1ToHttp2ResponseTranslator(response, request.method().equals("HEAD"));
     }
@@ -78,9 +81,9 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
     }
 
     /** Runs Helidon's routing on the calling thread until the response has ended. */
-    public void serve(ServerConnectionSelector http1, Limit limit) {
+    public void serve(ServerConnectionSelector http1Selector, Limit limit) {
         try {
-            http1.connection(this).handle(limit);
+            http1Selector.connection(this).handle(limit);
         } catch (CloseConnectionException e) {
             // Expected, because there is no further request.
         } catch (InterruptedException e) {
@@ -89,8 +92,8 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
             LOG.log(Level.WARNING, "failed to complete an HTTP response", e);
         } finally {
             synchronized (this) {
-                served = true;
-                body.clear();
+                routingFinished = true;
+                bodyChunks.clear();
                 notifyAll();
             }
             translator.finish();
@@ -110,9 +113,9 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
     }
 
     private byte @Nullable [] readChunk() {
-        if (head != null) {
-            byte[] bytes = head;
-            head = null;
+        if (headBytes != null) {
+            byte[] bytes = headBytes;
+            headBytes = null;
             return bytes;
         }
         byte[] data = nextBodyChunk();
@@ -136,7 +139,7 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
      * as end of stream.
      */
     private synchronized byte @Nullable [] nextBodyChunk() {
-        while (body.isEmpty() && !bodyEnded && !cancelled) {
+        while (bodyChunks.isEmpty() && !bodyEnded && !cancelled) {
             try {
                 wait();
             } catch (InterruptedException e) {
@@ -148,11 +151,11 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
             throw new CloseConnectionException("the client disconnected");
         }
         notifyAll();
-        if (body.isEmpty() && chunked && !lastChunkSent) {
+        if (bodyChunks.isEmpty() && chunked && !lastChunkSent) {
             lastChunkSent = true;
             return LAST_CHUNK;
         }
-        return body.poll();
+        return bodyChunks.poll();
     }
 
     // ---- HTTP/2 stream events
@@ -161,7 +164,7 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
     public void onBody(byte[] bytes, int offset, int length) {
         byte[] chunk = Arrays.copyOfRange(bytes, offset, offset + length);
         synchronized (this) {
-            while (body.size() >= MAX_QUEUED_CHUNKS && !served && !cancelled) {
+            while (bodyChunks.size() >= MAX_QUEUED_CHUNKS && !routingFinished && !cancelled) {
                 try {
                     wait();
                 } catch (InterruptedException e) {
@@ -169,8 +172,8 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
                     return;
                 }
             }
-            if (!served && !bodyEnded) {
-                body.add(chunk);
+            if (!routingFinished && !bodyEnded) {
+                bodyChunks.add(chunk);
                 notifyAll();
             }
         }

@@ -51,7 +51,7 @@ final class HelidonHttp2Connection implements ServerConnection {
             // socket before the last frames, such as GOAWAY, are written. The sink is closed after
             // them.
             while (input.fill()) {
-                connection.receive(input.bytes(), input.from(), input.available());
+                connection.receive(input.bytes(), input.position(), input.available());
                 input.consume(input.available());
                 connection.readComplete();
             }

@@ -47,14 +47,15 @@ final class Http1ToHttp2ResponseTranslator implements DataWriter {
     private State state = State.HEAD;
 
     /** The bytes of the body, or of the current chunk, that have not been forwarded. */
-    private long remaining;
+    private long remainingBytes;
 
     private volatile boolean cancelled;
 
     /**
      * Creates a translator.
      *
-     * @param headOnly whether the response has no body regardless of its headers, as for HEAD
+     * @param headOnly whether the response has no body regardless of its headers, as for a HEAD
+     *     request
      */
     Http1ToHttp2ResponseTranslator(HttpResponseWriter response, boolean headOnly) {
         this.response = response;
@@ -104,26 +105,26 @@ final class Http1ToHttp2ResponseTranslator implements DataWriter {
         int previousLength = pendingBytes.length;
         pendingBytes = Arrays.copyOf(pendingBytes, previousLength + bytes.length);
         System.arraycopy(bytes, 0, pendingBytes, previousLength, bytes.length);
-        while (processNext()) {
+        while (processNextPart()) {
             // Continues until more input is needed.
         }
     }
 
     /** Processes the next part of the response. Returns false if more input is needed. */
-    private boolean processNext() {
+    private boolean processNextPart() {
         return switch (state) {
             case HEAD -> parseHead();
             case BODY -> {
                 forwardBody();
-                yield remaining == 0 && endResponse();
+                yield remainingBytes == 0 && endResponse();
             }
             case CHUNK_SIZE -> parseChunkSize();
             case CHUNK -> {
                 forwardBody();
-                if (remaining == 0) {
+                if (remainingBytes == 0) {
                     state = State.CHUNK_END;
                 }
-                yield remaining == 0;
+                yield remainingBytes == 0;
             }
             case CHUNK_END -> {
                 boolean complete = pendingBytes.length >= CRLF.length;
@@ -149,20 +150,20 @@ final class Http1ToHttp2ResponseTranslator implements DataWriter {
         }
         List<String> fields = new ArrayList<>();
         boolean chunked = false;
-        remaining = 0;
+        remainingBytes = 0;
         for (int i = 1; i < lines.length; i++) {
             int colon = lines[i].indexOf(':');
             String name = lines[i].substring(0, colon).toLowerCase(Locale.ROOT);
             String value = lines[i].substring(colon + 1).strip();
             chunked |= name.equals("transfer-encoding");
-            remaining = name.equals("content-length") ? Long.parseLong(value) : remaining;
+            remainingBytes = name.equals("content-length") ? Long.parseLong(value) : remainingBytes;
             if (!OMITTED_HEADERS.contains(name)) {
                 fields.add(name);
                 fields.add(value);
             }
         }
         response.begin(new ResponseHead(status, HeaderFields.of(fields.toArray(String[]::new))));
-        if (headOnly || !chunked && remaining == 0) {
+        if (headOnly || !chunked && remainingBytes == 0) {
             return endResponse();
         }
         state = chunked ? State.CHUNK_SIZE : State.BODY;
@@ -170,10 +171,10 @@ final class Http1ToHttp2ResponseTranslator implements DataWriter {
     }
 
     private void forwardBody() {
-        int length = (int) Math.min(remaining, pendingBytes.length);
+        int length = (int) Math.min(remainingBytes, pendingBytes.length);
         if (length > 0) {
             response.write(consume(length));
-            remaining -= length;
+            remainingBytes -= length;
         }
     }
 
@@ -183,9 +184,9 @@ final class Http1ToHttp2ResponseTranslator implements DataWriter {
             return false;
         }
         String line = new String(consume(end + 2), StandardCharsets.US_ASCII);
-        remaining = Long.parseLong(line.strip(), 16);
+        remainingBytes = Long.parseLong(line.strip(), 16);
         state = State.CHUNK;
-        return remaining > 0 || endResponse();
+        return remainingBytes > 0 || endResponse();
     }
 
     private boolean endResponse() {

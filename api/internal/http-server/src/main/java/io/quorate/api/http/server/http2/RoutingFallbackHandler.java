@@ -15,7 +15,8 @@ import io.quorate.api.http.server.helidon.SingleRequestContext;
  * accept goes to Helidon's routing, as an HTTP/1.1 connection with a single request.
  */
 final class RoutingFallbackHandler implements HttpHandler {
-    private static final ServerConnectionSelector HTTP1 = SingleRequestContext.HTTP1;
+    private static final ServerConnectionSelector HELIDON_HTTP1_SELECTOR =
+            SingleRequestContext.HELIDON_HTTP1_SELECTOR;
     private static final Limit UNLIMITED = FixedLimit.create();
 
     private final HttpHandler delegate;
@@ -38,7 +39,9 @@ final class RoutingFallbackHandler implements HttpHandler {
             return delegate.open(request, response);
         }
         HelidonHttp2Bridge bridge = new HelidonHttp2Bridge(context, request, response);
-        Thread.ofVirtual().name("http-routing").start(() -> bridge.serve(HTTP1, UNLIMITED));
+        Thread.ofVirtual()
+                .name("http-routing")
+                .start(() -> bridge.serve(HELIDON_HTTP1_SELECTOR, UNLIMITED));
         return bridge;
     }
 }

@@ -44,7 +44,7 @@ final class Http1ServerConnectionTest {
     private static final ResponseHead SWITCHING_PROTOCOLS =
             new ResponseHead(101, HeaderFields.of("Kind", "call"));
 
-    private static final EchoHandler ECHO = new EchoHandler();
+    private static final EchoHandler ECHO_HANDLER = new EchoHandler();
     private static HttpListener listener;
     private Socket socket;
 
@@ -62,9 +62,9 @@ final class Http1ServerConnectionTest {
 
         @Override
         public HttpRequestListener open(HttpRequest request, HttpResponseWriter response) {
-            boolean switched = request.path().equals("/call/switch");
-            boolean streaming = switched || request.path().equals("/call/live");
-            if (streaming) response.begin(switched ? SWITCHING_PROTOCOLS : OK);
+            boolean switchProtocols = request.path().equals("/call/switch");
+            boolean streaming = switchProtocols || request.path().equals("/call/live");
+            if (streaming) response.begin(switchProtocols ? SWITCHING_PROTOCOLS : OK);
             return new HttpRequestListener() {
                 private String text = "";
 
@@ -118,14 +118,14 @@ final class Http1ServerConnectionTest {
                 HttpListener.start(
                         MemberUrl.parse("http://127.0.0.1:0"),
                         routing,
-                        Optional.of(ECHO),
+                        Optional.of(ECHO_HANDLER),
                         Optional.empty(),
                         false,
                         config -> {});
     }
 
     @AfterAll
-    static void stop() {
+    static void stopListener() {
         listener.close();
     }
 
@@ -145,9 +145,9 @@ final class Http1ServerConnectionTest {
     }
 
     /** Reads until the input ends with the given suffix, and removes {@code Date} headers. */
-    private String readUntil(String end) throws IOException {
+    private String readUntil(String suffix) throws IOException {
         StringBuilder text = new StringBuilder();
-        while (!text.toString().endsWith(end)) {
+        while (!text.toString().endsWith(suffix)) {
             int next = socket.getInputStream().read();
             if (next < 0) return text + " <EOF>";
             text.append((char) next);
@@ -156,8 +156,8 @@ final class Http1ServerConnectionTest {
     }
 
     private String readAll() throws IOException {
-        byte[] all = socket.getInputStream().readAllBytes();
-        return new String(all, StandardCharsets.ISO_8859_1).replaceAll("Date: [^\r]*\r\n", "");
+        byte[] bytes = socket.getInputStream().readAllBytes();
+        return new String(bytes, StandardCharsets.ISO_8859_1).replaceAll("Date: [^\r]*\r\n", "");
     }
 
     private static String okResponse(String body) {
@@ -165,18 +165,18 @@ final class Http1ServerConnectionTest {
                 .formatted(body.length(), body);
     }
 
-    private static String post(String path, String body) {
+    private static String postRequest(String path, String body) {
         return "POST %s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s"
                 .formatted(path, body.length(), body);
     }
 
     @Test
-    void connectionServesHandlerAndRoutedRequests() throws IOException {
-        send(post("/call", "one"));
+    void connectionServesBothHandlerAndHelidonRoutes() throws IOException {
+        send(postRequest("/call", "one"));
         assertEquals(okResponse("one"), readUntil("one"));
-        send(post("/page", "two"));
+        send(postRequest("/page", "two"));
         assertTrue(readUntil("<two>").startsWith("HTTP/1.1 200 OK\r\n"));
-        send("\r\n" + post("/call", "three"));
+        send("\r\n" + postRequest("/call", "three"));
         assertEquals(okResponse("three"), readUntil("three"));
         send("POST /page HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
         send("2;x=y\r\nfo\r\n2\r\nur\r\n0\r\nTrailer: x\r\n\r\n");
@@ -191,7 +191,7 @@ final class Http1ServerConnectionTest {
 
     @Test
     void pipelinedRequestsGetResponsesInOrder() throws IOException {
-        send(post("/call", "1") + post("/page", "2") + post("/call", "3"));
+        send(postRequest("/call", "1") + postRequest("/page", "2") + postRequest("/call", "3"));
         assertEquals(okResponse("1"), readUntil("1\r\n\r\n1"));
         readUntil("<2>");
         assertEquals(okResponse("3"), readUntil("\r\n\r\n3"));
@@ -208,7 +208,7 @@ final class Http1ServerConnectionTest {
         assertEquals("3\r\ntwo\r\n", readUntil("two\r\n"));
         send("0\r\n\r\n");
         assertEquals("0\r\n\r\n", readUntil("0\r\n\r\n"));
-        send(post("/call", "next"));
+        send(postRequest("/call", "next"));
         assertEquals(okResponse("next"), readUntil("next"));
     }
 
@@ -217,15 +217,15 @@ final class Http1ServerConnectionTest {
         send("POST /call/live HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
         send("4\r\nstop\r\n");
         readUntil("\r\n0\r\n\r\n");
-        send("4\r\nmore\r\n0\r\n\r\n" + post("/call", "next"));
+        send("4\r\nmore\r\n0\r\n\r\n" + postRequest("/call", "next"));
         assertEquals(okResponse("next"), readUntil("next"));
     }
 
     @Test
     void disconnectIsDetectedWhileResponseIsPending() throws Exception {
-        send(post("/call", "wait"));
+        send(postRequest("/call", "wait"));
         socket.close();
-        ECHO.cancelled.await();
+        ECHO_HANDLER.cancelled.await();
     }
 
     @Test
@@ -238,11 +238,11 @@ final class Http1ServerConnectionTest {
 
     @Test
     void routeMayLeaveRequestBodyUnread() throws IOException {
-        send(post("/deaf", "one"));
+        send(postRequest("/deaf", "one"));
         readUntil("what?");
         send("POST /deaf HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n");
         readUntil("what?");
-        send("two\n" + post("/call", "three"));
+        send("two\n" + postRequest("/call", "three"));
         assertEquals(okResponse("three"), readUntil("three"));
     }
 
@@ -270,7 +270,8 @@ final class Http1ServerConnectionTest {
     @Test
     void receivedRequestIsServedDuringGracefulClose() throws Exception {
         var input =
-                new ByteArrayInputStream(post("/call", "one").getBytes(StandardCharsets.US_ASCII));
+                new ByteArrayInputStream(
+                        postRequest("/call", "one").getBytes(StandardCharsets.US_ASCII));
         var output = new ByteArrayOutputStream();
         var connection = new AtomicReference<Http1ServerConnection>();
         HttpHandler handler =
@@ -284,7 +285,7 @@ final class Http1ServerConnectionTest {
                     @Override
                     public HttpRequestListener open(
                             HttpRequest request, HttpResponseWriter response) {
-                        return ECHO.open(request, response);
+                        return ECHO_HANDLER.open(request, response);
                     }
                 };
         try (ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(Duration.ofMinutes(1))) {

@@ -28,11 +28,11 @@ import java.util.concurrent.TimeUnit;
 
 /** A test service whose requests are commands for the handler. Messages are raw bytes. */
 final class ConformanceService {
-    static final Metadata.Key<String> ECHO =
+    static final Metadata.Key<String> ECHO_KEY =
             Metadata.Key.of("echo", Metadata.ASCII_STRING_MARSHALLER);
-    static final Metadata.Key<byte[]> ECHO_BIN =
+    static final Metadata.Key<byte[]> ECHO_BINARY_KEY =
             Metadata.Key.of("echo-bin", Metadata.BINARY_BYTE_MARSHALLER);
-    static final Metadata.Key<String> REJECT =
+    static final Metadata.Key<String> REJECT_KEY =
             Metadata.Key.of("reject", Metadata.ASCII_STRING_MARSHALLER);
 
     static final MethodDescriptor<byte[], byte[]> EXECUTE =
@@ -75,7 +75,7 @@ final class ConformanceService {
         ServerServiceDefinition service =
                 ServerServiceDefinition.builder("probe.Probe")
                         .addMethod(EXECUTE, ServerCalls.asyncUnaryCall(this::execute))
-                        .addMethod(LENGTH, ServerCalls.asyncUnaryCall(this::length))
+                        .addMethod(LENGTH, ServerCalls.asyncUnaryCall(this::respondWithLength))
                         .addMethod(STREAM, ServerCalls.asyncServerStreamingCall(this::stream))
                         .addMethod(COLLECT, ServerCalls.asyncClientStreamingCall(this::collect))
                         .addMethod(ECHO_ALL, ServerCalls.asyncBidiStreamingCall(this::echoAll))
@@ -92,7 +92,7 @@ final class ConformanceService {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    static byte[] random(int size) {
+    static byte[] randomBytes(int size) {
         byte[] data = new byte[size];
         new Random(size).nextBytes(data);
         return data;
@@ -108,23 +108,23 @@ final class ConformanceService {
                                     .asRuntimeException());
             case "trailers" -> {
                 Metadata trailers = new Metadata();
-                trailers.put(ECHO, "in trailers");
-                trailers.put(ECHO_BIN, new byte[] {0, (byte) 200, 7});
+                trailers.put(ECHO_KEY, "in trailers");
+                trailers.put(ECHO_BINARY_KEY, new byte[] {0, (byte) 200, 7});
                 responseObserver.onError(
                         Status.ABORTED.withDescription("why").asRuntimeException(trailers));
             }
             case "boom" -> throw new IllegalStateException("injected handler failure");
-            case "big" -> respond(responseObserver, random(Integer.parseInt(command[1])));
+            case "big" -> respond(responseObserver, randomBytes(Integer.parseInt(command[1])));
             case "gzip" -> {
                 ((ServerCallStreamObserver<byte[]>) responseObserver).setCompression("gzip");
-                respond(responseObserver, random(Integer.parseInt(command[1])));
+                respond(responseObserver, randomBytes(Integer.parseInt(command[1])));
             }
             case "gate" -> {
                 startedHandlers.release();
                 gate.acquireUninterruptibly();
                 respond(responseObserver, bytes("through"));
             }
-            case "hang" -> hang();
+            case "hang" -> blockUntilCancelled();
             case "deadline" -> {
                 var deadline = Context.current().getDeadline();
                 respond(
@@ -140,7 +140,7 @@ final class ConformanceService {
     }
 
     /** Blocks until the Context is cancelled, and never responds. */
-    private void hang() {
+    private void blockUntilCancelled() {
         CountDownLatch cancelled = new CountDownLatch(1);
         Context.current().addListener(c -> cancelled.countDown(), Runnable::run);
         events.add("hanging");
@@ -154,7 +154,7 @@ final class ConformanceService {
         events.add("cancelled");
     }
 
-    private void length(byte[] request, StreamObserver<byte[]> responseObserver) {
+    private void respondWithLength(byte[] request, StreamObserver<byte[]> responseObserver) {
         respond(responseObserver, bytes("" + request.length));
     }
 
@@ -170,32 +170,32 @@ final class ConformanceService {
     private void stream(byte[] request, StreamObserver<byte[]> responseObserver) {
         String[] numbers = text(request).split(":");
         int count = Integer.parseInt(numbers[0]);
-        byte[] message = random(Integer.parseInt(numbers[1]));
-        var out = (ServerCallStreamObserver<byte[]>) responseObserver;
-        out.setOnCancelHandler(() -> events.add("cancelled"));
-        int[] sent = {0};
-        out.setOnReadyHandler(() -> {
-            while (out.isReady() && sent[0] < count) {
-                out.onNext(message);
-                sent[0]++;
+        byte[] message = randomBytes(Integer.parseInt(numbers[1]));
+        var serverObserver = (ServerCallStreamObserver<byte[]>) responseObserver;
+        serverObserver.setOnCancelHandler(() -> events.add("cancelled"));
+        int[] sentCount = {0};
+        serverObserver.setOnReadyHandler(() -> {
+            while (serverObserver.isReady() && sentCount[0] < count) {
+                serverObserver.onNext(message);
+                sentCount[0]++;
             }
-            if (sent[0] == count) {
-                sent[0]++;
-                out.onCompleted();
+            if (sentCount[0] == count) {
+                sentCount[0]++;
+                serverObserver.onCompleted();
                 events.add("sent");
-            } else if (sent[0] < count) {
-                events.add("full:" + sent[0]);
+            } else if (sentCount[0] < count) {
+                events.add("full:" + sentCount[0]);
             }
         });
     }
 
     private StreamObserver<byte[]> collect(StreamObserver<byte[]> responseObserver) {
         return new StreamObserver<>() {
-            private long total;
+            private long totalBytes;
 
             @Override
             public void onNext(byte[] message) {
-                total += message.length;
+                totalBytes += message.length;
             }
 
             @Override
@@ -205,7 +205,7 @@ final class ConformanceService {
 
             @Override
             public void onCompleted() {
-                respond(responseObserver, bytes("" + total));
+                respond(responseObserver, bytes("" + totalBytes));
             }
         };
     }
@@ -231,12 +231,12 @@ final class ConformanceService {
 
     /** Requests a message only when the test releases a permit. */
     private StreamObserver<byte[]> oneByOne(StreamObserver<byte[]> responseObserver) {
-        var out = (ServerCallStreamObserver<byte[]>) responseObserver;
-        out.disableAutoRequest();
+        var serverObserver = (ServerCallStreamObserver<byte[]>) responseObserver;
+        serverObserver.disableAutoRequest();
         Thread.startVirtualThread(() -> {
-            while (!out.isCancelled()) {
+            while (!serverObserver.isCancelled()) {
                 readPermits.acquireUninterruptibly();
-                out.request(1);
+                serverObserver.request(1);
             }
         });
         return new StreamObserver<>() {
@@ -261,8 +261,8 @@ final class ConformanceService {
     }
 
     /**
-     * Echoes metadata into the response headers and the Context. With {@link #REJECT}, rejects the
-     * call before its request arrives.
+     * Echoes metadata into the response headers and the Context. With {@link #REJECT_KEY}, rejects
+     * the call before its request arrives.
      */
     private static final class EchoMetadataInterceptor implements ServerInterceptor {
         @Override
@@ -270,25 +270,25 @@ final class ConformanceService {
                 ServerCall<ReqT, RespT> call,
                 Metadata headers,
                 ServerCallHandler<ReqT, RespT> next) {
-            if (headers.containsKey(REJECT)) {
+            if (headers.containsKey(REJECT_KEY)) {
                 call.close(Status.UNAUTHENTICATED.withDescription("rejected"), new Metadata());
                 return new ServerCall.Listener<>() {};
             }
-            if (!headers.containsKey(ECHO)) {
+            if (!headers.containsKey(ECHO_KEY)) {
                 return next.startCall(call, headers);
             }
             var echoingCall =
                     new io.grpc.ForwardingServerCall.SimpleForwardingServerCall<ReqT, RespT>(call) {
                         @Override
                         public void sendHeaders(Metadata response) {
-                            response.put(ECHO, headers.get(ECHO));
-                            if (headers.containsKey(ECHO_BIN)) {
-                                response.put(ECHO_BIN, headers.get(ECHO_BIN));
+                            response.put(ECHO_KEY, headers.get(ECHO_KEY));
+                            if (headers.containsKey(ECHO_BINARY_KEY)) {
+                                response.put(ECHO_BINARY_KEY, headers.get(ECHO_BINARY_KEY));
                             }
                             super.sendHeaders(response);
                         }
                     };
-            Context context = Context.current().withValue(ECHO_VALUE, headers.get(ECHO));
+            Context context = Context.current().withValue(ECHO_VALUE, headers.get(ECHO_KEY));
             return io.grpc.Contexts.interceptCall(context, echoingCall, headers, next);
         }
     }

@@ -37,14 +37,14 @@ final class CountingTcpProxy implements AutoCloseable {
             while (true) {
                 Socket client = listener.accept();
                 acceptedConnections.incrementAndGet();
-                connect(client);
+                connectToTarget(client);
             }
         } catch (IOException e) {
             resetConnections();
         }
     }
 
-    private void connect(Socket client) throws IOException {
+    private void connectToTarget(Socket client) throws IOException {
         Socket server = new Socket();
         try {
             server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort));
@@ -57,11 +57,11 @@ final class CountingTcpProxy implements AutoCloseable {
         client.setTcpNoDelay(true);
         sockets.add(client);
         sockets.add(server);
-        pump(client, server);
-        pump(server, client);
+        startForwarding(client, server);
+        startForwarding(server, client);
     }
 
-    private static void pump(Socket from, Socket to) {
+    private static void startForwarding(Socket from, Socket to) {
         Thread.ofPlatform()
                 .daemon()
                 .start(() -> {

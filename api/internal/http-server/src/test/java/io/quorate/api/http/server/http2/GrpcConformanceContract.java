@@ -39,9 +39,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Conformance tests for a gRPC server, driven by grpc-java's Netty client. They run against our
- * server, stock Helidon, and grpc-java's own server. The last is the reference: if it fails a test,
- * the test is wrong.
+ * Conformance tests for a gRPC server, driven by grpc-java's Netty client. They run against
+ * Quorate's server, stock Helidon, and grpc-java's server. The grpc-java server is the reference
+ * implementation: if it fails a test, the test is wrong.
  */
 @Timeout(120)
 abstract class GrpcConformanceContract {
@@ -68,7 +68,7 @@ abstract class GrpcConformanceContract {
     abstract Server start(ConformanceService service, GrpcServerSettings settings) throws Exception;
 
     @BeforeEach
-    void open() throws Exception {
+    void startServer() throws Exception {
         server = start(service, GrpcServerSettings.DEFAULTS.withMaxMessageBytes(MAX_MESSAGE_BYTES));
         proxy = new CountingTcpProxy(server.port());
         channel = newChannel();
@@ -106,7 +106,7 @@ abstract class GrpcConformanceContract {
                 call(ConformanceService.EXECUTE, ConformanceService.bytes(command)));
     }
 
-    Status failure(String command) {
+    Status callExpectingFailure(String command) {
         return assertThrows(StatusRuntimeException.class, () -> call(command)).getStatus();
     }
 
@@ -154,7 +154,7 @@ abstract class GrpcConformanceContract {
         }
     }
 
-    private static StatusRuntimeException failureOf(CompletableFuture<?> call) {
+    private static StatusRuntimeException awaitFailure(CompletableFuture<?> call) {
         var thrown =
                 assertThrows(
                         java.util.concurrent.ExecutionException.class,
@@ -177,7 +177,9 @@ abstract class GrpcConformanceContract {
 
     @Test
     void statusReachesTheClient() {
-        Status status = failure("status:11:etcdserver: mvcc: required revision has been compacted");
+        Status status =
+                callExpectingFailure(
+                        "status:11:etcdserver: mvcc: required revision has been compacted");
         assertEquals(Status.Code.OUT_OF_RANGE, status.getCode());
         assertEquals(
                 "etcdserver: mvcc: required revision has been compacted", status.getDescription());
@@ -186,13 +188,13 @@ abstract class GrpcConformanceContract {
 
     @Test
     void statusMessageIsPercentEncoded() {
-        Status status = failure("status:3:été 100% \n two, 日本");
+        Status status = callExpectingFailure("status:3:été 100% \n two, 日本");
         assertEquals("été 100% \n two, 日本", status.getDescription());
     }
 
     @Test
     void handlerExceptionReturnsUnknown() {
-        assertEquals(Status.Code.UNKNOWN, failure("boom").getCode());
+        assertEquals(Status.Code.UNKNOWN, callExpectingFailure("boom").getCode());
         assertConnectionSurvived();
     }
 
@@ -212,8 +214,8 @@ abstract class GrpcConformanceContract {
     @Test
     void metadataRoundTrips() {
         Metadata metadata = new Metadata();
-        metadata.put(ConformanceService.ECHO, "to and fro");
-        metadata.put(ConformanceService.ECHO_BIN, new byte[] {1, 2, (byte) 250, 0});
+        metadata.put(ConformanceService.ECHO_KEY, "to and fro");
+        metadata.put(ConformanceService.ECHO_BINARY_KEY, new byte[] {1, 2, (byte) 250, 0});
         AtomicReference<Metadata> headers = new AtomicReference<>();
         AtomicReference<Metadata> trailers = new AtomicReference<>();
         var interceptedChannel =
@@ -227,30 +229,34 @@ abstract class GrpcConformanceContract {
                         ConformanceService.EXECUTE,
                         CallOptions.DEFAULT,
                         ConformanceService.bytes("context"));
-        assertEquals("to and fro", ConformanceService.text(response), "seen through the Context");
-        assertEquals("to and fro", headers.get().get(ConformanceService.ECHO));
+        assertEquals(
+                "to and fro",
+                ConformanceService.text(response),
+                "the handler must see the metadata value in its Context");
+        assertEquals("to and fro", headers.get().get(ConformanceService.ECHO_KEY));
         assertArrayEquals(
-                new byte[] {1, 2, (byte) 250, 0}, headers.get().get(ConformanceService.ECHO_BIN));
+                new byte[] {1, 2, (byte) 250, 0},
+                headers.get().get(ConformanceService.ECHO_BINARY_KEY));
     }
 
     @Test
     void trailersAccompanyStatus() {
         var thrown = assertThrows(StatusRuntimeException.class, () -> call("trailers"));
         assertEquals("why", thrown.getStatus().getDescription());
-        assertEquals("in trailers", thrown.getTrailers().get(ConformanceService.ECHO));
+        assertEquals("in trailers", thrown.getTrailers().get(ConformanceService.ECHO_KEY));
         assertArrayEquals(
                 new byte[] {0, (byte) 200, 7},
-                thrown.getTrailers().get(ConformanceService.ECHO_BIN));
+                thrown.getTrailers().get(ConformanceService.ECHO_BINARY_KEY));
     }
 
     // ---- Deadlines, cancellation and disconnects
 
     @Test
     void deadlineIsInTheContext() {
-        long remaining = Long.parseLong(call("deadline"));
+        long remainingMillis = Long.parseLong(call("deadline"));
         assertTrue(
-                remaining > 0 && remaining <= WAIT_SECONDS * 1000,
-                "milliseconds left: " + remaining);
+                remainingMillis > 0 && remainingMillis <= WAIT_SECONDS * 1000,
+                "milliseconds left: " + remainingMillis);
     }
 
     @Test
@@ -262,7 +268,7 @@ abstract class GrpcConformanceContract {
                         ConformanceService.EXECUTE,
                         "hang",
                         CallOptions.DEFAULT.withDeadlineAfter(2, TimeUnit.SECONDS));
-        assertEquals(Status.Code.DEADLINE_EXCEEDED, failureOf(call).getStatus().getCode());
+        assertEquals(Status.Code.DEADLINE_EXCEEDED, awaitFailure(call).getStatus().getCode());
         awaitEvent("cancelled");
         assertConnectionSurvived();
     }
@@ -275,7 +281,7 @@ abstract class GrpcConformanceContract {
         awaitEvent("hanging");
         context.cancel(null);
         awaitEvent("cancelled");
-        assertEquals(Status.Code.CANCELLED, failureOf(call.get()).getStatus().getCode());
+        assertEquals(Status.Code.CANCELLED, awaitFailure(call.get()).getStatus().getCode());
         assertConnectionSurvived();
     }
 
@@ -313,22 +319,22 @@ abstract class GrpcConformanceContract {
     // ---- Message sizes
 
     @Test
-    void largeResponsesArrive() {
+    void largeResponsesAreReceivedIntact() {
         for (int size : new int[] {1 << 20, 4 << 20, 10 << 20}) {
             byte[] response =
                     call(ConformanceService.EXECUTE, ConformanceService.bytes("big:" + size));
-            assertArrayEquals(ConformanceService.random(size), response);
+            assertArrayEquals(ConformanceService.randomBytes(size), response);
         }
         assertConnectionSurvived();
     }
 
     @Test
-    void requestsUpToTheLimitArrive() {
+    void requestsUpToSizeLimitAreAccepted() {
         for (int size : new int[] {0, 1, 16_379, 16_384, 100_000, 1_500_000, MAX_MESSAGE_BYTES}) {
             assertEquals(
                     "" + size,
                     ConformanceService.text(
-                            call(ConformanceService.LENGTH, ConformanceService.random(size))));
+                            call(ConformanceService.LENGTH, ConformanceService.randomBytes(size))));
         }
         assertConnectionSurvived();
     }
@@ -360,7 +366,7 @@ abstract class GrpcConformanceContract {
                             CallOptions.DEFAULT
                                     .withCompression("gzip")
                                     .withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS),
-                            ConformanceService.random(size));
+                            ConformanceService.randomBytes(size));
             assertEquals("" + size, ConformanceService.text(response));
         }
         assertConnectionSurvived();
@@ -411,7 +417,7 @@ abstract class GrpcConformanceContract {
                         ConformanceService.EXECUTE,
                         CallOptions.DEFAULT.withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS),
                         ConformanceService.bytes(command));
-        assertArrayEquals(ConformanceService.random(100_000), response);
+        assertArrayEquals(ConformanceService.randomBytes(100_000), response);
         String encoding =
                 headers.get()
                         .get(Metadata.Key.of("grpc-encoding", Metadata.ASCII_STRING_MARSHALLER));
@@ -449,7 +455,7 @@ abstract class GrpcConformanceContract {
 
     @Test
     void sustainsConcurrentLargeRequests() throws Exception {
-        byte[] request = ConformanceService.random(16_384);
+        byte[] request = ConformanceService.randomBytes(16_384);
         Map<String, Integer> errors =
                 runConcurrentCalls(5_000, 100, ConformanceService.LENGTH, request, 5);
         assertEquals(Map.of(), errors);
@@ -516,7 +522,7 @@ abstract class GrpcConformanceContract {
         assertEquals("meanwhile", call("meanwhile"));
         stream.awaitMessages(4_000);
         stream.call.halfClose();
-        assertEquals(Status.OK.getCode(), stream.awaitEnd().getCode());
+        assertEquals(Status.OK.getCode(), stream.awaitStatus().getCode());
         assertConnectionSurvived();
     }
 
@@ -532,7 +538,7 @@ abstract class GrpcConformanceContract {
     @Test
     void clientStreamIsCollected() throws Exception {
         CompletableFuture<byte[]> result = new CompletableFuture<>();
-        StreamObserver<byte[]> out =
+        StreamObserver<byte[]> requestObserver =
                 ClientCalls.asyncClientStreamingCall(
                         channel.newCall(
                                 ConformanceService.COLLECT,
@@ -553,9 +559,9 @@ abstract class GrpcConformanceContract {
                             public void onCompleted() {}
                         });
         for (int i = 0; i < 100; i++) {
-            out.onNext(new byte[50_000]);
+            requestObserver.onNext(new byte[50_000]);
         }
-        out.onCompleted();
+        requestObserver.onCompleted();
         assertEquals(
                 "5000000", ConformanceService.text(result.get(WAIT_SECONDS, TimeUnit.SECONDS)));
     }
@@ -566,7 +572,7 @@ abstract class GrpcConformanceContract {
     void slowReaderBlocksOnlyItsOwnStream() throws Exception {
         ManualFlowControlCall reader = new ManualFlowControlCall(channel, 400, 65_536);
         reader.call.request(1);
-        assertTrue(reader.messages.tryAcquire(1, WAIT_SECONDS, TimeUnit.SECONDS));
+        assertTrue(reader.receivedMessages.tryAcquire(1, WAIT_SECONDS, TimeUnit.SECONDS));
         String event = service.events.poll(WAIT_SECONDS, TimeUnit.SECONDS);
         assertTrue(
                 event != null && event.startsWith("full:"),
@@ -574,8 +580,8 @@ abstract class GrpcConformanceContract {
         assertConnectionSurvived();
         reader.call.request(1000);
         assertTrue(
-                reader.messages.tryAcquire(399, WAIT_SECONDS, TimeUnit.SECONDS),
-                () -> "messages after resuming: " + reader.messages.availablePermits());
+                reader.receivedMessages.tryAcquire(399, WAIT_SECONDS, TimeUnit.SECONDS),
+                () -> "messages after resuming: " + reader.receivedMessages.availablePermits());
         assertEquals(Status.Code.OK, reader.status.get(WAIT_SECONDS, TimeUnit.SECONDS).getCode());
     }
 
@@ -583,7 +589,7 @@ abstract class GrpcConformanceContract {
     void cancellingSlowReaderCancelsHandler() throws Exception {
         ManualFlowControlCall reader = new ManualFlowControlCall(channel, 400, 65_536);
         reader.call.request(1);
-        assertTrue(reader.messages.tryAcquire(1, WAIT_SECONDS, TimeUnit.SECONDS));
+        assertTrue(reader.receivedMessages.tryAcquire(1, WAIT_SECONDS, TimeUnit.SECONDS));
         reader.call.cancel("enough", null);
         awaitEvent("cancelled");
         assertConnectionSurvived();
@@ -606,7 +612,7 @@ abstract class GrpcConformanceContract {
         assertTrue(service.events.isEmpty(), "a message was delivered without being requested");
         service.readPermits.release(count);
         awaitEvent("took:" + count);
-        assertEquals(Status.Code.OK, stream.awaitEnd().getCode());
+        assertEquals(Status.Code.OK, stream.awaitStatus().getCode());
         assertConnectionSurvived();
     }
 
@@ -614,43 +620,43 @@ abstract class GrpcConformanceContract {
 
     @Test
     void connectionSurvivesManyCancelledCalls() throws Exception {
-        BidiCall watch = new BidiCall(channel);
-        watch.send("a");
-        watch.awaitMessages(1);
+        BidiCall longLivedStream = new BidiCall(channel);
+        longLivedStream.send("a");
+        longLivedStream.awaitMessages(1);
         for (int i = 0; i < 200; i++) {
             Context.CancellableContext context = Context.current().withCancellation();
             context.run(() -> callAsync("hang"));
             awaitEvent("hanging");
             context.cancel(null);
         }
-        watch.send("b");
-        watch.awaitMessages(1);
+        longLivedStream.send("b");
+        longLivedStream.awaitMessages(1);
         assertConnectionSurvived();
     }
 
     @Test
     void connectionSurvivesManyCancelledStreams() throws Exception {
-        BidiCall watch = new BidiCall(channel);
-        watch.send("a");
-        watch.awaitMessages(1);
+        BidiCall longLivedStream = new BidiCall(channel);
+        longLivedStream.send("a");
+        longLivedStream.awaitMessages(1);
         for (int i = 0; i < 200; i++) {
             BidiCall otherCall = new BidiCall(channel);
             otherCall.send("x");
             otherCall.awaitMessages(1);
             otherCall.call.cancel("enough", null);
         }
-        watch.send("b");
-        watch.awaitMessages(1);
+        longLivedStream.send("b");
+        longLivedStream.awaitMessages(1);
         assertConnectionSurvived();
     }
 
     @Test
     void connectionSurvivesCallsRejectedBeforeTheirRequest() {
-        Metadata reject = new Metadata();
-        reject.put(ConformanceService.REJECT, "1");
+        Metadata rejectMetadata = new Metadata();
+        rejectMetadata.put(ConformanceService.REJECT_KEY, "1");
         var interceptedChannel =
                 ClientInterceptors.intercept(
-                        channel, MetadataUtils.newAttachHeadersInterceptor(reject));
+                        channel, MetadataUtils.newAttachHeadersInterceptor(rejectMetadata));
         for (int i = 0; i < 200; i++) {
             var thrown =
                     assertThrows(
@@ -699,7 +705,7 @@ abstract class GrpcConformanceContract {
         stream.awaitMessages(1);
         server.stop(Duration.ofMillis(200));
         awaitEvent("cancelled");
-        assertFalse(stream.awaitEnd().isOk());
+        assertFalse(stream.awaitStatus().isOk());
     }
 
     // ---- Helpers
@@ -707,7 +713,7 @@ abstract class GrpcConformanceContract {
     /** A bidirectional call that counts its responses. */
     static final class BidiCall {
         final ClientCall<byte[], byte[]> call;
-        private final Semaphore messages = new Semaphore(0);
+        private final Semaphore receivedMessages = new Semaphore(0);
         private final CompletableFuture<Status> status = new CompletableFuture<>();
 
         BidiCall(ManagedChannel channel) {
@@ -720,7 +726,7 @@ abstract class GrpcConformanceContract {
                     new ClientCall.Listener<>() {
                         @Override
                         public void onMessage(byte[] message) {
-                            messages.release();
+                            receivedMessages.release();
                         }
 
                         @Override
@@ -738,11 +744,11 @@ abstract class GrpcConformanceContract {
 
         void awaitMessages(int count) throws InterruptedException {
             assertTrue(
-                    messages.tryAcquire(count, WAIT_SECONDS, TimeUnit.SECONDS),
-                    () -> "messages received: " + messages.availablePermits());
+                    receivedMessages.tryAcquire(count, WAIT_SECONDS, TimeUnit.SECONDS),
+                    () -> "messages received: " + receivedMessages.availablePermits());
         }
 
-        Status awaitEnd() throws Exception {
+        Status awaitStatus() throws Exception {
             return status.get(WAIT_SECONDS, TimeUnit.SECONDS);
         }
     }
@@ -750,7 +756,7 @@ abstract class GrpcConformanceContract {
     /** A server-streaming call that receives only the messages that the test requests. */
     static final class ManualFlowControlCall {
         final ClientCall<byte[], byte[]> call;
-        final Semaphore messages = new Semaphore(0);
+        final Semaphore receivedMessages = new Semaphore(0);
         final CompletableFuture<Status> status = new CompletableFuture<>();
 
         ManualFlowControlCall(ManagedChannel channel, int count, int size) {
@@ -759,7 +765,7 @@ abstract class GrpcConformanceContract {
                     new ClientCall.Listener<>() {
                         @Override
                         public void onMessage(byte[] message) {
-                            messages.release();
+                            receivedMessages.release();
                         }
 
                         @Override

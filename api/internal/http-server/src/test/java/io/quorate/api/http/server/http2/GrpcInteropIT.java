@@ -104,13 +104,14 @@ final class GrpcInteropIT {
     }
 
     /**
-     * Retries the deadline test, which expects the message of the client's own timer. A server that
-     * also enforces deadlines responds at the same moment, so the two race.
+     * Runs a test case, and retries it if the server's deadline fired first. The deadline tests
+     * expect the error message of the client's timer, but the server enforces the same deadline, so
+     * the two timers race.
      */
-    private static void run(InteropCase test) throws Exception {
+    private static void run(InteropCase testCase) throws Exception {
         for (int attempt = 1; ; attempt++) {
             try {
-                runOnce(test);
+                runOnce(testCase);
                 return;
             } catch (AssertionError e) {
                 boolean serverDeadlineFiredFirst =
@@ -120,11 +121,11 @@ final class GrpcInteropIT {
         }
     }
 
-    private static void runOnce(InteropCase test) throws Exception {
+    private static void runOnce(InteropCase testCase) throws Exception {
         AbstractInteropTest client = new Client();
         client.setUp();
         try {
-            test.run(client);
+            testCase.run(client);
         } finally {
             client.tearDown();
         }

@@ -57,7 +57,7 @@ import javax.net.ssl.TrustManagerFactory;
 final class GrpcSharedPortIT {
     private static final char[] PASSWORD = "not a secret".toCharArray();
 
-    private static final String VERSION = "{\"etcdserver\":\"x\"}";
+    private static final String VERSION_JSON = "{\"etcdserver\":\"x\"}";
 
     private final ConformanceService service = new ConformanceService();
 
@@ -77,7 +77,7 @@ final class GrpcSharedPortIT {
         socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         StringBuilder response = new StringBuilder();
         InputStream in = socket.getInputStream();
-        while (response.indexOf(VERSION) < 0) {
+        while (response.indexOf(VERSION_JSON) < 0) {
             int b = in.read();
             if (b < 0) {
                 break;
@@ -110,18 +110,21 @@ final class GrpcSharedPortIT {
         request.writeBytes(new byte[] {0, 0, (byte) block.length, 1, 5, 0, 0, 0, 1});
         request.writeBytes(block);
         socket.getOutputStream().write(request.toByteArray());
-        int acks = 0;
+        int settingsAckCount = 0;
         InputStream in = socket.getInputStream();
         while (true) {
-            byte[] head = in.readNBytes(9);
-            assertEquals(9, head.length, "the server closed the connection");
-            int length = (head[0] & 255) << 16 | (head[1] & 255) << 8 | head[2] & 255;
+            byte[] frameHeader = in.readNBytes(9);
+            assertEquals(9, frameHeader.length, "the server closed the connection");
+            int length =
+                    (frameHeader[0] & 255) << 16
+                            | (frameHeader[1] & 255) << 8
+                            | frameHeader[2] & 255;
             byte[] payload = in.readNBytes(length);
-            if (head[3] == 4 && (head[4] & 1) != 0) {
-                acks++;
+            if (frameHeader[3] == 4 && (frameHeader[4] & 1) != 0) {
+                settingsAckCount++;
             }
-            if (head[3] == 0 && length > 0) {
-                return acks + " ack, " + new String(payload, StandardCharsets.UTF_8);
+            if (frameHeader[3] == 0 && length > 0) {
+                return settingsAckCount + " ack, " + new String(payload, StandardCharsets.UTF_8);
             }
         }
     }
@@ -156,12 +159,13 @@ final class GrpcSharedPortIT {
                 channel.shutdownNow();
             }
             assertTrue(getVersionOverHttp1(http1Socket, "").startsWith("HTTP/1.1 200"));
-            String upgrade =
+            String upgradeHeaders =
                     "Connection: Upgrade, HTTP2-Settings\r\n"
                             + "Upgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQAAP__\r\n";
             // curl requests this upgrade. As in etcd, the connection stays on HTTP/1.1.
-            assertTrue(getVersionOverHttp1(upgradeSocket, upgrade).startsWith("HTTP/1.1 200"));
-            assertEquals("1 ack, " + VERSION, getVersionOverHttp2(http2Socket));
+            assertTrue(
+                    getVersionOverHttp1(upgradeSocket, upgradeHeaders).startsWith("HTTP/1.1 200"));
+            assertEquals("1 ack, " + VERSION_JSON, getVersionOverHttp2(http2Socket));
         }
     }
 
@@ -169,11 +173,11 @@ final class GrpcSharedPortIT {
     @Tag("GS-03")
     @Tag("GS-19")
     void tlsPortNegotiatesByAlpn(@TempDir Path dir) throws Exception {
-        Path store = createSelfSignedKeyStore(dir);
-        KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD);
-        SSLContext context = createSslContext(keys);
+        Path keyStoreFile = createSelfSignedKeyStore(dir);
+        KeyStore keyStore = KeyStore.getInstance(keyStoreFile.toFile(), PASSWORD);
+        SSLContext context = createSslContext(keyStore);
         Tls tls = Tls.builder().sslContext(context).build();
-        X509Certificate certificate = (X509Certificate) keys.getCertificate("server");
+        X509Certificate certificate = (X509Certificate) keyStore.getCertificate("server");
         try (GrpcTestServer server =
                         GrpcTestServer.start(
                                 GrpcServerSettings.DEFAULTS,
@@ -189,18 +193,21 @@ final class GrpcSharedPortIT {
                             .build();
             try {
                 byte[] largeResponse = call(channel, ConformanceService.bytes("big:1000000"));
-                assertArrayEquals(ConformanceService.random(1_000_000), largeResponse);
+                assertArrayEquals(ConformanceService.randomBytes(1_000_000), largeResponse);
                 assertTrue(getVersionOverHttp1(http1Socket, "").startsWith("HTTP/1.1 200"));
-                assertEquals("1 ack, " + VERSION, getVersionOverHttp2(http2Socket));
+                assertEquals("1 ack, " + VERSION_JSON, getVersionOverHttp2(http2Socket));
             } finally {
                 channel.shutdownNow();
             }
         }
     }
 
-    /** Browsers and Go clients multiplex all their requests on one connection. */
+    /**
+     * Browsers and Go clients multiplex all their requests on one HTTP/2 connection, so Helidon's
+     * routes must be reachable over it.
+     */
     @Test
-    void routedRequestsAreServedOverHttp2(@TempDir Path dir) throws Exception {
+    void helidonRoutesAreServedOverHttp2(@TempDir Path dir) throws Exception {
         SSLContext context =
                 createSslContext(
                         KeyStore.getInstance(createSelfSignedKeyStore(dir).toFile(), PASSWORD));
@@ -244,15 +251,15 @@ final class GrpcSharedPortIT {
     void trafficIsCounted() {
         AtomicLong receivedBytes = new AtomicLong();
         AtomicLong sentBytes = new AtomicLong();
-        TrafficListener traffic =
+        TrafficListener trafficListener =
                 new TrafficListener() {
                     @Override
-                    public void received(int bytes) {
+                    public void recordBytesReceived(int bytes) {
                         receivedBytes.addAndGet(bytes);
                     }
 
                     @Override
-                    public void sent(int bytes) {
+                    public void recordBytesSent(int bytes) {
                         sentBytes.addAndGet(bytes);
                     }
                 };
@@ -260,7 +267,7 @@ final class GrpcSharedPortIT {
                 GrpcTestServer.start(
                         GrpcServerSettings.DEFAULTS,
                         Optional.empty(),
-                        traffic,
+                        trafficListener,
                         service.definition())) {
             ManagedChannel channel =
                     NettyChannelBuilder.forAddress("127.0.0.1", server.port())
@@ -287,16 +294,16 @@ final class GrpcSharedPortIT {
                 createSslContext(
                         KeyStore.getInstance(createSelfSignedKeyStore(dir).toFile(), PASSWORD));
         Tls tls = Tls.builder().sslContext(context).build();
-        for (Optional<Tls> transport : List.of(Optional.<Tls>empty(), Optional.of(tls))) {
+        for (Optional<Tls> optionalTls : List.of(Optional.<Tls>empty(), Optional.of(tls))) {
             CountDownLatch responseStarted = new CountDownLatch(1);
             AtomicLong sentBytes = new AtomicLong();
-            TrafficListener traffic =
+            TrafficListener trafficListener =
                     new TrafficListener() {
                         @Override
-                        public void received(int bytes) {}
+                        public void recordBytesReceived(int bytes) {}
 
                         @Override
-                        public void sent(int bytes) {
+                        public void recordBytesSent(int bytes) {
                             if (sentBytes.addAndGet(bytes) > 500_000) {
                                 responseStarted.countDown();
                             }
@@ -305,11 +312,11 @@ final class GrpcSharedPortIT {
             try (GrpcTestServer server =
                             GrpcTestServer.start(
                                     GrpcServerSettings.DEFAULTS,
-                                    transport,
-                                    traffic,
+                                    optionalTls,
+                                    trafficListener,
                                     service.definition());
                     Socket socket =
-                            transport.isPresent()
+                            optionalTls.isPresent()
                                     ? connectTls(context, server.port(), "h2")
                                     : new Socket(InetAddress.getLoopbackAddress(), server.port())) {
                 requestHugeResponse(socket.getOutputStream());
@@ -365,7 +372,7 @@ final class GrpcSharedPortIT {
 
     private static Path createSelfSignedKeyStore(Path dir)
             throws IOException, InterruptedException {
-        Path store = dir.resolve("server.p12");
+        Path keyStoreFile = dir.resolve("server.p12");
         Path keytool = Path.of(System.getProperty("java.home"), "bin", "keytool");
         Process process =
                 new ProcessBuilder(
@@ -382,24 +389,24 @@ final class GrpcSharedPortIT {
                                 "-storetype",
                                 "PKCS12",
                                 "-keystore",
-                                store.toString(),
+                                keyStoreFile.toString(),
                                 "-storepass",
                                 new String(PASSWORD))
                         .redirectErrorStream(true)
                         .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertEquals(0, process.waitFor(), output);
-        assertTrue(Files.exists(store));
-        return store;
+        assertTrue(Files.exists(keyStoreFile));
+        return keyStoreFile;
     }
 
-    private static SSLContext createSslContext(KeyStore keys) throws Exception {
+    private static SSLContext createSslContext(KeyStore keyStore) throws Exception {
         KeyManagerFactory keyManagerFactory =
                 KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keyManagerFactory.init(keys, PASSWORD);
+        keyManagerFactory.init(keyStore, PASSWORD);
         KeyStore trustStore = KeyStore.getInstance("PKCS12");
         trustStore.load(null, null);
-        trustStore.setCertificateEntry("server", keys.getCertificate("server"));
+        trustStore.setCertificateEntry("server", keyStore.getCertificate("server"));
         TrustManagerFactory trustManagerFactory =
                 TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trustManagerFactory.init(trustStore);

@@ -29,24 +29,24 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
     private GrpcTestServer(
             GrpcServerSettings settings,
             Optional<Tls> tls,
-            TrafficListener traffic,
+            TrafficListener trafficListener,
             List<ServerServiceDefinition> services) {
         WebServerConfig.Builder config = webServerBuilder();
         tls.ifPresent(config::tls);
-        this.endpoint = install(config, services, settings, traffic);
+        this.endpoint = installProtocols(config, services, settings, trafficListener);
         this.webServer = config.build().start();
     }
 
     /** Installs HTTP/1 and HTTP/2 in the same way as {@code HttpListener}. */
-    private static GrpcEndpoint install(
+    private static GrpcEndpoint installProtocols(
             WebServerConfig.Builder config,
             List<ServerServiceDefinition> services,
             GrpcServerSettings settings,
-            TrafficListener traffic) {
+            TrafficListener trafficListener) {
         ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
         config.addConnectionSelector(new Http1Selector(HttpHandler.NONE, headerTimeout));
         return GrpcEndpoint.install(
-                config, services, Optional.of(HttpHandler.NONE), settings, traffic);
+                config, services, Optional.of(HttpHandler.NONE), settings, trafficListener);
     }
 
     /** Returns a builder for a server on an ephemeral port with two HTTP routes. */
@@ -87,9 +87,9 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
     static GrpcTestServer start(
             GrpcServerSettings settings,
             Optional<Tls> tls,
-            TrafficListener traffic,
+            TrafficListener trafficListener,
             ServerServiceDefinition... services) {
-        return new GrpcTestServer(settings, tls, traffic, List.of(services));
+        return new GrpcTestServer(settings, tls, trafficListener, List.of(services));
     }
 
     GrpcEndpoint endpoint() {

@@ -12,8 +12,11 @@ import java.time.Duration;
 
 /** Serves the same services with unmodified {@code helidon-webserver-grpc} (see ADR 4). */
 final class StockHelidonServer implements GrpcConformanceContract.Server {
-    /** Helidon's idle detection counts only HEADERS and DATA, and would close quiet watches. */
-    private static final Duration NEVER = Duration.ofDays(3650);
+    /**
+     * Effectively disables a timeout. Helidon's idle detection counts only HEADERS and DATA frames,
+     * and would otherwise close the connections of quiet watches.
+     */
+    private static final Duration UNLIMITED_TIMEOUT = Duration.ofDays(3650);
 
     private final WebServer webServer;
 
@@ -25,14 +28,14 @@ final class StockHelidonServer implements GrpcConformanceContract.Server {
                         .maxConcurrentStreams(settings.maxConcurrentStreams())
                         .maxHeaderListSize(settings.maxHeaderListBytes())
                         .maxRapidResets(-1)
-                        .flowControlTimeout(NEVER)
+                        .flowControlTimeout(UNLIMITED_TIMEOUT)
                         .build());
         config.addProtocol(
                 GrpcConfig.builder()
                         .enableCompression(false)
                         .maxReadBufferSize(settings.maxMessageBytes())
                         .build());
-        config.idleConnectionTimeout(NEVER);
+        config.idleConnectionTimeout(UNLIMITED_TIMEOUT);
         this.webServer = config.build().start();
     }
 

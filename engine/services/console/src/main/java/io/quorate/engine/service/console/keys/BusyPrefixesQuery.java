@@ -22,7 +22,7 @@ import java.util.TreeMap;
  */
 public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
     private static final int MAX_CHANGES = 10_000;
-    private static final int MAX_ROWS = 100;
+    private static final int MAX_RESULTS = 100;
 
     @Override
     public PrefixStats execute(QueryContext context) {
@@ -30,7 +30,7 @@ public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
         List<PrefixStats.Entry> busiest =
                 children.stream()
                         .sorted(Comparator.comparingLong(PrefixStats.Entry::count).reversed())
-                        .limit(MAX_ROWS)
+                        .limit(MAX_RESULTS)
                         .toList();
         return new PrefixStats(
                 busiest, children.stream().mapToLong(PrefixStats.Entry::count).sum());
@@ -42,18 +42,18 @@ public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
         QueryBudget budget = context.budget();
         Map<KeyTreeNode, PrefixStats.Entry> stats = new TreeMap<>(KeyTreeNode.ORDER);
         // Versions that survived a compaction are not a record of write activity.
-        byte[] oldest = KeyRecords.revisionKey(state.compactRevision() + 1);
+        byte[] oldestRevisionKey = KeyRecords.revisionKey(state.compactRevision() + 1);
         try (ReadView view = state.view();
-                Cursor cursor = view.cursor(Keyspaces.KEY, oldest, null, true)) {
+                Cursor cursor = view.cursor(Keyspaces.KEY, oldestRevisionKey, null, true)) {
             for (int scanned = 0;
                     scanned < MAX_CHANGES && budget.tryStep() && cursor.next();
                     scanned++) {
-                var change = KeyRecords.decode(budget.countRead(cursor.value()));
+                var change = KeyRecords.decode(budget.chargeRead(cursor.value()));
                 if (!span.contains(change.key()) || !context.user().canRead(change.key())) {
                     continue;
                 }
                 KeyTreeNode child = KeyTreeNode.childOf(change.key(), prefix);
-                if (!stats.containsKey(child)) budget.countResponse(child.key());
+                if (!stats.containsKey(child)) budget.chargeResponse(child.key());
                 long bytes = change.key().length + change.value().length;
                 stats.merge(
                         child,

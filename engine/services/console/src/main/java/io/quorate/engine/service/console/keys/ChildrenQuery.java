@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Lists one page of the children of a prefix. Folders are counted and skipped through the index, so
- * each row costs O(log n) regardless of its size, and no values are read.
+ * Lists one page of the children of a prefix. The keys of a directory are counted and skipped
+ * through the index, so each child costs O(log n) however many keys it contains, and no values are
+ * read.
  */
 public record ChildrenQuery(StateMachine state) implements QueryHandler {
     static final int PAGE_SIZE = 100;
@@ -28,22 +29,23 @@ public record ChildrenQuery(StateMachine state) implements QueryHandler {
 
     @Override
     public Page execute(QueryContext context) {
-        return VisibleKeys.read(state, context, keys -> page(keys, context));
+        return VisibleKeys.runQuery(state, context, keys -> readPage(keys, context));
     }
 
-    static Page page(VisibleKeys keys, QueryContext context) {
+    static Page readPage(VisibleKeys keys, QueryContext context) {
         byte[] prefix = context.arguments().key();
-        KeySpan remaining = context.arguments().remainingRange();
+        KeySpan remainingRange = context.arguments().remainingRange();
         List<Child> rows = new ArrayList<>();
         int offset = 0;
         while (true) {
-            Optional<byte[]> next = keys.keyAt(remaining, offset).map(KeyScan.Version::key);
+            Optional<byte[]> next = keys.keyAt(remainingRange, offset).map(KeyScan.Version::key);
             if (next.isEmpty() || rows.size() == PAGE_SIZE || !context.budget().tryStep()) {
                 return new Page(rows, next);
             }
             KeyTreeNode child = KeyTreeNode.childOf(next.get(), prefix);
-            int count = keys.count(child.span().intersect(remaining).orElseThrow());
-            rows.add(new Child(context.budget().countResponse(child.key()), child.folder(), count));
+            int count = keys.count(child.span().intersect(remainingRange).orElseThrow());
+            rows.add(
+                    new Child(context.budget().chargeResponse(child.key()), child.folder(), count));
             offset += count;
         }
     }

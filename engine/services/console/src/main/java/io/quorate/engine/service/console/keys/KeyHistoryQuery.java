@@ -36,18 +36,18 @@ public record KeyHistoryQuery(StateMachine state) implements QueryHandler {
     public Page execute(QueryContext context) {
         byte[] key = context.arguments().key();
         if (!context.user().canRead(key)) throw EtcdError.PERMISSION_DENIED.exception();
-        return state.scan(scan -> page(scan, key, context));
+        return state.scan(scan -> readPage(scan, key, context));
     }
 
-    private static Page page(KeyScan scan, byte[] key, QueryContext context) {
+    private static Page readPage(KeyScan scan, byte[] key, QueryContext context) {
         long from = context.arguments().number("from");
-        long newest = from > 0 ? from : Long.MAX_VALUE;
+        long maxRevision = from > 0 ? from : Long.MAX_VALUE;
         List<Change> rows = new ArrayList<>();
         Optional<KeyScan.Version> next = scan.newest(key);
         while (next.isPresent() && rows.size() < PAGE_SIZE && context.budget().tryStep()) {
             KeyScan.Version version = next.get();
             long revision = version.revision();
-            if (revision <= newest) {
+            if (revision <= maxRevision) {
                 long readAt = Math.max(revision, scan.compactRevision());
                 rows.add(
                         new Change(
@@ -60,7 +60,7 @@ public record KeyHistoryQuery(StateMachine state) implements QueryHandler {
         }
         return new Page(
                 rows,
-                next.map(version -> Math.min(version.revision(), newest)),
+                next.map(version -> Math.min(version.revision(), maxRevision)),
                 scan.compactRevision(),
                 context.user().canWrite(key));
     }

@@ -6,8 +6,9 @@ import java.util.Arrays;
 import java.util.Comparator;
 
 /**
- * A direct child of a prefix in the key tree: either a key or a folder, which is a longer prefix
- * that ends in a slash. Compare instances with {@link #ORDER}, not {@code equals}.
+ * A direct child of a prefix in the key tree: either a key or a directory ({@code folder}), which
+ * is a longer prefix that ends in a slash. Compare instances with {@link #ORDER}, not {@code
+ * equals}.
  */
 record KeyTreeNode(byte[] key, boolean folder) {
     static final Comparator<KeyTreeNode> ORDER =
@@ -15,7 +16,7 @@ record KeyTreeNode(byte[] key, boolean folder) {
 
     /**
      * Returns the child of {@code prefix} that contains {@code key}. A leading slash does not form
-     * a folder.
+     * a directory.
      */
     static KeyTreeNode childOf(byte[] key, byte[] prefix) {
         for (int i = Math.max(1, prefix.length); i < key.length; i++) {

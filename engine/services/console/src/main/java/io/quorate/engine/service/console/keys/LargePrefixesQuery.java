@@ -19,17 +19,17 @@ import java.util.TreeMap;
  * estimated by sampling, so the cost does not grow with the number of keys.
  */
 public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
-    private static final int PROBES = 100;
+    private static final int PROBE_COUNT = 100;
     private static final int SAMPLE_SIZE = 64;
 
     @Override
     public PrefixStats execute(QueryContext context) {
-        return VisibleKeys.read(state, context, keys -> collect(keys, context));
+        return VisibleKeys.runQuery(state, context, keys -> collectStats(keys, context));
     }
 
-    private static PrefixStats collect(VisibleKeys keys, QueryContext context) {
+    private static PrefixStats collectStats(VisibleKeys keys, QueryContext context) {
         List<PrefixStats.Entry> rows = new ArrayList<>();
-        for (KeyTreeNode child : candidates(keys, context)) {
+        for (KeyTreeNode child : candidateChildren(keys, context)) {
             if (!context.budget().tryStep()) break;
             rows.add(estimateSize(child, keys, context.budget()));
         }
@@ -37,19 +37,19 @@ public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
     }
 
     /**
-     * Returns the first page of children plus every folder with at least 1% of the keys, largest
+     * Returns the first page of children plus every directory with at least 1% of the keys, largest
      * first.
      */
-    private static List<KeyTreeNode> candidates(VisibleKeys keys, QueryContext context) {
+    private static List<KeyTreeNode> candidateChildren(VisibleKeys keys, QueryContext context) {
         Map<KeyTreeNode, Integer> counts = new TreeMap<>(KeyTreeNode.ORDER);
-        for (ChildrenQuery.Child child : ChildrenQuery.page(keys, context).rows()) {
+        for (ChildrenQuery.Child child : ChildrenQuery.readPage(keys, context).rows()) {
             counts.put(new KeyTreeNode(child.key(), child.folder()), child.keys());
         }
         byte[] prefix = context.arguments().key();
         KeySpan range = KeySpan.prefix(prefix);
         long total = keys.count(range);
-        for (int i = 0; i < PROBES && context.budget().tryStep(); i++) {
-            keys.keyAt(range, (int) (total * i / PROBES))
+        for (int i = 0; i < PROBE_COUNT && context.budget().tryStep(); i++) {
+            keys.keyAt(range, (int) (total * i / PROBE_COUNT))
                     .map(version -> KeyTreeNode.childOf(version.key(), prefix))
                     .filter(KeyTreeNode::folder)
                     .ifPresent(child -> counts.put(child, keys.count(child.span())));
@@ -69,18 +69,19 @@ public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
         long strata = Math.min(count, SAMPLE_SIZE);
         Random random = new Random(count);
         long bytes = 0;
-        int sampled = 0;
+        int sampleCount = 0;
         do {
             long position =
-                    random.nextLong(count * sampled / strata, count * (sampled + 1) / strata);
+                    random.nextLong(
+                            count * sampleCount / strata, count * (sampleCount + 1) / strata);
             KeyScan.Version version = keys.keyAt(child.span(), (int) position).orElseThrow();
-            bytes += version.key().length + budget.countRead(version.value()).length;
-        } while (++sampled < strata && budget.tryStep());
+            bytes += version.key().length + budget.chargeRead(version.value()).length;
+        } while (++sampleCount < strata && budget.tryStep());
         return new PrefixStats.Entry(
-                budget.countResponse(child.key()),
+                budget.chargeResponse(child.key()),
                 child.folder(),
                 count,
-                bytes * count / sampled,
-                sampled < count);
+                bytes * count / sampleCount,
+                sampleCount < count);
     }
 }

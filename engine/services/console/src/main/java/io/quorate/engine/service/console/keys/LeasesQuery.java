@@ -28,14 +28,15 @@ public record LeasesQuery(Node node) implements QueryHandler {
      * @param granted the granted TTL in seconds
      * @param remaining the remaining TTL in seconds
      */
-    record Row(String id, long granted, long remaining, int keys, List<byte[]> firstKeys) {}
+    record LeaseSummary(
+            String id, long granted, long remaining, int keys, List<byte[]> firstKeys) {}
 
     /**
      * One page of leases.
      *
      * @param next the offset of the next page
      */
-    record Page(List<Row> rows, Optional<Integer> next) {}
+    record Page(List<LeaseSummary> rows, Optional<Integer> next) {}
 
     private record VisibleLease(long id, int keys, List<byte[]> firstKeys) {}
 
@@ -46,24 +47,24 @@ public record LeasesQuery(Node node) implements QueryHandler {
                 budget.tryStep()
                         ? node.state().leases().stream().mapToLong(Lease::id).sorted().toArray()
                         : new long[0];
-        List<VisibleLease> visible = new ArrayList<>();
+        List<VisibleLease> visibleLeases = new ArrayList<>();
         int position = Math.clamp(context.arguments().number("from"), 0, ids.length);
         for (;
-                position < ids.length && visible.size() < PAGE_SIZE && budget.tryStep();
+                position < ids.length && visibleLeases.size() < PAGE_SIZE && budget.tryStep();
                 position++) {
             List<byte[]> keys = node.state().leaseKeys(ids[position]);
             if (!context.user().canSeeLease(keys)) continue;
-            visible.add(
+            visibleLeases.add(
                     new VisibleLease(
                             ids[position],
                             keys.size(),
                             keys.stream()
                                     .limit(MAX_LISTED_KEYS)
-                                    .map(budget::countResponse)
+                                    .map(budget::chargeResponse)
                                     .toList()));
         }
         budget.close();
-        var futures = visible.stream().map(this::fetchTtl).toList();
+        var futures = visibleLeases.stream().map(this::fetchTtl).toList();
         return new Page(
                 futures.stream().flatMap(row -> row.join().stream()).toList(),
                 Optional.of(position).filter(next -> next < ids.length));
@@ -73,15 +74,16 @@ public record LeasesQuery(Node node) implements QueryHandler {
      * Fetches the TTL of a lease. The result is empty if the lease has expired or been revoked in
      * the meantime.
      */
-    private CompletableFuture<Optional<Row>> fetchTtl(VisibleLease lease) {
-        return node.leaseTimeToLive(lease.id).thenApply(time -> time.map(ttl -> row(lease, ttl)));
+    private CompletableFuture<Optional<LeaseSummary>> fetchTtl(VisibleLease lease) {
+        return node.leaseTimeToLive(lease.id)
+                .thenApply(timeToLive -> timeToLive.map(ttl -> toSummary(lease, ttl)));
     }
 
-    private static Row row(VisibleLease lease, LeaseTimeToLive time) {
-        return new Row(
+    private static LeaseSummary toSummary(VisibleLease lease, LeaseTimeToLive timeToLive) {
+        return new LeaseSummary(
                 Long.toString(lease.id, 16),
-                time.grantedTtl(),
-                time.remainingTtl(),
+                timeToLive.grantedTtl(),
+                timeToLive.remainingTtl(),
                 lease.keys,
                 lease.firstKeys);
     }

@@ -32,6 +32,7 @@ public record LockQueuesQuery(StateMachine state) implements QueryHandler {
      * A holder or waiter.
      *
      * @param lease the hexadecimal lease ID
+     * @param since the create revision of the key
      * @param value a prefix of the value, which election candidates set
      */
     record Waiter(byte[] key, String lease, long since, byte[] value) {}
@@ -47,10 +48,10 @@ public record LockQueuesQuery(StateMachine state) implements QueryHandler {
 
     @Override
     public QueueList execute(QueryContext context) {
-        return VisibleKeys.read(state, context, keys -> find(keys, context.budget()));
+        return VisibleKeys.runQuery(state, context, keys -> findQueues(keys, context.budget()));
     }
 
-    private QueueList find(VisibleKeys keys, QueryBudget budget) {
+    private QueueList findQueues(VisibleKeys keys, QueryBudget budget) {
         Map<byte[], Queue> queues = new TreeMap<>(Arrays::compareUnsigned);
         for (Lease lease : budget.tryStep() ? state.leases() : List.<Lease>of()) {
             String id = Long.toString(lease.id(), 16);
@@ -85,13 +86,13 @@ public record LockQueuesQuery(StateMachine state) implements QueryHandler {
                 new Queue(
                         prefix,
                         length,
-                        oldestWaiters.stream().map(version -> waiter(version, budget)).toList()));
+                        oldestWaiters.stream().map(version -> toWaiter(version, budget)).toList()));
     }
 
-    private static Waiter waiter(KeyScan.Version version, QueryBudget budget) {
-        byte[] value = budget.countRead(version.value());
+    private static Waiter toWaiter(KeyScan.Version version, QueryBudget budget) {
+        byte[] value = budget.chargeRead(version.value());
         return new Waiter(
-                budget.countResponse(version.key()),
+                budget.chargeResponse(version.key()),
                 Long.toString(version.lease(), 16),
                 version.createRevision(),
                 Arrays.copyOf(value, Math.min(value.length, MAX_VALUE_BYTES)));

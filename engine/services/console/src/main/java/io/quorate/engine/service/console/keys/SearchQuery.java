@@ -44,7 +44,7 @@ public record SearchQuery(StateMachine state) implements QueryHandler {
         byte[] text = arguments.bytes("text");
         if (text.length == 0) throw new ConsoleException(400, "\"text\" must not be empty");
         KeySpan range = KeySpan.prefix(arguments.key());
-        return VisibleKeys.read(
+        return VisibleKeys.runQuery(
                 state,
                 context,
                 keys -> {
@@ -64,14 +64,14 @@ public record SearchQuery(StateMachine state) implements QueryHandler {
 
     private static final class Scan {
         private final SubstringMatcher matcher;
-        private final boolean inValues;
+        private final boolean searchValues;
         private final QueryBudget budget;
         private final List<Hit> hits = new ArrayList<>();
         private Optional<byte[]> next = Optional.empty();
 
-        Scan(SubstringMatcher matcher, boolean inValues, QueryBudget budget) {
+        Scan(SubstringMatcher matcher, boolean searchValues, QueryBudget budget) {
             this.matcher = matcher;
-            this.inValues = inValues;
+            this.searchValues = searchValues;
             this.budget = budget;
         }
 
@@ -81,17 +81,17 @@ public record SearchQuery(StateMachine state) implements QueryHandler {
                 return false;
             }
             if (matcher.indexIn(version.key()) >= 0) {
-                add(version, Optional.empty());
-            } else if (inValues && !version.isDeletion()) {
-                byte[] value = budget.countRead(version.value());
+                addHit(version, Optional.empty());
+            } else if (searchValues && !version.isDeletion()) {
+                byte[] value = budget.chargeRead(version.value());
                 int index = matcher.indexIn(value);
-                if (index >= 0) add(version, Optional.of(excerpt(value, index)));
+                if (index >= 0) addHit(version, Optional.of(excerpt(value, index)));
             }
             return true;
         }
 
-        private void add(KeyScan.Version version, Optional<byte[]> excerpt) {
-            hits.add(new Hit(budget.countResponse(version.key()), version.isDeletion(), excerpt));
+        private void addHit(KeyScan.Version version, Optional<byte[]> excerpt) {
+            hits.add(new Hit(budget.chargeResponse(version.key()), version.isDeletion(), excerpt));
         }
 
         private static byte[] excerpt(byte[] value, int index) {

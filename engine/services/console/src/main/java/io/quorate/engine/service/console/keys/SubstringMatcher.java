@@ -21,20 +21,22 @@ final class SubstringMatcher {
         this.pattern = new byte[text.length];
         for (int i = 0; i < text.length; i++) pattern[i] = toLowerCase(text[i]);
         this.fallback = new int[text.length + 1];
-        for (int i = 1; i < pattern.length; i++) fallback[i + 1] = extend(fallback[i], pattern[i]);
+        for (int i = 1; i < pattern.length; i++) {
+            fallback[i + 1] = extendMatch(fallback[i], pattern[i]);
+        }
     }
 
     /** Returns the index of the first match, or -1. */
     int indexIn(byte[] data) {
         int matched = 0;
         for (int i = 0; i < data.length; i++) {
-            matched = extend(matched, toLowerCase(data[i]));
+            matched = extendMatch(matched, toLowerCase(data[i]));
             if (matched == pattern.length) return i + 1 - matched;
         }
         return -1;
     }
 
-    private int extend(int matched, byte next) {
+    private int extendMatch(int matched, byte next) {
         while (matched > 0 && pattern[matched] != next) matched = fallback[matched];
         return pattern[matched] == next ? matched + 1 : 0;
     }

@@ -18,7 +18,8 @@ import java.util.function.Predicate;
  */
 record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
     /** Runs a query at a single revision; see {@link StateMachine#scan}. */
-    static <T> T read(StateMachine state, QueryContext context, Function<VisibleKeys, T> query) {
+    static <T> T runQuery(
+            StateMachine state, QueryContext context, Function<VisibleKeys, T> query) {
         return state.scan(scan -> query.apply(new VisibleKeys(scan, context.user())));
     }
 

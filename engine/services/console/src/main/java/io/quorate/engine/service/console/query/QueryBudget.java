@@ -5,8 +5,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Limits the processing time, bytes read and response size of one query. An expensive query calls
- * {@link #tryStep} before each step; when that returns false, it returns a partial result and marks
- * it as such. Not thread-safe.
+ * {@link #tryStep} before each step. When that returns false, the query returns a partial result
+ * and marks it as such. Not thread-safe.
  */
 public final class QueryBudget implements AutoCloseable {
     public static final long SLICE_NANOS = 500_000;
@@ -17,7 +17,7 @@ public final class QueryBudget implements AutoCloseable {
 
     private final QueryThrottle throttle;
     private final BooleanSupplier cancelled;
-    private boolean admitted;
+    private boolean enteredThrottle;
     private boolean timeExhausted;
     private long startNanos;
     private int slices;
@@ -39,9 +39,9 @@ public final class QueryBudget implements AutoCloseable {
      * necessary. The first step is always allowed.
      */
     public boolean tryStep() {
-        if (!admitted) {
+        if (!enteredThrottle) {
             throttle.enter();
-            admitted = true;
+            enteredThrottle = true;
             startNanos = throttle.now();
             return true;
         }
@@ -63,24 +63,24 @@ public final class QueryBudget implements AutoCloseable {
     }
 
     /** Charges bytes read from the store to the budget, and returns them. */
-    public byte[] countRead(byte[] bytes) {
+    public byte[] chargeRead(byte[] bytes) {
         readBytes += bytes.length;
         return bytes;
     }
 
     /** Charges bytes added to the response to the budget, and returns them. */
-    public byte[] countResponse(byte[] bytes) {
+    public byte[] chargeResponse(byte[] bytes) {
         responseBytes += bytes.length;
         return bytes;
     }
 
     /**
      * Releases the throttle for other queries. A query that is about to wait for another member
-     * calls this early, so that the wait does not block them.
+     * calls this early, so that it does not block other queries while it waits.
      */
     @Override
     public void close() {
-        if (admitted) throttle.leave();
-        admitted = false;
+        if (enteredThrottle) throttle.leave();
+        enteredThrottle = false;
     }
 }

@@ -14,10 +14,13 @@ public final class QueryThrottle {
     static final int MAX_QUERIES = 32;
     private static final int PAUSE_RATIO = 3;
 
-    /** Caps the pause: a very long slice was mostly stalled, not working. */
+    /**
+     * The maximum pause. A very long slice was mostly stalled rather than using the CPU, so it
+     * needs no proportional pause.
+     */
     private static final long MAX_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
-    private final Semaphore admissions = new Semaphore(MAX_QUERIES);
+    private final Semaphore queryPermits = new Semaphore(MAX_QUERIES);
     private final Semaphore sliceLock = new Semaphore(1, true);
     private final LongSupplier nanoTime;
     private final LongConsumer parkNanos;
@@ -42,7 +45,7 @@ public final class QueryThrottle {
      * @throws ConsoleException if too many queries are already waiting
      */
     void enter() {
-        if (!admissions.tryAcquire()) {
+        if (!queryPermits.tryAcquire()) {
             throw new ConsoleException(429, "the console is busy; try again shortly");
         }
         beginSlice();
@@ -61,7 +64,7 @@ public final class QueryThrottle {
 
     void leave() {
         endSlice();
-        admissions.release();
+        queryPermits.release();
     }
 
     private void beginSlice() {

@@ -25,7 +25,7 @@ public final class AccountQueries {
 
     public record Role(String name, List<Permission> permissions) {}
 
-    public record Listing(List<User> users, List<Role> roles) {}
+    public record UsersAndRoles(List<User> users, List<Role> roles) {}
 
     /** The roles that grant a user read and write access to a key. */
     public record KeyAccess(List<String> read, List<String> write) {}
@@ -43,13 +43,13 @@ public final class AccountQueries {
                 readable);
     }
 
-    public static Listing list(QueryContext context) {
+    public static UsersAndRoles listUsersAndRoles(QueryContext context) {
         AuthState auth = context.user().auth();
         String currentUser = context.user().caller().user();
         boolean isRoot = context.user().isRoot();
         List<String> users = isRoot ? auth.userNames() : List.of(currentUser);
         List<String> roles = isRoot ? auth.roleNames() : auth.rolesOf(currentUser);
-        return new Listing(
+        return new UsersAndRoles(
                 users.stream().map(name -> new User(name, auth.rolesOf(name))).toList(),
                 roles.stream().map(name -> new Role(name, auth.permissionsOf(name))).toList());
     }

@@ -25,7 +25,7 @@ import java.util.concurrent.Executors;
  * regardless of the number of console users. Thread-safe.
  */
 public final class ClusterStatusCollector {
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
     private static final long CACHE_TTL_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final Node node;
@@ -38,7 +38,7 @@ public final class ClusterStatusCollector {
 
     public record Report(ClusterStatus status, List<HealthWarning> warnings) {}
 
-    private record PeerResponse(long committed, Optional<ClusterStatus.Progress> progress) {}
+    private record PeerResponse(long committedIndex, Optional<ClusterStatus.Progress> progress) {}
 
     public ClusterStatusCollector(Node node, ServerInfo serverInfo, InstantSource clock) {
         this.node = node;
@@ -67,7 +67,7 @@ public final class ClusterStatusCollector {
                                 .sorted(Comparator.comparing(Member::name))
                                 .map(member -> describeMember(member, status, responsesById))
                                 .toList());
-        return new Report(clusterStatus, HealthWarning.evaluate(clusterStatus));
+        return new Report(clusterStatus, HealthWarning.warningsFor(clusterStatus));
     }
 
     private static ClusterStatus.Peer describeMember(
@@ -90,12 +90,15 @@ public final class ClusterStatusCollector {
 
     private static ClusterStatus.Progress localProgress(
             NodeStatus status, Map<Long, PeerResponse> responsesById) {
-        long committed =
+        long committedIndex =
                 responsesById.values().stream()
-                        .mapToLong(PeerResponse::committed)
+                        .mapToLong(PeerResponse::committedIndex)
                         .reduce(status.committedIndex(), Math::max);
         return new ClusterStatus.Progress(
-                status.term(), Math.max(0, committed - status.appliedIndex()), status.dbSize(), 0);
+                status.term(),
+                Math.max(0, committedIndex - status.appliedIndex()),
+                status.dbSize(),
+                0);
     }
 
     private synchronized Map<Long, PeerResponse> pollPeers() {
@@ -133,7 +136,7 @@ public final class ClusterStatusCollector {
      */
     private boolean isReachable(String url) {
         try {
-            node.getFromPeer(url, "/version", TIMEOUT);
+            node.getFromPeer(url, "/version", PEER_TIMEOUT);
             return true;
         } catch (IOException | IllegalArgumentException e) {
             return false;
@@ -142,16 +145,16 @@ public final class ClusterStatusCollector {
 
     /** Polls one peer. Lag and clock skew are lower bounds that exclude the round-trip time. */
     private PeerResponse poll(String url) throws IOException {
-        long committed = node.committedIndex();
+        long committedIndex = node.committedIndex();
         long sentMillis = clock.millis();
-        byte[] body = node.getFromPeer(url, "/members/progress", TIMEOUT);
+        byte[] body = node.getFromPeer(url, "/members/progress", PEER_TIMEOUT);
         long receivedMillis = Math.max(sentMillis, clock.millis());
         QueryArguments response = QueryArguments.parse(new String(body, StandardCharsets.UTF_8));
         long peerMillis = response.number("millis");
         var progress =
                 new ClusterStatus.Progress(
                         response.number("term"),
-                        Math.max(0, committed - response.number("applied")),
+                        Math.max(0, committedIndex - response.number("applied")),
                         response.number("bytes"),
                         peerMillis - Math.clamp(peerMillis, sentMillis, receivedMillis));
         return new PeerResponse(response.number("committed"), Optional.of(progress));

@@ -21,7 +21,7 @@ public record HealthWarning(boolean critical, String summary, String remediation
     private static final String DEFRAG_COMMAND = "etcdctl defrag --cluster";
 
     /** Returns all current problems, the critical ones first. */
-    static List<HealthWarning> evaluate(ClusterStatus status) {
+    static List<HealthWarning> warningsFor(ClusterStatus status) {
         List<HealthWarning> warnings = new ArrayList<>();
         if (status.members().stream().noneMatch(ClusterStatus.Peer::leader)) {
             warnings.add(
@@ -68,19 +68,19 @@ public record HealthWarning(boolean critical, String summary, String remediation
     private static Optional<HealthWarning> checkDisk(ClusterStatus status) {
         ClusterStatus.Disk disk = status.disk();
         if (disk.free() < LOW_SPACE_BYTES) {
-            return warning(
+            return nonCriticalWarning(
                     "This member has only " + (disk.free() >> 20) + " MiB of free disk space.",
                     "Free up space on the file system of its data directory.",
                     "df -h");
         }
         if (disk.quota() > 0 && disk.bytes() > MAX_QUOTA_USAGE * disk.quota()) {
-            return warning(
+            return nonCriticalWarning(
                     "The database uses " + 100 * disk.bytes() / disk.quota() + "% of the quota.",
                     "Compact and defragment, or raise --quota-backend-bytes.",
                     reclaimSpaceCommand(status));
         }
         if (disk.bytes() - disk.inUse() > Math.max(LOW_SPACE_BYTES, disk.inUse())) {
-            return warning(
+            return nonCriticalWarning(
                     "More than half of this member's database size is unused.",
                     "Defragment to reclaim the space.",
                     DEFRAG_COMMAND);
@@ -92,13 +92,13 @@ public record HealthWarning(boolean critical, String summary, String remediation
         String name = "Member " + (member.name().isEmpty() ? member.id() : member.name());
         String removeCommand = "etcdctl member remove " + member.id();
         if (member.name().isEmpty()) {
-            return warning(
+            return nonCriticalWarning(
                     name + " was added but has not started.",
                     "Start it with --initial-cluster-state=existing. If it was added by mistake:",
                     removeCommand);
         }
         if (!member.reachable()) {
-            return warning(
+            return nonCriticalWarning(
                     name + " is unreachable.",
                     "Start it, or check the network to its peer URL."
                             + " If it is permanently lost and the cluster has a quorum:",
@@ -107,19 +107,19 @@ public record HealthWarning(boolean critical, String summary, String remediation
         if (member.progress().isEmpty()) return Optional.empty();
         ClusterStatus.Progress progress = member.progress().get();
         if (progress.lag() > MAX_LAG_ENTRIES) {
-            return warning(
+            return nonCriticalWarning(
                     name + " is " + progress.lag() + " entries behind.",
                     "If the lag does not decrease, check its disk and network.",
                     STATUS_COMMAND);
         }
         if (Math.abs(progress.clockMillis()) > MAX_CLOCK_SKEW_MILLIS) {
-            return warning(
+            return nonCriticalWarning(
                     name + " has a clock skew of " + Math.abs(progress.clockMillis()) + " ms.",
                     "Certificate and token expiry depend on the clock. Check it on both hosts.",
                     "timedatectl status");
         }
         if (!member.learner()) return Optional.empty();
-        return warning(
+        return nonCriticalWarning(
                 name + " is a learner that has caught up.",
                 "Promote it to a voting member.",
                 "etcdctl member promote " + member.id());
@@ -130,7 +130,8 @@ public record HealthWarning(boolean critical, String summary, String remediation
         return "etcdctl compaction --physical " + status.revision() + " && " + DEFRAG_COMMAND;
     }
 
-    private static Optional<HealthWarning> warning(String problem, String action, String command) {
-        return Optional.of(new HealthWarning(false, problem, action, command));
+    private static Optional<HealthWarning> nonCriticalWarning(
+            String summary, String remediation, String command) {
+        return Optional.of(new HealthWarning(false, summary, remediation, command));
     }
 }

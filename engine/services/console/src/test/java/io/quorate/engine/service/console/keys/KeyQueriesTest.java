@@ -44,13 +44,13 @@ class KeyQueriesTest {
     private final StateMachine state =
             StateMachine.open(new MemoryStorageProvider().openState(new InMemoryStorageEnv()));
     private final TreeMap<String, String> model = new TreeMap<>();
-    private long index;
+    private long appliedIndex;
 
     /** How far the fake clock advances on each read. */
     private long tickNanos;
 
     private void apply(Command command) {
-        state.apply(command, state.auth().root(), new LogPosition(++index, 1));
+        state.apply(command, state.auth().root(), new LogPosition(++appliedIndex, 1));
     }
 
     private void put(String key, String value, long lease) {
@@ -108,7 +108,7 @@ class KeyQueriesTest {
                 new QueryBudget(throttle, () -> false));
     }
 
-    private List<String> walk(String prefix) {
+    private List<String> listKeysRecursively(String prefix) {
         List<String> keys = new ArrayList<>();
         for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); ) {
             var page =
@@ -116,7 +116,7 @@ class KeyQueriesTest {
                             .execute(context("key", prefix, "from", ByteStrings.of(next.get())));
             for (ChildrenQuery.Child child : page.rows()) {
                 String key = ByteStrings.of(child.key());
-                List<String> descendants = child.folder() ? walk(key) : List.of(key);
+                List<String> descendants = child.folder() ? listKeysRecursively(key) : List.of(key);
                 assertEquals(descendants.size(), child.keys(), key);
                 keys.addAll(descendants);
             }
@@ -153,12 +153,12 @@ class KeyQueriesTest {
             else put(key.toString(), "v", 0);
         }
         tickNanos = QueryBudget.SLICE_NANOS;
-        assertEquals(List.copyOf(model.keySet()), walk(""));
+        assertEquals(List.copyOf(model.keySet()), listKeysRecursively(""));
 
         enableAuthWithReadAccess("/a/a", "a/b", "b/b", "\0");
         model.headMap("/a/a").clear();
         model.subMap("a/b", "b/b").clear();
-        assertEquals(List.copyOf(model.keySet()), walk(""));
+        assertEquals(List.copyOf(model.keySet()), listKeysRecursively(""));
         for (String text : List.of("a", "aab", "abab/")) {
             assertEquals(
                     model.keySet().stream().filter(key -> key.contains(text)).toList(),
@@ -179,7 +179,7 @@ class KeyQueriesTest {
         assertEquals(List.of(), new LockQueuesQuery(state).execute(context()).rows());
         assertEquals(7, new LargePrefixesQuery(state).execute(context()).rows().getFirst().bytes());
         assertEquals(1, new BusyPrefixesQuery(state).execute(context()).total());
-        assertEquals(1, AccountQueries.list(context()).users().size());
+        assertEquals(1, AccountQueries.listUsersAndRoles(context()).users().size());
         assertThrows(
                 EtcdException.class,
                 () -> new KeyHistoryQuery(state).execute(context("key", "lock/1")));
@@ -196,9 +196,9 @@ class KeyQueriesTest {
 
         enableAuthWithReadAccess("own", "");
         ConsoleUser alice = context().user();
-        byte[] own = ByteStrings.toArray("own");
-        assertTrue(alice.canSeeLease(List.of(own)));
-        assertFalse(alice.canSeeLease(List.of(own, ByteStrings.toArray("other"))));
+        byte[] ownKey = ByteStrings.toArray("own");
+        assertTrue(alice.canSeeLease(List.of(ownKey)));
+        assertFalse(alice.canSeeLease(List.of(ownKey, ByteStrings.toArray("other"))));
         assertFalse(alice.canSeeLease(List.of()));
     }
 
@@ -219,7 +219,7 @@ class KeyQueriesTest {
     }
 
     @Test
-    void largeFolderIsFoundAfterManySmallOnes() {
+    void largeDirectoryIsFoundAfterManySmallOnes() {
         for (int i = 100; i < 400; i++) {
             put("a" + i + "/k", "v", 0);
             put("z/" + i, "12345", 0);

@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Fuzz target for the JSON bodies of console queries. */
 class QueryArgumentsFuzzTest {
-    @FuzzTarget(rejects = ConsoleException.class)
+    @FuzzTarget(allowedExceptions = ConsoleException.class)
     void query(byte[] input) {
         QueryArguments arguments = QueryArguments.parse(new String(input, UTF_8));
         arguments.remainingRange();

@@ -48,7 +48,7 @@ class QueryBudgetTest {
     void readLimitStopsQuery() {
         byte[] mebibyte = new byte[1 << 20];
         int steps = 0;
-        for (; budget.tryStep(); steps++) budget.countRead(mebibyte);
+        for (; budget.tryStep(); steps++) budget.chargeRead(mebibyte);
         assertEquals(64, steps);
     }
 }

@@ -12,10 +12,10 @@ import java.util.List;
  */
 public final class AccountJson {
     /**
-     * The suffix of an account written under v3 auth. A client cannot forge it, because the last
-     * field of an unmarked account is always an array or an object.
+     * The JSON suffix of an account written while v3 auth is enabled. A client cannot forge the
+     * suffix, because the last field of an unmarked account is always an array or an object.
      */
-    private static final String V3_AUTH_MARK = ",\"v3Auth\":true}";
+    private static final String V3_AUTH_MARKER = ",\"v3Auth\":true}";
 
     private AccountJson() {}
 
@@ -139,11 +139,11 @@ public final class AccountJson {
     /** Parses a stored user, whose {@code password} field holds the hash. */
     public static V2User parseUser(String text) {
         UserChange fields = parseUserChange(text);
-        boolean root = fields.name().equals(V2Role.ROOT_NAME);
+        boolean isRoot = fields.name().equals(V2Role.ROOT_NAME);
         return new V2User(
                 fields.name(),
                 fields.password(),
-                root ? List.of(V2Role.ROOT_NAME) : fields.roles());
+                isRoot ? List.of(V2Role.ROOT_NAME) : fields.roles());
     }
 
     public static V2Role parseRole(String text) {
@@ -170,18 +170,18 @@ public final class AccountJson {
      * Marks a stored account if its writer was authenticated under v3 auth. etcd ignores the field.
      * While v3 auth is disabled, the account is stored exactly as etcd stores it.
      */
-    static String markIfV3Auth(Caller caller, String account) {
-        if (caller.equals(Caller.ANONYMOUS)) return account;
-        return account.substring(0, account.length() - 1) + V3_AUTH_MARK;
+    static String markIfV3Auth(Caller caller, String accountJson) {
+        if (caller.equals(Caller.ANONYMOUS)) return accountJson;
+        return accountJson.substring(0, accountJson.length() - 1) + V3_AUTH_MARKER;
     }
 
     /** Returns whether {@link #markIfV3Auth} has marked a stored account. */
-    static boolean isWrittenUnderV3Auth(String account) {
-        return account.endsWith(V3_AUTH_MARK);
+    static boolean isWrittenUnderV3Auth(String accountJson) {
+        return accountJson.endsWith(V3_AUTH_MARKER);
     }
 
     /** Returns the response to a user change, which lists roles by name only. */
-    static String changeResponse(V2User user, boolean created) {
+    static String toChangeResponseJson(V2User user, boolean created) {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("user").value(user.name());
         json.name("roles");
         if (created && user.roles().isEmpty()) {

@@ -32,9 +32,9 @@ import java.util.function.UnaryOperator;
  * <p>Rejected changes throw a {@link HttpStatusException} with etcd's message.
  */
 public final class AccountStore {
-    private static final String USERS = V2Store.AUTH_ROOT + "/users/";
-    private static final String ROLES = V2Store.AUTH_ROOT + "/roles/";
-    private static final String ENABLED = V2Store.AUTH_ROOT + "/enabled";
+    private static final String USERS_DIRECTORY = V2Store.AUTH_ROOT + "/users/";
+    private static final String ROLES_DIRECTORY = V2Store.AUTH_ROOT + "/roles/";
+    private static final String ENABLED_KEY = V2Store.AUTH_ROOT + "/enabled";
 
     private final LocalMember member;
 
@@ -44,16 +44,17 @@ public final class AccountStore {
 
     /** Returns whether v2 auth is enabled. */
     boolean isEnabled() {
-        return findKey(ENABLED).filter(keyNode -> keyNode.value().equals("true")).isPresent();
+        return findKey(ENABLED_KEY).filter(keyNode -> keyNode.value().equals("true")).isPresent();
     }
 
     Optional<V2User> user(String name) {
-        return findAccount(USERS, name).map(keyNode -> AccountJson.parseUser(keyNode.value()));
+        return findAccount(USERS_DIRECTORY, name)
+                .map(keyNode -> AccountJson.parseUser(keyNode.value()));
     }
 
     /** Returns the user, unless it is missing or inactive. */
     Optional<V2User> activeUser(String name) {
-        return findAccount(USERS, name)
+        return findAccount(USERS_DIRECTORY, name)
                 .filter(this::isActive)
                 .map(keyNode -> AccountJson.parseUser(keyNode.value()));
     }
@@ -66,7 +67,7 @@ public final class AccountStore {
     private Optional<V2Role> activeRole(String name) {
         return name.equals(V2Role.ROOT_NAME)
                 ? Optional.of(V2Role.ROOT)
-                : findAccount(ROLES, name)
+                : findAccount(ROLES_DIRECTORY, name)
                         .filter(this::isActive)
                         .map(keyNode -> AccountJson.parseRole(keyNode.value()));
     }
@@ -88,18 +89,19 @@ public final class AccountStore {
 
     /** Returns all users, sorted by name. */
     List<V2User> users() {
-        return readAll(USERS, AccountJson::parseUser);
+        return readAll(USERS_DIRECTORY, AccountJson::parseUser);
     }
 
     Optional<V2Role> role(String name) {
         return name.equals(V2Role.ROOT_NAME)
                 ? Optional.of(V2Role.ROOT)
-                : findAccount(ROLES, name).map(keyNode -> AccountJson.parseRole(keyNode.value()));
+                : findAccount(ROLES_DIRECTORY, name)
+                        .map(keyNode -> AccountJson.parseRole(keyNode.value()));
     }
 
     /** Returns all roles, including the built-in root role, sorted by name. */
     List<V2Role> roles() {
-        List<V2Role> roles = readAll(ROLES, AccountJson::parseRole);
+        List<V2Role> roles = readAll(ROLES_DIRECTORY, AccountJson::parseRole);
         roles.add(V2Role.ROOT);
         roles.sort(Comparator.comparing(V2Role::name));
         return roles;
@@ -125,8 +127,9 @@ public final class AccountStore {
     private <T> List<T> readAll(String directory, Function<String, T> parser) {
         List<T> accounts = new ArrayList<>();
         if (member.store().peek(directory) instanceof Found found
-                && found.node() instanceof V2Node.Directory listing) {
-            listing.children()
+                && found.node() instanceof V2Node.Directory directoryNode) {
+            directoryNode
+                    .children()
                     .forEach((name, node) -> {
                         if (node instanceof V2Node.File keyNode) {
                             accounts.add(parser.apply(keyNode.value()));
@@ -139,17 +142,17 @@ public final class AccountStore {
     void create(V2User user, Caller caller) {
         requireValidName(user.name());
         create(
-                USERS + user.name(),
+                USERS_DIRECTORY + user.name(),
                 AccountJson.toJson(user),
                 "User " + user.name() + " already exists.",
                 caller);
     }
 
     void create(V2Role role, Caller caller) {
-        requireNotRoot(role.name());
+        requireNotRootRole(role.name());
         requireValidName(role.name());
         create(
-                ROLES + role.name(),
+                ROLES_DIRECTORY + role.name(),
                 AccountJson.toJson(role),
                 "Role " + role.name() + " already exists.",
                 caller);
@@ -158,7 +161,7 @@ public final class AccountStore {
     private void create(String path, String value, String errorMessage, Caller caller) {
         createDirectories(caller);
         String storedJson = AccountJson.markIfV3Auth(caller, value);
-        V2Result result = member.apply(createCommand(path, storedJson, false), caller);
+        V2Result result = member.propose(newCreateCommand(path, storedJson, false), caller);
         if (result instanceof Rejection) {
             throw authError(409, errorMessage);
         }
@@ -166,17 +169,17 @@ public final class AccountStore {
 
     /** Creates the directories that etcd creates along with the first user or role. */
     private void createDirectories(Caller caller) {
-        if (findKey(ENABLED).isPresent()) {
+        if (findKey(ENABLED_KEY).isPresent()) {
             return;
         }
-        for (String directory : List.of(V2Store.AUTH_ROOT, USERS, ROLES)) {
-            member.apply(createCommand(directory, "", true), caller);
+        for (String directory : List.of(V2Store.AUTH_ROOT, USERS_DIRECTORY, ROLES_DIRECTORY)) {
+            member.propose(newCreateCommand(directory, "", true), caller);
         }
-        member.apply(createCommand(ENABLED, "false", false), caller);
+        member.propose(newCreateCommand(ENABLED_KEY, "false", false), caller);
     }
 
-    private V2Command createCommand(String path, String value, boolean directory) {
-        return new V2Command.Create(path, value, directory, false, 0, member.epochNanos());
+    private V2Command newCreateCommand(String path, String value, boolean isDirectory) {
+        return new V2Command.Create(path, value, isDirectory, false, 0, member.epochNanos());
     }
 
     /**
@@ -186,7 +189,7 @@ public final class AccountStore {
      */
     V2User updateUser(String name, UnaryOperator<V2User> change, Caller caller) {
         return update(
-                USERS + name,
+                USERS_DIRECTORY + name,
                 "User " + name + " doesn't exist.",
                 value -> change.apply(AccountJson.parseUser(value)),
                 AccountJson::toJson,
@@ -195,9 +198,9 @@ public final class AccountStore {
 
     /** Updates a role like {@link #updateUser}. */
     V2Role updateRole(String name, UnaryOperator<V2Role> change, Caller caller) {
-        requireNotRoot(name);
+        requireNotRootRole(name);
         return update(
-                ROLES + name,
+                ROLES_DIRECTORY + name,
                 "Role " + name + " doesn't exist.",
                 value -> change.apply(AccountJson.parseRole(value)),
                 AccountJson::toJson,
@@ -214,8 +217,8 @@ public final class AccountStore {
             member.awaitLinearizable();
             V2Node.File currentNode = findKey(path).orElseThrow(() -> authError(404, errorMessage));
             if (!isActive(currentNode)) {
-                // Anyone could have created an inactive account, and an update would activate its
-                // password or permissions.
+                // Anyone could have created an inactive account. Reject the update, because it
+                // would activate the account's password or permissions.
                 throw authError(
                         409,
                         "this account was created before v3 auth was enabled and grants nothing;"
@@ -223,7 +226,7 @@ public final class AccountStore {
             }
             T updatedAccount = change.apply(currentNode.value());
             V2Result result =
-                    member.apply(
+                    member.propose(
                             new V2Command.CompareAndSwap(
                                     path,
                                     new Precondition("", currentNode.modifiedIndex()),
@@ -243,17 +246,18 @@ public final class AccountStore {
         if (isEnabled() && name.equals(V2Role.ROOT_NAME)) {
             throw authError(403, "Cannot delete root user while auth is enabled.");
         }
-        delete(USERS + name, "User " + name + " does not exist", caller);
+        delete(USERS_DIRECTORY + name, "User " + name + " does not exist", caller);
     }
 
     void deleteRole(String name, Caller caller) {
-        requireNotRoot(name);
-        delete(ROLES + name, "Role " + name + " doesn't exist.", caller);
+        requireNotRootRole(name);
+        delete(ROLES_DIRECTORY + name, "Role " + name + " doesn't exist.", caller);
     }
 
     private void delete(String path, String errorMessage, Caller caller) {
-        var delete = V2Command.delete(path, false, false, Precondition.NONE, member.epochNanos());
-        if (member.apply(delete, caller) instanceof Rejection) {
+        var deleteCommand =
+                V2Command.delete(path, false, false, Precondition.NONE, member.epochNanos());
+        if (member.propose(deleteCommand, caller) instanceof Rejection) {
             throw authError(404, errorMessage);
         }
     }
@@ -280,14 +284,15 @@ public final class AccountStore {
     }
 
     private void setEnabled(String value, Caller caller) {
-        member.apply(new V2Command.Update(ENABLED, value, 0, false, member.epochNanos()), caller);
+        member.propose(
+                new V2Command.Update(ENABLED_KEY, value, 0, false, member.epochNanos()), caller);
     }
 
     private static void requireValidName(String name) {
         if (name.contains("/")) throw authError(400, "a name must not contain a slash");
     }
 
-    private static void requireNotRoot(String role) {
+    private static void requireNotRootRole(String role) {
         if (role.equals(V2Role.ROOT_NAME)) {
             throw authError(403, "Cannot modify role root: is root role.");
         }

@@ -115,13 +115,13 @@ public final class AuthResource {
         }
         boolean isCreate =
                 !hasGrantOrRevoke && (!change.roles().isEmpty() || accounts.user(name).isEmpty());
-        V2User user = isCreate ? create(change, caller) : update(change, caller);
+        V2User user = isCreate ? createUser(change, caller) : updateUser(change, caller);
         // etcd responds with 200 instead of 201 if a new user is created with roles.
         int status = isCreate && change.roles().isEmpty() ? 201 : 200;
-        return responses.jsonLine(status, AccountJson.changeResponse(user, isCreate));
+        return responses.jsonLine(status, AccountJson.toChangeResponseJson(user, isCreate));
     }
 
-    private V2User create(UserChange change, Caller caller) {
+    private V2User createUser(UserChange change, Caller caller) {
         String name = change.name();
         if (change.password().isEmpty()) {
             throw AccountStore.authError(
@@ -129,29 +129,30 @@ public final class AuthResource {
         }
         boolean isRoot = name.equals(V2Role.ROOT_NAME);
         List<String> roles = isRoot ? List.of(V2Role.ROOT_NAME) : change.roles();
-        V2User user = new V2User(name, hash(change.password()), roles);
+        V2User user = new V2User(name, hashPassword(change.password()), roles);
         accounts.create(user, caller);
         return user;
     }
 
-    private V2User update(UserChange change, Caller caller) {
+    private V2User updateUser(UserChange change, Caller caller) {
         boolean keepPassword = change.password().isEmpty();
-        String hash = keepPassword ? "" : hash(change.password());
+        String hash = keepPassword ? "" : hashPassword(change.password());
         return accounts.updateUser(
                 change.name(),
-                current -> {
-                    List<String> roles = Grants.applyToUser(current, change);
-                    if (keepPassword && roles.equals(current.roles())) {
+                currentUser -> {
+                    List<String> roles = Grants.applyToUser(currentUser, change);
+                    if (keepPassword && roles.equals(currentUser.roles())) {
                         throw AccountStore.authError(
                                 400,
                                 "User not updated. Use grant/revoke/password to update the user.");
                     }
-                    return new V2User(current.name(), keepPassword ? current.hash() : hash, roles);
+                    return new V2User(
+                            currentUser.name(), keepPassword ? currentUser.hash() : hash, roles);
                 },
                 caller);
     }
 
-    private String hash(String password) {
+    private String hashPassword(String password) {
         byte[] hash = Base64.getDecoder().decode(passwords.hash(password));
         return new String(hash, StandardCharsets.US_ASCII);
     }
@@ -208,7 +209,8 @@ public final class AuthResource {
                     400, "Role JSON contains both permissions and grant/revoke");
         }
         V2Role role =
-                accounts.updateRole(name, current -> Grants.applyToRole(current, change), caller);
+                accounts.updateRole(
+                        name, currentRole -> Grants.applyToRole(currentRole, change), caller);
         return responses.jsonLine(200, AccountJson.toJson(role));
     }
 

@@ -22,7 +22,7 @@ public final class CredentialCache {
     private final Passwords passwords;
     private final byte[] secret = new byte[SECRET_BYTES];
 
-    /** An LRU set, guarded by itself. */
+    /** An LRU set. Guarded by its own monitor. */
     private final Map<String, Boolean> verifiedDigests =
             new LinkedHashMap<>(16, 0.75f, true) {
                 private static final long serialVersionUID = 1;
@@ -57,10 +57,10 @@ public final class CredentialCache {
 
     private String digest(String password, byte[] hash) {
         try {
-            MessageDigest sha = MessageDigest.getInstance("SHA-256");
-            sha.update(secret);
-            sha.update(hash);
-            byte[] digest = sha.digest(password.getBytes(StandardCharsets.UTF_8));
+            MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
+            sha256.update(secret);
+            sha256.update(hash);
+            byte[] digest = sha256.digest(password.getBytes(StandardCharsets.UTF_8));
             return Base64.getEncoder().encodeToString(digest);
         } catch (NoSuchAlgorithmException e) {
             throw new AssertionError("SHA-256 is required on every JVM", e);

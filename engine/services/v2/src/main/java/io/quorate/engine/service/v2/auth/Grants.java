@@ -55,14 +55,17 @@ final class Grants {
     }
 
     private static List<String> applyToPatterns(
-            String kind, List<String> currentPatterns, List<String> granted, List<String> revoked) {
+            String permissionType,
+            List<String> currentPatterns,
+            List<String> grantedPatterns,
+            List<String> revokedPatterns) {
         TreeSet<String> patterns = new TreeSet<>(currentPatterns);
-        for (String pattern : granted) {
+        for (String pattern : grantedPatterns) {
             if (!patterns.add(pattern)) {
-                throw conflict("Granting duplicate " + kind + " permission " + pattern);
+                throw conflict("Granting duplicate " + permissionType + " permission " + pattern);
             }
         }
-        revoked.forEach(patterns::remove);
+        revokedPatterns.forEach(patterns::remove);
         return List.copyOf(patterns);
     }
 

@@ -40,17 +40,17 @@ public final class V2Authorizer {
     private final LocalMember member;
     private final AccountStore accounts;
     private final CredentialCache credentialCache;
-    private final CertificateUsers certificateUsers;
+    private final CertificateUserMapper certificateUserMapper;
 
     public V2Authorizer(
             LocalMember member,
             AccountStore accounts,
             CredentialCache credentialCache,
-            CertificateUsers certificateUsers) {
+            CertificateUserMapper certificateUserMapper) {
         this.member = member;
         this.accounts = accounts;
         this.credentialCache = credentialCache;
-        this.certificateUsers = certificateUsers;
+        this.certificateUserMapper = certificateUserMapper;
     }
 
     /**
@@ -75,8 +75,11 @@ public final class V2Authorizer {
      * @return the caller on whose behalf to act
      * @throws KeyException if access is denied
      */
-    public Caller authorizeKey(V2RequestContext call, KeyRequest request, boolean isWrite) {
-        return authorize(call, keyPermission(request.key(), isWrite, request.recursive()))
+    public Caller authorizeKey(
+            V2RequestContext requestContext, KeyRequest request, boolean isWrite) {
+        return authorize(
+                        requestContext,
+                        keyPermissionCheck(request.key(), isWrite, request.recursive()))
                 .orElseThrow(() ->
                         KeyException.ofRequestError(
                                 RequestError.UNAUTHORIZED, INSUFFICIENT_CREDENTIALS));
@@ -86,14 +89,15 @@ public final class V2Authorizer {
      * Returns a check of whether the client may still read the key, for use during a long-lived
      * watch.
      */
-    public BooleanSupplier watchPermission(V2RequestContext call, KeyRequest request) {
-        Optional<Credentials> credentials = credentials(call);
-        Predicate<List<V2Role>> permission =
-                keyPermission(request.key(), false, request.recursive());
-        return () -> authorize(credentials, permission).isPresent();
+    public BooleanSupplier watchPermissionCheck(
+            V2RequestContext requestContext, KeyRequest request) {
+        Optional<Credentials> credentials = credentials(requestContext);
+        Predicate<List<V2Role>> permissionCheck =
+                keyPermissionCheck(request.key(), false, request.recursive());
+        return () -> authorize(credentials, permissionCheck).isPresent();
     }
 
-    private static Predicate<List<V2Role>> keyPermission(
+    private static Predicate<List<V2Role>> keyPermissionCheck(
             String key, boolean isWrite, boolean recursive) {
         return roles -> roles.stream().anyMatch(role -> role.allows(key, isWrite, recursive));
     }
@@ -121,13 +125,14 @@ public final class V2Authorizer {
     }
 
     /** Authorizes a request and records its user for the audit log. */
-    private Optional<Caller> authorize(V2RequestContext call, Predicate<List<V2Role>> permission) {
-        Optional<Credentials> credentials = credentials(call);
-        Optional<Caller> caller = authorize(credentials, permission);
+    private Optional<Caller> authorize(
+            V2RequestContext requestContext, Predicate<List<V2Role>> permissionCheck) {
+        Optional<Credentials> credentials = credentials(requestContext);
+        Optional<Caller> caller = authorize(credentials, permissionCheck);
         if (credentials.isPresent()) {
             // If auth is disabled, the password has not been verified.
-            boolean verified = accounts.isEnabled() || member.node().state().auth().enabled();
-            call.recordUser(credentials.get().name, verified && caller.isPresent());
+            boolean isAuthEnabled = accounts.isEnabled() || member.node().state().auth().enabled();
+            requestContext.recordUser(credentials.get().name, isAuthEnabled && caller.isPresent());
         }
         return caller;
     }
@@ -136,10 +141,10 @@ public final class V2Authorizer {
      * Returns the caller to act as, or empty if access is denied.
      *
      * @param credentials empty for an anonymous client
-     * @param permission whether a list of v2 roles grants the access
+     * @param permissionCheck whether a list of v2 roles grants the access
      */
     private Optional<Caller> authorize(
-            Optional<Credentials> credentials, Predicate<List<V2Role>> permission) {
+            Optional<Credentials> credentials, Predicate<List<V2Role>> permissionCheck) {
         AuthState v3Auth = member.node().state().auth();
         boolean v2AuthEnabled = accounts.isEnabled();
         if (!v2AuthEnabled && !v3Auth.enabled()) {
@@ -151,7 +156,7 @@ public final class V2Authorizer {
                     isGuest
                             ? Optional.of(accounts.guestRoles())
                             : credentials.flatMap(this::authenticateV2User);
-            if (roles.filter(permission).isPresent()) {
+            if (roles.filter(permissionCheck).isPresent()) {
                 return Optional.of(v3Auth.root());
             }
         }
@@ -161,10 +166,12 @@ public final class V2Authorizer {
     }
 
     /** Returns the credentials of a request; empty for an anonymous client. */
-    private Optional<Credentials> credentials(V2RequestContext call) {
-        String header = call.head().header("authorization");
+    private Optional<Credentials> credentials(V2RequestContext requestContext) {
+        String header = requestContext.head().header("authorization");
         return header.isEmpty()
-                ? certificateUsers.userOf(call).map(name -> new Credentials(name, Optional.empty()))
+                ? certificateUserMapper
+                        .userOf(requestContext)
+                        .map(name -> new Credentials(name, Optional.empty()))
                 : Optional.of(credentials(header));
     }
 
@@ -173,13 +180,15 @@ public final class V2Authorizer {
             return Credentials.MALFORMED;
         }
         try {
-            byte[] pair = Base64.getDecoder().decode(header.substring(BASIC_PREFIX.length()));
-            String text = new String(pair, StandardCharsets.UTF_8);
-            int colon = text.indexOf(':');
-            return colon < 0
+            byte[] decodedBytes =
+                    Base64.getDecoder().decode(header.substring(BASIC_PREFIX.length()));
+            String text = new String(decodedBytes, StandardCharsets.UTF_8);
+            int colonIndex = text.indexOf(':');
+            return colonIndex < 0
                     ? Credentials.MALFORMED
                     : new Credentials(
-                            text.substring(0, colon), Optional.of(text.substring(colon + 1)));
+                            text.substring(0, colonIndex),
+                            Optional.of(text.substring(colonIndex + 1)));
         } catch (IllegalArgumentException e) {
             return Credentials.MALFORMED;
         }

@@ -33,7 +33,7 @@ import java.util.Optional;
 /** The {@code /v2/members} endpoints. */
 @Path("/v2/members")
 public final class MembersResource {
-    private static final String JSON = "application/json";
+    private static final String JSON_MEDIA_TYPE = "application/json";
 
     private final LocalMember localMember;
     private final JsonResponses responses;
@@ -51,7 +51,7 @@ public final class MembersResource {
     public Response list(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("members").beginArray();
-        localMember.node().state().members().forEach(member -> write(member, json));
+        localMember.node().state().members().forEach(member -> writeMember(member, json));
         return responses.jsonLine(200, json.endArray().endObject());
     }
 
@@ -64,7 +64,7 @@ public final class MembersResource {
                 findMember(localMember.node().leader())
                         .orElseThrow(() -> new HttpStatusException(503, "During election"));
         JsonWriter json = JsonWriter.goCompatible();
-        write(leader, json);
+        writeMember(leader, json);
         return responses.jsonLine(200, json);
     }
 
@@ -81,7 +81,7 @@ public final class MembersResource {
                 .findAny();
     }
 
-    private static void write(Member member, JsonWriter json) {
+    private static void writeMember(Member member, JsonWriter json) {
         json.beginObject().name("id").value(Long.toHexString(member.id()));
         json.name("name").value(member.name());
         json.name("peerURLs").beginArray();
@@ -100,7 +100,7 @@ public final class MembersResource {
         Member newMember = new Member(id, "", urls, List.of(), false);
         reconfigure(new Command.MemberAdd(newMember), id);
         JsonWriter json = JsonWriter.goCompatible();
-        write(newMember, json);
+        writeMember(newMember, json);
         return responses.jsonLine(201, json);
     }
 
@@ -137,9 +137,9 @@ public final class MembersResource {
     private void reconfigure(Command change, long id) {
         try {
             localMember.reconfigure(change);
-        } catch (EtcdException rejection) {
+        } catch (EtcdException e) {
             String hexId = Long.toHexString(id);
-            throw switch (rejection.error()) {
+            throw switch (e.error()) {
                 case PEER_URL_EXISTS -> new HttpStatusException(409, "membership: peerURL exists");
                 case MEMBER_EXISTS -> new HttpStatusException(409, "membership: ID exists");
                 case MEMBER_NOT_FOUND ->
@@ -148,21 +148,22 @@ public final class MembersResource {
                                         410, "Member permanently removed: " + hexId)
                                 : new HttpStatusException(404, "No such member: " + hexId);
                 case BAD_MEMBER_URLS, UNPAIRED_SURROGATE ->
-                        new HttpStatusException(400, rejection.error().message());
-                default -> rejection;
+                        new HttpStatusException(400, e.error().message());
+                default -> e;
             };
         }
     }
 
     private List<String> readPeerUrls(ContainerRequestContext request) {
         String contentType = V2RequestContext.of(request).head().header("content-type");
-        String type = contentType.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
-        if (!type.equals(JSON)) {
-            throw new HttpStatusException(415, "Bad Content-Type " + type + ", accept " + JSON);
+        String mediaType = contentType.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
+        if (!mediaType.equals(JSON_MEDIA_TYPE)) {
+            throw new HttpStatusException(
+                    415, "Bad Content-Type " + mediaType + ", accept " + JSON_MEDIA_TYPE);
         }
         List<String> urls = responses.readBody(request, MembersResource::parsePeerUrls);
         try {
-            return RequestValidator.peerUrls(urls);
+            return RequestValidator.parsePeerUrls(urls);
         } catch (InvalidValueException e) {
             throw new HttpStatusException(400, String.valueOf(e.getMessage()));
         }

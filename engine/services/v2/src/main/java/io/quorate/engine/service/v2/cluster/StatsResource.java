@@ -79,11 +79,11 @@ public final class StatsResource {
         return node.leader() == node.memberId();
     }
 
-    private static void write(String direction, Rate rate, JsonWriter json) {
-        json.name(direction + "AppendRequestCnt").value(rate.count());
-        if (rate.perSecond() != 0) {
-            json.name(direction + "PkgRate").value(rate.perSecond());
-            json.name(direction + "BandwidthRate").value(rate.bytesPerSecond());
+    private static void write(String direction, Rate appendRate, JsonWriter json) {
+        json.name(direction + "AppendRequestCnt").value(appendRate.count());
+        if (appendRate.perSecond() != 0) {
+            json.name(direction + "PkgRate").value(appendRate.perSecond());
+            json.name(direction + "BandwidthRate").value(appendRate.bytesPerSecond());
         }
     }
 

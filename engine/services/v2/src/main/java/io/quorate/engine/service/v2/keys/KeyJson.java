@@ -49,24 +49,25 @@ final class KeyJson {
     }
 
     /**
-     * Encodes a change.
+     * Encodes a store event.
      *
      * @param omitNodes whether to include only the action ({@code noValueOnSuccess})
      */
-    static String encodeEvent(V2StoreEvent change, boolean omitNodes) {
-        var encoder = new KeyJson(change.time());
-        encoder.json.beginObject().name("action").value(change.action().wireName());
+    static String encodeEvent(V2StoreEvent event, boolean omitNodes) {
+        var encoder = new KeyJson(event.time());
+        encoder.json.beginObject().name("action").value(event.action().wireName());
         if (!omitNodes) {
             encoder.json.name("node");
-            if (change.node() == null) {
-                encoder.writeRemovedNode(change);
+            if (event.node() == null) {
+                encoder.writeRemovedNode(event);
             } else {
-                encoder.writeNode(change.path(), change.node(), change.index(), Depth.NONE);
+                encoder.writeNode(event.path(), event.node(), event.index(), Depth.NONE);
             }
-            if (change.previous() != null) {
-                V2Node previous = change.previous();
+            if (event.previous() != null) {
+                V2Node previousNode = event.previous();
                 encoder.json.name("prevNode");
-                encoder.writeNode(change.path(), previous, previous.modifiedIndex(), Depth.NONE);
+                encoder.writeNode(
+                        event.path(), previousNode, previousNode.modifiedIndex(), Depth.NONE);
             }
         }
         return encoder.finish();
@@ -75,7 +76,7 @@ final class KeyJson {
     static String encodeError(KeyException failure) {
         var encoder = new KeyJson(0);
         encoder.json.beginObject().name("errorCode").value(failure.code);
-        encoder.json.name("message").value(failure.text);
+        encoder.json.name("message").value(failure.errorMessage);
         if (!failure.reason.isEmpty()) {
             encoder.json.name("cause").value(failure.reason);
         }
@@ -88,34 +89,34 @@ final class KeyJson {
         return json.endObject().toString().replace("\ufffd", "\\ufffd") + "\n";
     }
 
-    private void writeRemovedNode(V2StoreEvent change) {
-        V2Node previous = Objects.requireNonNull(change.previous());
-        json.beginObject().name("key").value(key(change.path()));
-        if (previous instanceof V2Node.Directory) {
+    private void writeRemovedNode(V2StoreEvent event) {
+        V2Node previousNode = Objects.requireNonNull(event.previous());
+        json.beginObject().name("key").value(toClientKey(event.path()));
+        if (previousNode instanceof V2Node.Directory) {
             json.name("dir").value(true);
         }
-        writeIndexes(change.index(), previous.createdIndex());
+        writeIndexes(event.index(), previousNode.createdIndex());
         json.endObject();
     }
 
     private void writeNode(String path, V2Node node, long modifiedIndex, Depth depth) {
         beginNode(path, node);
         if (node instanceof V2Node.Directory directory && depth != Depth.NONE) {
-            var listing = new ListingWriter(depth == Depth.ALL);
-            listing.traverse(path, directory);
-            listing.endChildren();
+            var listingWriter = new ListingWriter(depth == Depth.ALL);
+            listingWriter.traverse(path, directory);
+            listingWriter.endChildren();
         }
         endNode(node, modifiedIndex);
     }
 
     private void beginNode(String path, V2Node node) {
         json.beginObject();
-        String key = key(path);
+        String key = toClientKey(path);
         if (!key.isEmpty()) {
             json.name("key").value(key);
         }
         switch (node) {
-            case V2Node.File file -> json.name("value").value(file.value());
+            case V2Node.File keyNode -> json.name("value").value(keyNode.value());
             case V2Node.Directory directory -> json.name("dir").value(true);
         }
         writeExpiration(node.expires());
@@ -126,7 +127,7 @@ final class KeyJson {
         json.endObject();
     }
 
-    private static String key(String path) {
+    private static String toClientKey(String path) {
         return path.startsWith(V2Store.KEYS_ROOT)
                 ? path.substring(V2Store.KEYS_ROOT.length())
                 : path;

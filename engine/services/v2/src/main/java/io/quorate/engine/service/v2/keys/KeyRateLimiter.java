@@ -29,9 +29,10 @@ public final class KeyRateLimiter {
      *
      * @throws KeyException if the limiter rejects it
      */
-    KeyResponse run(V2RequestContext call, KeyRequest request, Supplier<KeyResponse> handler) {
+    KeyResponse runWithPermit(
+            V2RequestContext requestContext, KeyRequest request, Supplier<KeyResponse> handler) {
         if (limiter.isEmpty()) return handler.get();
-        RequestInfo info = new KeyRequestInfo(member, call.user(), request);
+        RequestInfo info = new KeyRequestInfo(member, requestContext.user(), request);
         try (Permit permit =
                 limiter.get().acquire(info).orElseThrow(KeyRateLimiter::tooManyRequests)) {
             KeyResponse response = handler.get();
@@ -58,7 +59,7 @@ public final class KeyRateLimiter {
         }
     }
 
-    /** Returns the same error as an overloaded member. */
+    /** Returns the error that an overloaded member also reports. */
     private static KeyException tooManyRequests() {
         return KeyException.ofRequestError(
                 RequestError.RAFT, EtcdError.TOO_MANY_REQUESTS.message());

@@ -28,12 +28,12 @@ public final class KeyService {
         this.limiter = limiter;
     }
 
-    KeyResponse read(V2RequestContext call, KeyRequest request) {
-        authorizer.authorizeKey(call, request, false);
-        return limiter.run(call, request, () -> find(request));
+    KeyResponse read(V2RequestContext requestContext, KeyRequest request) {
+        authorizer.authorizeKey(requestContext, request, false);
+        return limiter.runWithPermit(requestContext, request, () -> readFromStore(request));
     }
 
-    private KeyResponse find(KeyRequest request) {
+    private KeyResponse readFromStore(KeyRequest request) {
         if (request.quorum()) member.awaitLinearizable();
         return switch (member.store().get(request.path())) {
             case Found found ->
@@ -45,24 +45,27 @@ public final class KeyService {
         };
     }
 
-    WatchBody watch(V2RequestContext call, KeyRequest request) {
-        authorizer.authorizeKey(call, request, false);
-        return WatchBody.start(member.store(), request, authorizer.watchPermission(call, request));
+    WatchBody watch(V2RequestContext requestContext, KeyRequest request) {
+        authorizer.authorizeKey(requestContext, request, false);
+        return WatchBody.start(
+                member.store(), request, authorizer.watchPermissionCheck(requestContext, request));
     }
 
-    KeyResponse write(V2RequestContext call, KeyRequest request, V2Command command) {
-        Caller caller = authorizer.authorizeKey(call, request, true);
-        return limiter.run(call, request, () -> toResponse(request, member.apply(command, caller)));
+    KeyResponse write(V2RequestContext requestContext, KeyRequest request, V2Command command) {
+        Caller caller = authorizer.authorizeKey(requestContext, request, true);
+        return limiter.runWithPermit(
+                requestContext,
+                request,
+                () -> toResponse(request, member.propose(command, caller)));
     }
 
     private static KeyResponse toResponse(KeyRequest request, V2Result result) {
         return switch (result) {
-            case V2StoreEvent change -> {
+            case V2StoreEvent event -> {
                 // The response to a deletion always includes the nodes, even with noValueOnSuccess.
-                boolean omitNodes = request.noValueOnSuccess() && change.node() != null;
-                int status = change.isCreation() ? 201 : 200;
-                yield new KeyResponse(
-                        status, change.index(), KeyJson.encodeEvent(change, omitNodes));
+                boolean omitNodes = request.noValueOnSuccess() && event.node() != null;
+                int status = event.isCreation() ? 201 : 200;
+                yield new KeyResponse(status, event.index(), KeyJson.encodeEvent(event, omitNodes));
             }
             case Rejection rejection -> throw KeyException.of(rejection);
             case V2Result other -> throw new IllegalStateException("unexpected result " + other);

@@ -20,12 +20,12 @@ import java.util.function.Consumer;
  */
 final class WatchBody implements StreamingBody {
     private final V2Watcher watcher;
-    private final Semaphore signals;
+    private final Semaphore wakeups;
     private final BooleanSupplier mayRead;
 
-    private WatchBody(V2Watcher watcher, Semaphore signals, BooleanSupplier mayRead) {
+    private WatchBody(V2Watcher watcher, Semaphore wakeups, BooleanSupplier mayRead) {
         this.watcher = watcher;
-        this.signals = signals;
+        this.wakeups = wakeups;
         this.mayRead = mayRead;
     }
 
@@ -36,16 +36,16 @@ final class WatchBody implements StreamingBody {
      * @throws KeyException if the requested index is no longer in the event history
      */
     static WatchBody start(V2Store store, KeyRequest request, BooleanSupplier mayRead) {
-        Semaphore signals = new Semaphore(0);
+        Semaphore wakeups = new Semaphore(0);
         var result =
                 store.watch(
                         request.path(),
                         request.recursive(),
                         request.stream(),
                         request.waitIndex(),
-                        signals::release);
+                        wakeups::release);
         return switch (result) {
-            case V2Watcher watcher -> new WatchBody(watcher, signals, mayRead);
+            case V2Watcher watcher -> new WatchBody(watcher, wakeups, mayRead);
             case Rejection rejection -> throw KeyException.of(rejection);
         };
     }
@@ -58,13 +58,13 @@ final class WatchBody implements StreamingBody {
     @Override
     public void write(Consumer<byte[]> out) throws InterruptedException {
         while (!sendPending(out)) {
-            signals.acquire();
+            wakeups.acquire();
         }
     }
 
     /** Sends the pending events and returns whether the response is complete. */
     private boolean sendPending(Consumer<byte[]> out) {
-        boolean finished = watcher.isEnded();
+        boolean watcherEnded = watcher.isEnded();
         for (Optional<V2StoreEvent> next = watcher.poll();
                 next.isPresent();
                 next = watcher.poll()) {
@@ -73,7 +73,7 @@ final class WatchBody implements StreamingBody {
             }
             out.accept(KeyJson.encodeEvent(next.get(), false).getBytes(StandardCharsets.UTF_8));
         }
-        return finished;
+        return watcherEnded;
     }
 
     @Override

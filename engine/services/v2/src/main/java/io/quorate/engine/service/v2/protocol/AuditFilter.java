@@ -44,34 +44,34 @@ public final class AuditFilter implements ContainerResponseFilter {
      *
      * @param index the v2 store index of the response; 0 if there is none
      */
-    public void audit(V2RequestContext call, int status, long index) {
-        HttpRequest head = call.head();
+    public void audit(V2RequestContext requestContext, int status, long index) {
+        HttpRequest head = requestContext.head();
         boolean denied = status == 401;
         if (!trail.shouldAudit(!READ_METHODS.contains(head.method()), denied)) return;
-        String path = PercentEncoding.decodePathToBytes(head.path());
-        boolean isKey = path.startsWith(KEYS_PATH + "/");
+        String path = PercentEncoding.decodePathToLatin1(head.path());
+        boolean isKeyRequest = path.startsWith(KEYS_PATH + "/");
         AuditTargets targets = new AuditTargets();
-        if (isKey) targets.addKey(ByteStrings.toArray(path.substring(KEYS_PATH.length())));
+        if (isKeyRequest) targets.addKey(ByteStrings.toArray(path.substring(KEYS_PATH.length())));
         // Record the user name that failed authentication or authorization.
-        if (denied) call.claimedUser().ifPresent(name -> targets.add("user", name));
-        Attributes connection = head.attributes();
+        if (denied) requestContext.claimedUser().ifPresent(name -> targets.add("user", name));
+        Attributes connectionAttributes = head.attributes();
         ClientInfo client =
                 ClientInfo.of(
-                        connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-                        connection.get(ConnectionAttributes.CERTIFICATES));
+                        connectionAttributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                        connectionAttributes.get(ConnectionAttributes.CERTIFICATES));
         trail.add(
                 new AuditRecord(
                         member.now().truncatedTo(ChronoUnit.MILLIS),
-                        call.user(),
+                        requestContext.user(),
                         client.certificate(),
                         client.address(),
                         head.method()
                                 + " "
-                                + (isKey
+                                + (isKeyRequest
                                         ? KEYS_PATH
                                         : AuditTargets.truncate(ByteStrings.decodeUtf8(path))),
-                        targets.list(),
-                        targets.omitted(),
+                        targets.targets(),
+                        targets.omittedCount(),
                         index,
                         Integer.toString(status),
                         ""));

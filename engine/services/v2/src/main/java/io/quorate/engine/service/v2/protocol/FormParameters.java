@@ -42,11 +42,11 @@ public final class FormParameters {
      *
      * @throws KeyException if the form or the query is malformed
      */
-    static FormParameters of(V2RequestContext call) {
+    static FormParameters of(V2RequestContext requestContext) {
         var parameters = new FormParameters();
-        HttpRequest head = call.head();
+        HttpRequest head = requestContext.head();
         if (METHODS_WITH_FORM.contains(head.method()) && isForm(head.header("content-type"))) {
-            parameters.addPairs(formText(call.body()));
+            parameters.addPairs(formText(requestContext.body()));
         }
         if (!head.query().isEmpty()) parameters.addPairs(head.query());
         return parameters;
@@ -71,22 +71,25 @@ public final class FormParameters {
                         RequestError.INVALID_FORM, "invalid semicolon separator in query");
             }
             if (!pair.isEmpty()) {
-                int equals = pair.indexOf('=');
+                int equalsIndex = pair.indexOf('=');
                 String name =
-                        PercentEncoding.decodeForm(equals < 0 ? pair : pair.substring(0, equals));
+                        PercentEncoding.decodeForm(
+                                equalsIndex < 0 ? pair : pair.substring(0, equalsIndex));
                 String value =
-                        equals < 0 ? "" : PercentEncoding.decodeForm(pair.substring(equals + 1));
+                        equalsIndex < 0
+                                ? ""
+                                : PercentEncoding.decodeForm(pair.substring(equalsIndex + 1));
                 values.putIfAbsent(name, value);
             }
         }
     }
 
-    boolean has(String name) {
+    boolean contains(String name) {
         return values.containsKey(name);
     }
 
     /** Returns a parameter, or an empty string if it is missing. */
-    String text(String name) {
+    String stringOrEmpty(String name) {
         return values.getOrDefault(name, "");
     }
 
@@ -95,20 +98,20 @@ public final class FormParameters {
      *
      * @throws KeyException if the value is empty or not a boolean
      */
-    Optional<Boolean> optionalBoolean(String name, String cause) {
-        if (!has(name)) {
+    Optional<Boolean> optionalBoolean(String name, String errorCause) {
+        if (!contains(name)) {
             return Optional.empty();
         }
-        Boolean value = BOOLEANS.get(text(name));
+        Boolean value = BOOLEANS.get(stringOrEmpty(name));
         if (value == null) {
-            throw KeyException.ofRequestError(RequestError.INVALID_FIELD, cause);
+            throw KeyException.ofRequestError(RequestError.INVALID_FIELD, errorCause);
         }
         return Optional.of(value);
     }
 
     /** Returns a boolean parameter, or false if it is missing. */
-    boolean flag(String name) {
-        return has(name)
+    boolean booleanOrFalse(String name) {
+        return contains(name)
                 && optionalBoolean(name, "invalid value for \"" + name + "\"").orElseThrow();
     }
 
@@ -118,11 +121,11 @@ public final class FormParameters {
      * @throws KeyException if the value is not an unsigned integer
      */
     long unsignedLong(String name, RequestError error) {
-        if (!has(name)) {
+        if (!contains(name)) {
             return 0;
         }
         try {
-            String digits = text(name);
+            String digits = stringOrEmpty(name);
             // Java accepts a leading plus sign, but Go does not.
             if (!digits.startsWith("+")) {
                 return Long.parseUnsignedLong(digits);

@@ -9,20 +9,20 @@ public final class KeyException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     public final int code;
-    public final String text;
+    public final String errorMessage;
     public final String reason;
     public final long index;
 
-    private KeyException(int code, String text, String reason, long index) {
-        super(text + " (" + reason + ")", null, false, false);
+    private KeyException(int code, String errorMessage, String reason, long index) {
+        super(errorMessage + " (" + reason + ")", null, false, false);
         this.code = code;
-        this.text = text;
+        this.errorMessage = errorMessage;
         this.reason = reason;
         this.index = index;
     }
 
     public static KeyException ofRequestError(RequestError error, String reason) {
-        return new KeyException(error.code, error.text, reason, 0);
+        return new KeyException(error.code, error.message, reason, 0);
     }
 
     public static KeyException of(Rejection rejection) {

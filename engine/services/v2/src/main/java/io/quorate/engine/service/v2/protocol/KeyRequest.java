@@ -52,34 +52,34 @@ public record KeyRequest(
      * @param nowNanos the current time in nanoseconds since the epoch
      * @throws KeyException for the first invalid parameter
      */
-    public static KeyRequest of(V2RequestContext call, long nowNanos) {
-        FormParameters parameters = FormParameters.of(call);
-        String key = key(call.head().path());
+    public static KeyRequest of(V2RequestContext requestContext, long nowNanos) {
+        FormParameters parameters = FormParameters.of(requestContext);
+        String key = key(requestContext.head().path());
         long prevIndex = parameters.unsignedLong("prevIndex", INDEX_NOT_A_NUMBER);
         long waitIndex = parameters.unsignedLong("waitIndex", INDEX_NOT_A_NUMBER);
-        boolean recursive = parameters.flag("recursive");
-        parameters.flag("sorted");
-        boolean wait = parameters.flag("wait");
-        boolean directory = parameters.flag("dir");
-        boolean quorum = parameters.flag("quorum");
-        boolean stream = parameters.flag("stream");
-        if (wait && !call.head().method().equals("GET")) {
+        boolean recursive = parameters.booleanOrFalse("recursive");
+        parameters.booleanOrFalse("sorted");
+        boolean wait = parameters.booleanOrFalse("wait");
+        boolean directory = parameters.booleanOrFalse("dir");
+        boolean quorum = parameters.booleanOrFalse("quorum");
+        boolean stream = parameters.booleanOrFalse("stream");
+        if (wait && !requestContext.head().method().equals("GET")) {
             throw KeyException.ofRequestError(
                     INVALID_FIELD, "\"wait\" can only be used with GET requests");
         }
-        String prevValue = parameters.text("prevValue");
-        if (parameters.has("prevValue") && prevValue.isEmpty()) {
+        String prevValue = parameters.stringOrEmpty("prevValue");
+        if (parameters.contains("prevValue") && prevValue.isEmpty()) {
             throw KeyException.ofRequestError(
                     PREVIOUS_VALUE_EMPTY, "\"prevValue\" cannot be empty");
         }
-        boolean noValueOnSuccess = parameters.flag("noValueOnSuccess");
-        boolean hasTtl = !parameters.text("ttl").isEmpty();
+        boolean noValueOnSuccess = parameters.booleanOrFalse("noValueOnSuccess");
+        boolean hasTtl = !parameters.stringOrEmpty("ttl").isEmpty();
         long ttl = hasTtl ? parameters.unsignedLong("ttl", TTL_NOT_A_NUMBER) : 0;
         Optional<Boolean> prevExist =
                 parameters.optionalBoolean("prevExist", "invalid value for prevExist");
         boolean refresh =
                 parameters.optionalBoolean("refresh", "invalid value for refresh").orElse(false);
-        if (refresh && !parameters.text("value").isEmpty()) {
+        if (refresh && !parameters.stringOrEmpty("value").isEmpty()) {
             throw KeyException.ofRequestError(
                     VALUE_ON_REFRESH, "A value was provided on a refresh");
         }
@@ -89,7 +89,7 @@ public record KeyRequest(
         return new KeyRequest(
                 key,
                 V2Path.clean(V2Store.KEYS_ROOT + key),
-                parameters.text("value"),
+                parameters.stringOrEmpty("value"),
                 directory,
                 recursive,
                 quorum,
@@ -104,20 +104,20 @@ public record KeyRequest(
                 nowNanos);
     }
 
-    private static String key(String rawPath) {
-        String key = PercentEncoding.decodePath(rawPath.substring(PREFIX.length()));
+    private static String key(String encodedPath) {
+        String key = PercentEncoding.decodePath(encodedPath.substring(PREFIX.length()));
         // Jersey treats anything after a semicolon as a matrix parameter, so /v2/keys;a is routed
         // here.
         if (!key.isEmpty() && !key.startsWith("/")) throw new NotFoundException();
         if (key.length() <= V2Path.MAX_KEY_SEGMENTS) return key;
-        long segments = key.chars().filter(c -> c == '/').count();
-        if (key.length() > V2Path.MAX_KEY_CHARS || segments > V2Path.MAX_KEY_SEGMENTS) {
+        long segmentCount = key.chars().filter(c -> c == '/').count();
+        if (key.length() > V2Path.MAX_KEY_CHARS || segmentCount > V2Path.MAX_KEY_SEGMENTS) {
             throw KeyException.ofRequestError(
                     RequestError.INVALID_FORM,
                     "key has %d characters and %d path segments; the limits are %d and %d"
                             .formatted(
                                     key.length(),
-                                    segments,
+                                    segmentCount,
                                     V2Path.MAX_KEY_CHARS,
                                     V2Path.MAX_KEY_SEGMENTS));
         }

@@ -79,7 +79,7 @@ public final class LocalMember {
      *
      * @throws KeyException if the proposal fails
      */
-    public V2Result apply(V2Command command, Caller caller) {
+    public V2Result propose(V2Command command, Caller caller) {
         Result result = await(node.propose(new Command.V2Write(command), caller));
         return ((Result.V2Write) result).result();
     }
@@ -93,7 +93,7 @@ public final class LocalMember {
         try {
             node.reconfigure(change).join();
         } catch (CompletionException e) {
-            throw e.getCause() instanceof EtcdException rejection ? rejection : e;
+            throw e.getCause() instanceof EtcdException etcdException ? etcdException : e;
         }
     }
 
@@ -101,13 +101,13 @@ public final class LocalMember {
         try {
             return future.join();
         } catch (CompletionException e) {
-            if (e.getCause() instanceof EtcdException rejection) {
+            if (e.getCause() instanceof EtcdException etcdException) {
                 RequestError error =
-                        switch (rejection.error()) {
+                        switch (etcdException.error()) {
                             case PATH_TOO_LONG, UNPAIRED_SURROGATE -> RequestError.INVALID_FORM;
                             default -> RequestError.RAFT;
                         };
-                throw KeyException.ofRequestError(error, rejection.error().message());
+                throw KeyException.ofRequestError(error, etcdException.error().message());
             }
             throw e;
         }

@@ -10,7 +10,7 @@ import java.util.HexFormat;
 
 /** Percent-encodes and decodes URLs and forms as Go does. */
 public final class PercentEncoding {
-    private static final String REPLACEMENT = "\ufffd";
+    private static final String REPLACEMENT_CHARACTER = "\ufffd";
     private static final String UNESCAPED_IN_PATHS = "-_.~$&+,/:;=@";
 
     private PercentEncoding() {}
@@ -35,16 +35,16 @@ public final class PercentEncoding {
                 : decodeUtf8(decodeToBytes(encoded, isForm));
     }
 
-    /** Decodes a path to its bytes, represented as one character each. */
-    public static String decodePathToBytes(String encoded) {
+    /** Decodes a path to an ISO-8859-1 string, in which each character represents one byte. */
+    public static String decodePathToLatin1(String encoded) {
         return new String(decodeToBytes(encoded, false), StandardCharsets.ISO_8859_1);
     }
 
-    /** Encodes the bytes of a path as Go does. */
-    public static String encodePath(String bytes) {
-        StringBuilder encoded = new StringBuilder(bytes.length());
-        for (int i = 0; i < bytes.length(); i++) {
-            char c = bytes.charAt(i);
+    /** Percent-encodes a path as Go does. Each character of the argument represents one byte. */
+    public static String encodePath(String latin1Path) {
+        StringBuilder encoded = new StringBuilder(latin1Path.length());
+        for (int i = 0; i < latin1Path.length(); i++) {
+            char c = latin1Path.charAt(i);
             boolean unescaped =
                     c >= 'a' && c <= 'z'
                             || c >= 'A' && c <= 'Z'
@@ -60,9 +60,9 @@ public final class PercentEncoding {
     }
 
     /** Escapes non-ASCII bytes, as Go does in the target of a redirect. */
-    public static String escapeNonAscii(String bytes) {
-        StringBuilder encoded = new StringBuilder(bytes.length());
-        for (char c : bytes.toCharArray()) {
+    public static String escapeNonAscii(String latin1Text) {
+        StringBuilder encoded = new StringBuilder(latin1Text.length());
+        for (char c : latin1Text.toCharArray()) {
             encoded.append(c < 0x80 ? String.valueOf(c) : "%" + Integer.toHexString(c));
         }
         return encoded.toString();
@@ -120,7 +120,7 @@ public final class PercentEncoding {
                 result = decoder.decode(in, out, true)) {
             for (int i = 0; i < result.length(); i++) {
                 in.get();
-                out.put(REPLACEMENT);
+                out.put(REPLACEMENT_CHARACTER);
             }
         }
         return out.flip().toString();

@@ -13,10 +13,10 @@ public enum RequestError {
     RAFT(300, "Raft Internal Error");
 
     final int code;
-    final String text;
+    final String message;
 
-    RequestError(int code, String text) {
+    RequestError(int code, String message) {
         this.code = code;
-        this.text = text;
+        this.message = message;
     }
 }

@@ -16,7 +16,7 @@ import java.util.Optional;
  * thread.
  */
 public final class V2RequestContext {
-    private static final String PROPERTY = V2RequestContext.class.getName();
+    private static final String PROPERTY_NAME = V2RequestContext.class.getName();
 
     private final RawRequest request;
     private Optional<String> claimedUser = Optional.empty();
@@ -28,9 +28,11 @@ public final class V2RequestContext {
 
     /** Returns the instance that a resource shares with its filters. */
     public static V2RequestContext of(ContainerRequestContext context) {
-        if (context.getProperty(PROPERTY) instanceof V2RequestContext existing) return existing;
+        if (context.getProperty(PROPERTY_NAME) instanceof V2RequestContext existing) {
+            return existing;
+        }
         V2RequestContext requestContext = new V2RequestContext(RawRequest.of(context));
-        context.setProperty(PROPERTY, requestContext);
+        context.setProperty(PROPERTY_NAME, requestContext);
         return requestContext;
     }
 
@@ -62,7 +64,10 @@ public final class V2RequestContext {
         return claimedUser;
     }
 
-    /** Returns the name of the authenticated user; empty for guests. */
+    /**
+     * Returns the name of the user, or an empty string unless the user was authenticated and
+     * authorized.
+     */
     public String user() {
         return authenticated ? claimedUser.orElseThrow() : "";
     }

@@ -35,7 +35,7 @@ class V2AuthorizerTest {
                 .forEach(command -> member.node.propose(command).join());
     }
 
-    private int status(String request) {
+    private int sendAndGetStatus(String request) {
         return member.send(request).head.status();
     }
 
@@ -56,10 +56,10 @@ class V2AuthorizerTest {
                         "GET%s /v2/stats/store",
                         "GET%s /v2/auth/enable",
                         "PUT%s /v2/auth/users/x {\"user\":\"x\",\"password\":\"x\"}")) {
-            assertEquals(401, status(request.formatted("")), request);
-            assertEquals(401, status(request.formatted("@u:p")), request);
-            assertEquals(401, status(request.formatted("@root:wrong")), request);
-            assertEquals(2, status(request.formatted("@root:r")) / 100, request);
+            assertEquals(401, sendAndGetStatus(request.formatted("")), request);
+            assertEquals(401, sendAndGetStatus(request.formatted("@u:p")), request);
+            assertEquals(401, sendAndGetStatus(request.formatted("@root:wrong")), request);
+            assertEquals(2, sendAndGetStatus(request.formatted("@root:r")) / 100, request);
         }
     }
 
@@ -68,12 +68,12 @@ class V2AuthorizerTest {
         enableV3Auth();
         member.send("PUT@root:r /v2/auth/users/root {\"user\":\"root\",\"password\":\"2\"}");
         member.send("PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"password\":\"2\"}");
-        assertEquals(401, status("GET@root:2 /v2/keys"));
-        assertEquals(200, status("PUT@root:r /v2/auth/enable"));
-        assertEquals(201, status("PUT@root:2 /v2/keys/a value=1"));
-        assertEquals(200, status("PUT@root:r /v2/keys/a value=1"));
-        assertEquals(401, status("PUT@x:2 /v2/keys/a value=1"));
-        assertEquals(401, status("GET /v2/keys/a"));
+        assertEquals(401, sendAndGetStatus("GET@root:2 /v2/keys"));
+        assertEquals(200, sendAndGetStatus("PUT@root:r /v2/auth/enable"));
+        assertEquals(201, sendAndGetStatus("PUT@root:2 /v2/keys/a value=1"));
+        assertEquals(200, sendAndGetStatus("PUT@root:r /v2/keys/a value=1"));
+        assertEquals(401, sendAndGetStatus("PUT@x:2 /v2/keys/a value=1"));
+        assertEquals(401, sendAndGetStatus("GET /v2/keys/a"));
     }
 
     /** Creates the v2 users "root" and "x", the latter with the role "all", and enables v2 auth. */
@@ -86,9 +86,9 @@ class V2AuthorizerTest {
                         "PUT%s /v2/auth/users/x"
                                 + " {\"user\":\"x\",\"password\":\"2\",\"roles\":[\"all\"]}",
                         "PUT%s /v2/auth/enable")) {
-            assertEquals(2, status(request.formatted(adminCredentials)) / 100, request);
+            assertEquals(2, sendAndGetStatus(request.formatted(adminCredentials)) / 100, request);
         }
-        assertEquals(200, status("GET@x:2 /v2/keys/"));
+        assertEquals(200, sendAndGetStatus("GET@x:2 /v2/keys/"));
     }
 
     private void assertV2AccountsGrantNothing() {
@@ -109,7 +109,7 @@ class V2AuthorizerTest {
                             "DELETE%s /v2/auth/enable")) {
                 assertEquals(
                         401,
-                        status(request.formatted(credentials)),
+                        sendAndGetStatus(request.formatted(credentials)),
                         request.formatted(credentials));
             }
         }
@@ -122,7 +122,7 @@ class V2AuthorizerTest {
         assertV2AccountsGrantNothing();
 
         member.node.propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
-        assertEquals(200, status("GET@root:2 /v2/auth/users"));
+        assertEquals(200, sendAndGetStatus("GET@root:2 /v2/auth/users"));
     }
 
     @Test
@@ -132,7 +132,7 @@ class V2AuthorizerTest {
         // Enabling auth while it is already enabled must not deactivate existing accounts.
         member.node.propose(new AuthCommand.RoleAdd("r"), member.node.state().auth().root()).join();
         member.node.propose(new AuthCommand.Enable(), member.node.state().auth().root()).join();
-        assertEquals(200, status("GET@x:2 /v2/keys/"));
+        assertEquals(200, sendAndGetStatus("GET@x:2 /v2/keys/"));
 
         member.node.propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
         member.node.propose(new AuthCommand.Enable()).join();
@@ -144,37 +144,45 @@ class V2AuthorizerTest {
         createV2Accounts("");
         enableV3Auth();
         assertEquals(
-                409, status("PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"grant\":[\"root\"]}"));
-        assertEquals(200, status("DELETE@root:r /v2/auth/users/x"));
+                409,
+                sendAndGetStatus(
+                        "PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"grant\":[\"root\"]}"));
+        assertEquals(200, sendAndGetStatus("DELETE@root:r /v2/auth/users/x"));
         String user = "{\"user\":\"x\",\"password\":\"3\",\"roles\":[\"all\"]}";
-        assertEquals(200, status("PUT@root:r /v2/auth/users/x " + user));
-        assertEquals(200, status("GET@x:3 /v2/members"));
-        assertEquals(401, status("GET@x:3 /v2/keys/"), "its role is still inactive");
-
-        assertEquals(200, status("DELETE@root:r /v2/auth/roles/all"));
-        String role = "{\"role\":\"all\",\"permissions\":{\"kv\":{\"read\":[\"/*\"]}}}";
-        assertEquals(201, status("PUT@root:r /v2/auth/roles/all " + role));
+        assertEquals(200, sendAndGetStatus("PUT@root:r /v2/auth/users/x " + user));
+        assertEquals(200, sendAndGetStatus("GET@x:3 /v2/members"));
         assertEquals(
-                200, status("PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"password\":\"4\"}"));
-        assertEquals(200, status("GET@x:4 /v2/keys/"));
+                401,
+                sendAndGetStatus("GET@x:3 /v2/keys/"),
+                "the role of the recreated user must still be inactive");
+
+        assertEquals(200, sendAndGetStatus("DELETE@root:r /v2/auth/roles/all"));
+        String role = "{\"role\":\"all\",\"permissions\":{\"kv\":{\"read\":[\"/*\"]}}}";
+        assertEquals(201, sendAndGetStatus("PUT@root:r /v2/auth/roles/all " + role));
+        assertEquals(
+                200,
+                sendAndGetStatus(
+                        "PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"password\":\"4\"}"));
+        assertEquals(200, sendAndGetStatus("GET@x:4 /v2/keys/"));
     }
 
     @Test
-    void guestOfV2AuthCannotChangeMembersOrAccounts() {
+    void v2GuestCannotRemoveMembersOrDisableAuth() {
         createV2Accounts("");
-        assertEquals(201, status("PUT /v2/keys/a value=1"));
-        assertEquals(200, status("GET /v2/members"));
-        assertEquals(401, status("DELETE /v2/members/1"));
-        assertEquals(401, status("DELETE /v2/auth/enable"));
+        assertEquals(201, sendAndGetStatus("PUT /v2/keys/a value=1"));
+        assertEquals(200, sendAndGetStatus("GET /v2/members"));
+        assertEquals(401, sendAndGetStatus("DELETE /v2/members/1"));
+        assertEquals(401, sendAndGetStatus("DELETE /v2/auth/enable"));
     }
 
     @Test
-    void accountNamesHaveNoSlash() {
+    void accountNameWithSlashIsRejected() {
         createV2Accounts("");
-        assertEquals(401, status("GET@/x:2 /v2/keys/"));
+        assertEquals(401, sendAndGetStatus("GET@/x:2 /v2/keys/"));
         assertEquals(
                 400,
-                status("PUT@root:2 /v2/auth/users/a%2Fb {\"user\":\"a/b\",\"password\":\"2\"}"));
+                sendAndGetStatus(
+                        "PUT@root:2 /v2/auth/users/a%2Fb {\"user\":\"a/b\",\"password\":\"2\"}"));
     }
 
     @Test

@@ -22,7 +22,7 @@ import java.util.List;
 /** Fuzz targets for the paths, forms and JSON bodies of the v2 API. */
 class RequestFuzzTest {
     /** Treats each input line as a PUT: the request target, a space and the form. */
-    @FuzzTarget(rejects = KeyException.class)
+    @FuzzTarget(allowedExceptions = KeyException.class)
     void keys(byte[] input) {
         var store = new V2Store();
         for (String line : new String(input, ISO_8859_1).split("\n")) {
@@ -33,8 +33,9 @@ class RequestFuzzTest {
                             KeyRequest.PREFIX + "/" + parts[0],
                             List.of("content-type", "application/x-www-form-urlencoded"),
                             Attributes.EMPTY);
-            String path = PercentEncoding.decodePathToBytes(head.path());
-            assertEquals(path, PercentEncoding.decodePathToBytes(PercentEncoding.encodePath(path)));
+            String path = PercentEncoding.decodePathToLatin1(head.path());
+            assertEquals(
+                    path, PercentEncoding.decodePathToLatin1(PercentEncoding.encodePath(path)));
             byte[] form = parts.length == 2 ? parts[1].getBytes(ISO_8859_1) : new byte[0];
             KeyRequest request =
                     KeyRequest.of(new V2RequestContext(new RawRequest(head, form)), 1L << 60);
@@ -50,7 +51,10 @@ class RequestFuzzTest {
                 "d?dir=true\nd/e?prevIndex=3&prevValue=v&noValueOnSuccess=1\nd?recursive=t");
     }
 
-    @FuzzTarget(rejects = IllegalArgumentException.class, maxLength = 256, saveGenerated = false)
+    @FuzzTarget(
+            allowedExceptions = IllegalArgumentException.class,
+            maxLength = 256,
+            saveGeneratedInputs = false)
     void member(byte[] input) {
         MembersResource.parsePeerUrls(new String(input, UTF_8));
     }
@@ -59,7 +63,7 @@ class RequestFuzzTest {
         return List.of("{\"name\":\"a\",\"peerURLs\":[\"http://a:2380\",\"http://b:2380\"]}");
     }
 
-    @FuzzTarget(rejects = IllegalArgumentException.class)
+    @FuzzTarget(allowedExceptions = IllegalArgumentException.class)
     void accounts(byte[] input) {
         String text = new String(input, UTF_8);
         V2User user = AccountJson.parseUser(text);

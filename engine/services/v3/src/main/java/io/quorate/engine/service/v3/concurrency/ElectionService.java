@@ -37,24 +37,24 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private static final String NOT_LEADER = "election: not leader";
 
     private final Node node;
-    private final LockQueue queue;
+    private final LockQueue lockQueue;
     private final Responses responses;
 
-    public ElectionService(Node node, LockQueue queue, Responses responses) {
+    public ElectionService(Node node, LockQueue lockQueue, Responses responses) {
         this.node = node;
-        this.queue = queue;
+        this.lockQueue = lockQueue;
         this.responses = responses;
     }
 
     /** Joins an election and responds once the caller is elected. */
     @Override
     public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
-        LockQueue.respond(
+        LockQueue.respondWithUnknownOnError(
                 observer,
                 () -> {
                     byte[] value = ZeroCopyBytes.of(request.getValue());
                     LockQueue.Entry entry =
-                            queue.join(
+                            lockQueue.join(
                                     ZeroCopyBytes.of(request.getName()), request.getLease(), value);
                     if (!Arrays.equals(entry.value(), value)) {
                         updateCandidateValue(entry, value);
@@ -67,19 +67,22 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                             .setLeader(
                                     LeaderKey.newBuilder()
                                             .setName(request.getName())
-                                            .setKey(ZeroCopyBytes.of(entry.key()))
+                                            .setKey(ZeroCopyBytes.of(entry.entryKey()))
                                             .setRev(entry.createRevision())
                                             .setLease(entry.lease()))
                             .build();
                 });
     }
 
-    /** Updates the value of an entry that the lease created in an earlier campaign. */
+    /**
+     * Updates the value of an entry that an earlier campaign with the same lease created. Removes
+     * the entry if the update fails.
+     */
     private void updateCandidateValue(LockQueue.Entry entry, byte[] value) {
         try {
-            proclaim(entry.key(), entry.createRevision(), entry.lease(), value);
+            proclaim(entry.entryKey(), entry.createRevision(), entry.lease(), value);
         } catch (RuntimeException failure) {
-            queue.leave(entry, failure);
+            lockQueue.leave(entry, failure);
             throw failure;
         }
     }
@@ -91,11 +94,11 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
      */
     private void awaitElected(LockQueue.Entry entry) {
         try (CancellableWait wakeup = new CancellableWait()) {
-            queue.awaitHead(entry, wakeup);
+            lockQueue.awaitHead(entry, wakeup);
         } catch (LockQueue.EntryLostException e) {
             throw LockQueue.unknownError(NOT_LEADER);
         } catch (RuntimeException failure) {
-            queue.leave(entry, failure);
+            lockQueue.leave(entry, failure);
             throw failure;
         }
     }
@@ -103,7 +106,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     /** Updates the value of the leader's key. */
     @Override
     public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> observer) {
-        LockQueue.respond(
+        LockQueue.respondWithUnknownOnError(
                 observer,
                 () -> {
                     LeaderKey leader = leader(request.hasLeader(), request.getLeader());
@@ -120,7 +123,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     private long proclaim(byte[] key, long createRevision, long lease, byte[] value) {
-        Result.Txn txnResult = queue.updateValue(key, createRevision, lease, value);
+        Result.Txn txnResult = lockQueue.updateValue(key, createRevision, lease, value);
         if (!txnResult.succeeded()) {
             throw LockQueue.unknownError(NOT_LEADER);
         }
@@ -130,19 +133,20 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     /** Gives up the leadership. */
     @Override
     public void resign(ResignRequest request, StreamObserver<ResignResponse> observer) {
-        LockQueue.respond(
+        LockQueue.respondWithUnknownOnError(
                 observer,
                 () -> {
                     LeaderKey leader = leader(request.hasLeader(), request.getLeader());
-                    long revision = queue.leave(ZeroCopyBytes.of(leader.getKey()), leader.getRev());
+                    long revision =
+                            lockQueue.leave(ZeroCopyBytes.of(leader.getKey()), leader.getRev());
                     return ResignResponse.newBuilder()
                             .setHeader(responses.header(revision))
                             .build();
                 });
     }
 
-    private static LeaderKey leader(boolean isPresent, LeaderKey leader) {
-        if (!isPresent) {
+    private static LeaderKey leader(boolean hasLeader, LeaderKey leader) {
+        if (!hasLeader) {
             throw LockQueue.unknownError("\"leader\" field must be provided");
         }
         return leader;
@@ -151,11 +155,12 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     /** Returns the key of the current leader. */
     @Override
     public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
-        LockQueue.respond(
+        LockQueue.respondWithUnknownOnError(
                 observer,
                 () -> {
                     RangeResult result =
-                            queue.head(LockQueue.prefix(ZeroCopyBytes.of(request.getName())));
+                            lockQueue.readHead(
+                                    LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName())));
                     if (result.kvs().isEmpty()) {
                         throw LockQueue.unknownError("election: no leader");
                     }
@@ -178,7 +183,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
         var leaderObserver =
                 new LeaderObserver(
-                        LockQueue.prefix(ZeroCopyBytes.of(request.getName())),
+                        LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName())),
                         (ServerCallStreamObserver<LeaderResponse>) observer);
         Thread.ofVirtual().name("observe").start(Context.current().wrap(leaderObserver));
     }
@@ -215,7 +220,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         }
 
         private void observeNextLeader() {
-            RangeResult result = queue.head(prefix);
+            RangeResult result = lockQueue.readHead(prefix);
             if (!result.kvs().isEmpty()) {
                 KeyValue leader = result.kvs().getFirst();
                 send(result.revision(), leader);

@@ -49,7 +49,7 @@ public final class LockQueue {
     /**
      * An entry in the queue.
      *
-     * @param key {@code <prefix>/<hexadecimal lease ID>}
+     * @param entryKey {@code <prefix>/<hexadecimal lease ID>}
      * @param createRevision distinguishes the key from a later one with the same name
      * @param revision the store revision at which the caller joined
      * @param isFirst whether the entry was at the head at that revision
@@ -57,8 +57,8 @@ public final class LockQueue {
      *     written
      */
     record Entry(
-            byte[] prefix,
-            byte[] key,
+            byte[] keyPrefix,
+            byte[] entryKey,
             long lease,
             long createRevision,
             long revision,
@@ -81,12 +81,12 @@ public final class LockQueue {
      */
     Entry join(byte[] name, long lease, byte[] value) {
         long leaseId = lease == 0 ? grantSessionLease() : lease;
-        byte[] prefix = prefix(name);
-        byte[] key = key(prefix, leaseId);
+        byte[] prefix = keyPrefix(name);
+        byte[] key = entryKey(prefix, leaseId);
         var put = new Command.Put(key, value, leaseId, false, false, false);
         Command.Op headQuery = new Command.RangeOp(headQuery(prefix));
         Result.Txn result =
-                txn(
+                proposeTxn(
                         new Command.Txn(
                                 List.of(createRevisionEquals(key, 0)),
                                 List.of(new Command.PutOp(put), headQuery),
@@ -137,8 +137,8 @@ public final class LockQueue {
             if (predecessors.isEmpty()) {
                 return result.revision();
             }
-            awaitDelete(
-                    List.of(predecessors.getFirst().key(), entry.key),
+            awaitAnyDeletion(
+                    List.of(predecessors.getFirst().key(), entry.entryKey),
                     result.revision() + 1,
                     wakeup);
         }
@@ -148,16 +148,16 @@ public final class LockQueue {
         return new Command.Txn(
                 List.of(),
                 List.of(
-                        new Command.RangeOp(RangeQuery.single(entry.key)),
+                        new Command.RangeOp(RangeQuery.single(entry.entryKey)),
                         new Command.RangeOp(
-                                byCreateRevision(
-                                        entry.prefix,
+                                firstKeyByCreateRevision(
+                                        entry.keyPrefix,
                                         RangeQuery.Order.DESCEND,
                                         entry.createRevision - 1))),
                 List.of());
     }
 
-    private void awaitDelete(List<byte[]> keys, long startRevision, CancellableWait wakeup) {
+    private void awaitAnyDeletion(List<byte[]> keys, long startRevision, CancellableWait wakeup) {
         try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
             for (byte[] key : keys) {
                 stream.create(
@@ -196,10 +196,11 @@ public final class LockQueue {
     /** Removes an entry if it still exists, and returns the resulting revision. */
     long leave(byte[] key, long createRevision) {
         var delete = new Command.DeleteRangeOp(new Command.DeleteRange(key, EMPTY, false));
-        return txn(new Command.Txn(
-                        List.of(createRevisionEquals(key, createRevision)),
-                        List.of(delete),
-                        List.of()))
+        return proposeTxn(
+                        new Command.Txn(
+                                List.of(createRevisionEquals(key, createRevision)),
+                                List.of(delete),
+                                List.of()))
                 .revision();
     }
 
@@ -208,7 +209,7 @@ public final class LockQueue {
      */
     void leave(Entry entry, RuntimeException cause) {
         try {
-            leave(entry.key, entry.createRevision);
+            leave(entry.entryKey, entry.createRevision);
         } catch (RuntimeException e) {
             // The key is deleted anyway when its lease expires.
             cause.addSuppressed(e);
@@ -221,7 +222,7 @@ public final class LockQueue {
      */
     Result.Txn updateValue(byte[] key, long createRevision, long lease, byte[] value) {
         var put = new Command.PutOp(new Command.Put(key, value, lease, false, false, false));
-        return txn(
+        return proposeTxn(
                 new Command.Txn(
                         List.of(createRevisionEquals(key, createRevision)),
                         List.of(put),
@@ -236,17 +237,17 @@ public final class LockQueue {
     }
 
     /** Returns the key at the head of the queue, if any, with a linearizable read. */
-    RangeResult head(byte[] prefix) {
+    RangeResult readHead(byte[] prefix) {
         node.readBarrier().join();
         RangeQuery headQuery = headQuery(prefix);
         Caller caller = authenticator.currentCaller();
         authenticator.authState().requireRead(caller, headQuery);
-        RangeResult leader = node.state().range(headQuery);
+        RangeResult headResult = node.state().range(headQuery);
         authenticator.authState().requireCurrentRevision(caller);
-        return leader;
+        return headResult;
     }
 
-    private Result.Txn txn(Command.Txn txn) {
+    private Result.Txn proposeTxn(Command.Txn txn) {
         RequestValidator.check(txn, maxTxnOps);
         return (Result.Txn) node.propose(txn, authenticator.currentCaller()).join();
     }
@@ -257,18 +258,18 @@ public final class LockQueue {
 
     private static Command.Compare createRevisionEquals(byte[] key, long revision) {
         return new Command.Compare(
-                key, EMPTY, Command.Target.CREATE, Command.Relation.EQUAL, revision, EMPTY);
+                key, EMPTY, Command.Target.CREATE, Command.CompareResult.EQUAL, revision, EMPTY);
     }
 
     private static RangeQuery headQuery(byte[] prefix) {
-        return byCreateRevision(prefix, RangeQuery.Order.ASCEND, 0);
+        return firstKeyByCreateRevision(prefix, RangeQuery.Order.ASCEND, 0);
     }
 
     /**
      * Returns a query for the first key under a prefix in create-revision order. A {@code
      * maxCreateRevision} of 0 means no bound.
      */
-    private static RangeQuery byCreateRevision(
+    private static RangeQuery firstKeyByCreateRevision(
             byte[] prefix, RangeQuery.Order order, long maxCreateRevision) {
         return new RangeQuery(
                 prefix,
@@ -286,7 +287,7 @@ public final class LockQueue {
     }
 
     /** Returns {@code <name>/}. */
-    static byte[] prefix(byte[] name) {
+    static byte[] keyPrefix(byte[] name) {
         byte[] prefix = Arrays.copyOf(name, name.length + 1);
         prefix[name.length] = '/';
         return prefix;
@@ -299,7 +300,7 @@ public final class LockQueue {
         return end;
     }
 
-    private static byte[] key(byte[] prefix, long lease) {
+    private static byte[] entryKey(byte[] prefix, long lease) {
         // Format the ID as a signed number, as client libraries do.
         String hex = lease < 0 ? "-" + Long.toHexString(-lease) : Long.toHexString(lease);
         byte[] suffix = hex.getBytes(StandardCharsets.US_ASCII);
@@ -309,11 +310,13 @@ public final class LockQueue {
     }
 
     /**
-     * Responds to a call, reporting errors with code {@code UNKNOWN} and their original message.
-     * This matches etcd, where the Lock and Election services are clients of the KV and Lease
-     * services and do not preserve the status code.
+     * Responds to a call, reporting errors other than {@code INTERNAL} and {@code CANCELLED} with
+     * code {@code UNKNOWN} and their original message. This matches etcd, where the Lock and
+     * Election services are clients of the KV and Lease services and do not preserve the status
+     * code.
      */
-    static <RespT> void respond(StreamObserver<RespT> observer, Supplier<RespT> handler) {
+    static <RespT> void respondWithUnknownOnError(
+            StreamObserver<RespT> observer, Supplier<RespT> handler) {
         UnaryCalls.respond(
                 observer,
                 () -> {
@@ -333,7 +336,7 @@ public final class LockQueue {
         };
     }
 
-    static RuntimeException unknownError(String text) {
-        return Status.UNKNOWN.withDescription(text).asRuntimeException();
+    static RuntimeException unknownError(String description) {
+        return Status.UNKNOWN.withDescription(description).asRuntimeException();
     }
 }

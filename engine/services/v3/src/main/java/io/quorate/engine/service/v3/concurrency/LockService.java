@@ -16,28 +16,28 @@ import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 public final class LockService extends LockGrpc.LockImplBase {
     private static final byte[] NO_VALUE = {};
 
-    private final LockQueue queue;
+    private final LockQueue lockQueue;
     private final Responses responses;
 
-    public LockService(LockQueue queue, Responses responses) {
-        this.queue = queue;
+    public LockService(LockQueue lockQueue, Responses responses) {
+        this.lockQueue = lockQueue;
         this.responses = responses;
     }
 
     @Override
     public void lock(LockRequest request, StreamObserver<LockResponse> observer) {
-        LockQueue.respond(
+        LockQueue.respondWithUnknownOnError(
                 observer,
                 () -> {
                     LockQueue.Entry entry =
-                            queue.join(
+                            lockQueue.join(
                                     ZeroCopyBytes.of(request.getName()),
                                     request.getLease(),
                                     NO_VALUE);
                     long revision = entry.isFirst() ? entry.revision() : awaitLock(entry);
                     return LockResponse.newBuilder()
                             .setHeader(responses.header(revision))
-                            .setKey(ZeroCopyBytes.of(entry.key()))
+                            .setKey(ZeroCopyBytes.of(entry.entryKey()))
                             .build();
                 });
     }
@@ -45,11 +45,11 @@ public final class LockService extends LockGrpc.LockImplBase {
     /** Waits until all earlier keys are deleted, or until this key's lease ends. */
     private long awaitLock(LockQueue.Entry entry) {
         try (CancellableWait wakeup = new CancellableWait()) {
-            return queue.awaitHead(entry, wakeup);
+            return lockQueue.awaitHead(entry, wakeup);
         } catch (LockQueue.EntryLostException e) {
             throw LockQueue.unknownError("mutex: session is expired");
         } catch (RuntimeException failure) {
-            queue.leave(entry, failure);
+            lockQueue.leave(entry, failure);
             throw failure;
         }
     }
@@ -57,10 +57,10 @@ public final class LockService extends LockGrpc.LockImplBase {
     /** Deletes the key that holds the lock. */
     @Override
     public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> observer) {
-        LockQueue.respond(
+        LockQueue.respondWithUnknownOnError(
                 observer,
                 () -> {
-                    long revision = queue.delete(ZeroCopyBytes.of(request.getKey())).revision();
+                    long revision = lockQueue.delete(ZeroCopyBytes.of(request.getKey())).revision();
                     return UnlockResponse.newBuilder()
                             .setHeader(responses.header(revision))
                             .build();

@@ -118,7 +118,7 @@ public final class Requests {
                 ZeroCopyBytes.of(compare.getKey()),
                 ZeroCopyBytes.of(compare.getRangeEnd()),
                 target(compare),
-                relation(compare),
+                compareResult(compare),
                 numericOperand(compare),
                 ZeroCopyBytes.of(compare.getValue()));
     }
@@ -146,12 +146,12 @@ public final class Requests {
         };
     }
 
-    private static Command.Relation relation(io.quorate.api.proto.Compare compare) {
+    private static Command.CompareResult compareResult(io.quorate.api.proto.Compare compare) {
         return switch (compare.getResult()) {
-            case EQUAL -> Command.Relation.EQUAL;
-            case GREATER -> Command.Relation.GREATER;
-            case LESS -> Command.Relation.LESS;
-            case NOT_EQUAL -> Command.Relation.NOT_EQUAL;
+            case EQUAL -> Command.CompareResult.EQUAL;
+            case GREATER -> Command.CompareResult.GREATER;
+            case LESS -> Command.CompareResult.LESS;
+            case NOT_EQUAL -> Command.CompareResult.NOT_EQUAL;
             case UNRECOGNIZED ->
                     throw unknownEnumValue("result", compare.getResultValue(), compare);
         };
@@ -159,7 +159,8 @@ public final class Requests {
 
     /**
      * Returns the error for an unknown enum value in a compare. etcd treats such a compare as true,
-     * which turns a newer client's conditional write into an unconditional one; we reject it.
+     * which turns a newer client's conditional write into an unconditional one, so this server
+     * rejects the request instead.
      */
     private static RuntimeException unknownEnumValue(String field, int number, Message message) {
         return Status.INVALID_ARGUMENT

@@ -26,12 +26,12 @@ import java.util.function.BooleanSupplier;
  */
 public final class AdmissionInterceptor implements ServerInterceptor {
     /** Read as bytes, because gRPC's string marshaller would replace non-ASCII characters. */
-    private static final Metadata.Key<byte[]> CLIENT_VERSION =
+    private static final Metadata.Key<byte[]> CLIENT_VERSION_HEADER =
             InternalMetadata.keyOf("client-api-version", new RawMarshaller());
 
-    private static final Metadata.Key<String> HAS_LEADER =
+    private static final Metadata.Key<String> REQUIRE_LEADER_HEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
-    private static final String UNKNOWN = "unknown";
+    private static final String UNKNOWN_VERSION = "unknown";
 
     /** Bounds the metric's cardinality, because clients choose the version string. */
     private static final int MAX_VERSION_LABELS = 100;
@@ -60,20 +60,21 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     @Override
     public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
             ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
-        EtcdError rejection = check(call.getMethodDescriptor(), headers);
-        if (rejection == null) {
+        EtcdError error = checkPreconditions(call.getMethodDescriptor(), headers);
+        if (error == null) {
             return next.startCall(call, headers);
         }
-        call.close(GrpcStatuses.status(rejection), new Metadata());
+        call.close(GrpcStatuses.status(error), new Metadata());
         return new ServerCall.Listener<>() {};
     }
 
-    private @Nullable EtcdError check(MethodDescriptor<?, ?> method, Metadata headers) {
+    private @Nullable EtcdError checkPreconditions(
+            MethodDescriptor<?, ?> method, Metadata headers) {
         if (!clusterVersionKnown.getAsBoolean()) {
             return EtcdError.NOT_CAPABLE;
         }
-        byte[] versionBytes = headers.get(CLIENT_VERSION);
-        String version = versionBytes == null ? UNKNOWN : decodeUtf8(versionBytes);
+        byte[] versionBytes = headers.get(CLIENT_VERSION_HEADER);
+        String version = versionBytes == null ? UNKNOWN_VERSION : decodeUtf8(versionBytes);
         if (version == null) {
             return EtcdError.INVALID_CLIENT_API_VERSION;
         }
@@ -83,7 +84,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
 
     /** Returns whether the client wants to fail fast when there is no leader. */
     static boolean requiresLeader(Metadata headers) {
-        return "true".equals(headers.get(HAS_LEADER));
+        return "true".equals(headers.get(REQUIRE_LEADER_HEADER));
     }
 
     private static @Nullable String decodeUtf8(byte[] versionBytes) {
@@ -101,13 +102,13 @@ public final class AdmissionInterceptor implements ServerInterceptor {
         Map<String, Counter> counters = isUnary ? unaryCounters : streamCounters;
         Counter counter = counters.get(version);
         if (counter == null) {
-            String label = counters.size() < MAX_VERSION_LABELS ? version : UNKNOWN;
-            counter = counters.computeIfAbsent(label, v -> counter(isUnary, v));
+            String label = counters.size() < MAX_VERSION_LABELS ? version : UNKNOWN_VERSION;
+            counter = counters.computeIfAbsent(label, v -> registerCounter(isUnary, v));
         }
         counter.increment();
     }
 
-    private Counter counter(boolean isUnary, String version) {
+    private Counter registerCounter(boolean isUnary, String version) {
         return metrics.counter(
                 "etcd_server_client_requests_total",
                 "The total number of client requests per client version.",

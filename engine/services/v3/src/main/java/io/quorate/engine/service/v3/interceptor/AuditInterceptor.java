@@ -57,7 +57,7 @@ public final class AuditInterceptor implements ServerInterceptor {
 
             @Override
             public void onCancel() {
-                auditedCall.complete(Status.CANCELLED);
+                auditedCall.auditCompletion(Status.CANCELLED);
                 super.onCancel();
             }
         };
@@ -92,11 +92,11 @@ public final class AuditInterceptor implements ServerInterceptor {
 
         @Override
         public void close(Status status, Metadata trailers) {
-            complete(status);
+            auditCompletion(status);
             super.close(status, trailers);
         }
 
-        void complete(Status status) {
+        void auditCompletion(Status status) {
             if (completed.compareAndSet(false, true)) audit(request, status);
         }
 
@@ -111,10 +111,12 @@ public final class AuditInterceptor implements ServerInterceptor {
                 return;
             }
             AuditTargets targets = RequestInspector.targets(message);
-            if (response instanceof LeaseGrantResponse lease) {
-                targets = new AuditTargets().add("lease", Long.toHexString(lease.getID()));
-            } else if (response instanceof MemberAddResponse added) {
-                targets.add("member", Long.toHexString(added.getMember().getID()));
+            if (response instanceof LeaseGrantResponse leaseGrantResponse) {
+                targets =
+                        new AuditTargets()
+                                .add("lease", Long.toHexString(leaseGrantResponse.getID()));
+            } else if (response instanceof MemberAddResponse memberAddResponse) {
+                targets.add("member", Long.toHexString(memberAddResponse.getMember().getID()));
             }
             Attributes attributes = getAttributes();
             ClientInfo client =
@@ -129,9 +131,9 @@ public final class AuditInterceptor implements ServerInterceptor {
                             client.certificate(),
                             client.address(),
                             "/" + method,
-                            targets.list(),
-                            targets.omitted(),
-                            revision(),
+                            targets.targets(),
+                            targets.omittedCount(),
+                            responseRevision(),
                             status.getCode().name(),
                             error == null ? "" : AuditTargets.truncate(error)));
         }
@@ -150,11 +152,12 @@ public final class AuditInterceptor implements ServerInterceptor {
             }
         }
 
-        private long revision() {
+        private long responseRevision() {
             if (!(response instanceof Message message)) return 0;
-            FieldDescriptor header = message.getDescriptorForType().findFieldByName("header");
-            return header != null
-                            && message.getField(header) instanceof ResponseHeader responseHeader
+            FieldDescriptor headerField = message.getDescriptorForType().findFieldByName("header");
+            return headerField != null
+                            && message.getField(headerField)
+                                    instanceof ResponseHeader responseHeader
                     ? responseHeader.getRevision()
                     : 0;
         }

@@ -28,7 +28,7 @@ import java.util.function.Function;
  * time of use, because tokens expire and roles change during long-lived streams.
  */
 public final class AuthInterceptor implements ServerInterceptor {
-    private static final Context.Key<String> TOKEN = Context.key("token");
+    private static final Context.Key<String> TOKEN_KEY = Context.key("token");
     private static final String BEARER_PREFIX = "Bearer ";
 
     private static final Metadata.Key<String> TOKEN_HEADER =
@@ -36,7 +36,7 @@ public final class AuthInterceptor implements ServerInterceptor {
     private static final Metadata.Key<String> AUTHORIZATION_HEADER =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-    private static final Context.Key<X509Certificate> CERTIFICATE = Context.key("certificate");
+    private static final Context.Key<X509Certificate> CERTIFICATE_KEY = Context.key("certificate");
 
     /**
      * Marks a request from a gRPC gateway, whose certificate identifies the gateway and not the
@@ -63,14 +63,14 @@ public final class AuthInterceptor implements ServerInterceptor {
             ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         String token = token(headers);
         if (token != null) {
-            Context context = Context.current().withValue(TOKEN, token);
+            Context context = Context.current().withValue(TOKEN_KEY, token);
             return Contexts.interceptCall(context, call, headers, next);
         }
         List<Certificate> chain = call.getAttributes().get(ConnectionAttributes.CERTIFICATES);
         if (chain != null
                 && chain.getFirst() instanceof X509Certificate leaf
                 && !headers.containsKey(GATEWAY_HEADER)) {
-            Context context = Context.current().withValue(CERTIFICATE, leaf);
+            Context context = Context.current().withValue(CERTIFICATE_KEY, leaf);
             return Contexts.interceptCall(context, call, headers, next);
         }
         return next.startCall(call, headers);
@@ -129,9 +129,9 @@ public final class AuthInterceptor implements ServerInterceptor {
         if (!auth.enabled()) {
             return Caller.ANONYMOUS;
         }
-        String token = TOKEN.get();
+        String token = TOKEN_KEY.get();
         if (token == null) {
-            return Optional.ofNullable(CERTIFICATE.get())
+            return Optional.ofNullable(CERTIFICATE_KEY.get())
                     .flatMap(certificateUser)
                     .map(user -> new Caller(user, auth.revision()))
                     .orElse(Caller.ANONYMOUS);
@@ -141,7 +141,7 @@ public final class AuthInterceptor implements ServerInterceptor {
 
     /** Returns the caller's token, for forwarding to another member; empty if there is none. */
     public String token() {
-        String token = TOKEN.get();
+        String token = TOKEN_KEY.get();
         return token == null ? "" : token;
     }
 

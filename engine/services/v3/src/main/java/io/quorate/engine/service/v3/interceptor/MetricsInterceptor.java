@@ -34,9 +34,11 @@ import java.util.function.LongSupplier;
  */
 public final class MetricsInterceptor implements ServerInterceptor {
     /** The default Prometheus buckets, in seconds. */
-    private static final double[] BUCKETS = {.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10};
+    private static final double[] LATENCY_BUCKETS = {
+        .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10
+    };
 
-    private final Map<String, MethodMetrics> byMethod = new HashMap<>();
+    private final Map<String, MethodMetrics> metricsByMethod = new HashMap<>();
     private final LongSupplier nanoClock;
 
     /**
@@ -53,7 +55,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
         for (ServerServiceDefinition service : services) {
             for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
                 MethodDescriptor<?, ?> descriptor = method.getMethodDescriptor();
-                byMethod.put(
+                metricsByMethod.put(
                         descriptor.getFullMethodName(),
                         new MethodMetrics(descriptor, recordLatency, metrics));
             }
@@ -65,7 +67,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
             ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         MethodMetrics methodMetrics =
                 Objects.requireNonNull(
-                        byMethod.get(call.getMethodDescriptor().getFullMethodName()));
+                        metricsByMethod.get(call.getMethodDescriptor().getFullMethodName()));
         methodMetrics.started.increment();
         MeteredCall<ReqT, RespT> meteredCall =
                 new MeteredCall<>(call, methodMetrics, nanoClock.getAsLong());
@@ -80,7 +82,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
             public void onCancel() {
                 Status status = cancellationStatus();
                 if (status.getCode() != Status.Code.CANCELLED) {
-                    methodMetrics.countFailure("receive");
+                    methodMetrics.countStreamFailure("receive");
                 }
                 meteredCall.recordCompletion(status);
                 super.onCancel();
@@ -91,7 +93,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
                 // If the service did not close the call, the transport did, because a request was
                 // unreadable.
                 if (meteredCall.recordCompletion(Status.INTERNAL)) {
-                    methodMetrics.countFailure("receive");
+                    methodMetrics.countStreamFailure("receive");
                 }
                 super.onComplete();
             }
@@ -125,7 +127,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
             try {
                 super.sendMessage(message);
             } catch (RuntimeException e) {
-                methodMetrics.countFailure("send");
+                methodMetrics.countStreamFailure("send");
                 throw e;
             }
             methodMetrics.sent.increment();
@@ -203,7 +205,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
                                 "grpc_server_handled_total",
                                 "Total number of RPCs completed on the server, regardless of"
                                         + " success or failure.",
-                                withCode(code, labels));
+                                withCodeLabel(code, labels));
             }
             latencyHistogram =
                     recordLatency
@@ -211,7 +213,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
                                     "grpc_server_handling_seconds",
                                     "Histogram of response latency (seconds) of gRPC that had been"
                                             + " application-level handled by the server.",
-                                    BUCKETS,
+                                    LATENCY_BUCKETS,
                                     labels)
                             : null;
         }
@@ -220,7 +222,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
          * Counts a stream failure that the client did not initiate. The series is created on the
          * first failure.
          */
-        void countFailure(String type) {
+        void countStreamFailure(String type) {
             if (streamLabel != null) {
                 metrics.counter(
                                 "etcd_network_server_stream_failures_total",
@@ -233,12 +235,12 @@ public final class MetricsInterceptor implements ServerInterceptor {
             }
         }
 
-        private static String[] withCode(Status.Code code, String[] labels) {
-            String[] all = new String[labels.length + 2];
-            all[0] = "grpc_code";
-            all[1] = goName(code);
-            System.arraycopy(labels, 0, all, 2, labels.length);
-            return all;
+        private static String[] withCodeLabel(Status.Code code, String[] labels) {
+            String[] allLabels = new String[labels.length + 2];
+            allLabels[0] = "grpc_code";
+            allLabels[1] = goCodeName(code);
+            System.arraycopy(labels, 0, allLabels, 2, labels.length);
+            return allLabels;
         }
 
         private static String typeLabel(MethodDescriptor.MethodType type) {
@@ -252,7 +254,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
         }
 
         /** Returns Go's name for a status code, such as {@code NotFound} or {@code Canceled}. */
-        private static String goName(Status.Code code) {
+        private static String goCodeName(Status.Code code) {
             if (code == Status.Code.OK) {
                 return "OK";
             }

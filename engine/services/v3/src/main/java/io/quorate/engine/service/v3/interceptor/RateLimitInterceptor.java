@@ -76,7 +76,7 @@ public final class RateLimitInterceptor implements ServerInterceptor {
                 // The service itself rejects a call with no request or more than one.
                 if (request == null
                         || limitedCall.ended
-                        || limitedCall.admit(limiter.acquire(new GrpcRequestInfo(request)))) {
+                        || limitedCall.storePermit(limiter.acquire(new GrpcRequestInfo(request)))) {
                     super.onHalfClose();
                 } else {
                     call.close(TOO_MANY_REQUESTS, new Metadata());
@@ -85,13 +85,13 @@ public final class RateLimitInterceptor implements ServerInterceptor {
 
             @Override
             public void onCancel() {
-                limitedCall.end();
+                limitedCall.markEndedAndReleasePermit();
                 super.onCancel();
             }
 
             @Override
             public void onComplete() {
-                limitedCall.end();
+                limitedCall.markEndedAndReleasePermit();
                 super.onComplete();
             }
         };
@@ -165,18 +165,18 @@ public final class RateLimitInterceptor implements ServerInterceptor {
 
         @Override
         public void close(Status status, Metadata trailers) {
-            end();
+            markEndedAndReleasePermit();
             super.close(status, trailers);
         }
 
         /** Stores the permit and returns whether the request was admitted. */
-        boolean admit(Optional<Permit> acquiredPermit) {
+        boolean storePermit(Optional<Permit> acquiredPermit) {
             permit = acquiredPermit;
-            if (ended) end();
+            if (ended) markEndedAndReleasePermit();
             return acquiredPermit.isPresent();
         }
 
-        void end() {
+        void markEndedAndReleasePermit() {
             ended = true;
             permit.ifPresent(Permit::close);
         }

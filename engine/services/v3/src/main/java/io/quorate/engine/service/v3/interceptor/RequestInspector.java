@@ -123,12 +123,12 @@ final class RequestInspector {
         };
     }
 
-    private static Object unwrapRequest(RequestOp op) {
-        return switch (op.getRequestCase()) {
-            case REQUEST_RANGE -> op.getRequestRange();
-            case REQUEST_PUT -> op.getRequestPut();
-            case REQUEST_DELETE_RANGE -> op.getRequestDeleteRange();
-            case REQUEST_TXN -> op.getRequestTxn();
+    private static Object unwrapRequest(RequestOp requestOp) {
+        return switch (requestOp.getRequestCase()) {
+            case REQUEST_RANGE -> requestOp.getRequestRange();
+            case REQUEST_PUT -> requestOp.getRequestPut();
+            case REQUEST_DELETE_RANGE -> requestOp.getRequestDeleteRange();
+            case REQUEST_TXN -> requestOp.getRequestTxn();
             case REQUEST_NOT_SET -> "";
         };
     }

@@ -39,7 +39,7 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
     private final Set<CloseableCall<?, ?>> calls = new HashSet<>();
 
     private @Nullable ScheduledFuture<?> periodicCheck;
-    private int leaderlessChecks;
+    private int consecutiveLeaderlessChecks;
 
     /**
      * Creates the interceptor.
@@ -61,26 +61,26 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
             return next.startCall(call, headers);
         }
         CloseableCall<ReqT, RespT> closeableCall = new CloseableCall<>(call);
-        add(closeableCall);
+        registerCall(closeableCall);
         return new SimpleForwardingServerCallListener<>(next.startCall(closeableCall, headers)) {
             @Override
             public void onCancel() {
-                remove(closeableCall);
+                unregisterCall(closeableCall);
                 super.onCancel();
             }
 
             @Override
             public void onComplete() {
-                remove(closeableCall);
+                unregisterCall(closeableCall);
                 super.onComplete();
             }
         };
     }
 
-    private synchronized void add(CloseableCall<?, ?> call) {
+    private synchronized void registerCall(CloseableCall<?, ?> call) {
         calls.add(call);
         if (periodicCheck == null) {
-            leaderlessChecks = 0;
+            consecutiveLeaderlessChecks = 0;
             periodicCheck =
                     timer.scheduleAtFixedRate(
                             this::checkLeader,
@@ -90,24 +90,28 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
         }
     }
 
-    private synchronized void remove(CloseableCall<?, ?> call) {
+    private synchronized void unregisterCall(CloseableCall<?, ?> call) {
         if (calls.remove(call) && calls.isEmpty()) {
             Objects.requireNonNull(periodicCheck).cancel(false);
             periodicCheck = null;
         }
     }
 
-    /** Runs once per election timeout. */
+    /**
+     * Closes the registered streams if this member has had no leader for too long. Runs once per
+     * election timeout.
+     */
     void checkLeader() {
-        List<CloseableCall<?, ?>> toClose = List.of();
+        List<CloseableCall<?, ?>> callsToClose = List.of();
         synchronized (this) {
-            leaderlessChecks = hasLeader.getAsBoolean() ? 0 : leaderlessChecks + 1;
-            if (leaderlessChecks >= MAX_LEADERLESS_TIMEOUTS) {
-                toClose = new ArrayList<>(calls);
+            consecutiveLeaderlessChecks =
+                    hasLeader.getAsBoolean() ? 0 : consecutiveLeaderlessChecks + 1;
+            if (consecutiveLeaderlessChecks >= MAX_LEADERLESS_TIMEOUTS) {
+                callsToClose = new ArrayList<>(calls);
             }
         }
         // Use one thread per call, because closing may block on a client that does not read.
-        toClose.forEach(
+        callsToClose.forEach(
                 call -> Thread.ofVirtual().name("leader-lost").start(call::closeWithNoLeader));
     }
 

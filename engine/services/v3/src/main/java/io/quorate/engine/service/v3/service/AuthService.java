@@ -76,7 +76,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
     @Override
     public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> observer) {
-        update(
+        proposeUpdate(
                 observer,
                 new AuthCommand.Enable(),
                 header -> AuthEnableResponse.newBuilder().setHeader(header).build());
@@ -85,7 +85,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void authDisable(
             AuthDisableRequest request, StreamObserver<AuthDisableResponse> observer) {
-        update(
+        proposeUpdate(
                 observer,
                 new AuthCommand.Disable(),
                 header -> AuthDisableResponse.newBuilder().setHeader(header).build());
@@ -114,15 +114,15 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     }
 
     private AuthenticateResponse authenticate(String user, String password) {
-        node.authentication().sync(node::readBarrier).join();
+        node.authentication().runAndRecordSyncPoint(node::readBarrier).join();
         while (true) {
-            AuthState checkedState = authenticator.authState();
-            verifyPassword(checkedState, user, password);
+            AuthState verifiedAuthState = authenticator.authState();
+            verifyPassword(verifiedAuthState, user, password);
             AuthCommand.Authenticate command = node.authentication().newLoginCommand(user);
             var result = (Result.Authenticated) node.propose(command).join();
             String token = node.authentication().issueToken(command, result);
             // The password may have changed while it was being verified.
-            if (checkedState.revision() == authenticator.authState().revision()) {
+            if (verifiedAuthState.revision() == authenticator.authState().revision()) {
                 return AuthenticateResponse.newBuilder()
                         .setHeader(responses.header(result.revision()))
                         .setToken(token)
@@ -137,14 +137,14 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             if (!passwords.matches(password, auth.passwordHash(user))) {
                 throw EtcdError.AUTH_FAILED.exception();
             }
-        } catch (EtcdException rejection) {
-            if (rejection.error() != EtcdError.AUTH_NOT_ENABLED) {
+        } catch (EtcdException e) {
+            if (e.error() != EtcdError.AUTH_NOT_ENABLED) {
                 LOG.log(
                         Level.WARNING,
                         "invalid authentication was requested",
-                        LogFields.of("user", user, "error", rejection.error().message()));
+                        LogFields.of("user", user, "error", e.error().message()));
             }
-            throw rejection;
+            throw e;
         }
     }
 
@@ -157,7 +157,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                     boolean noPassword = request.getOptions().getNoPassword();
                     String hash = noPassword ? "" : passwords.hash(request.getPassword());
                     ResponseHeader header =
-                            update(new AuthCommand.UserAdd(request.getName(), hash, noPassword));
+                            proposeUpdate(
+                                    new AuthCommand.UserAdd(request.getName(), hash, noPassword));
                     return AuthUserAddResponse.newBuilder().setHeader(header).build();
                 });
     }
@@ -168,10 +169,11 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         UnaryCalls.respond(
                 observer,
                 () -> {
-                    var user = (Result.Names) propose(new AuthCommand.UserGet(request.getName()));
+                    var userRoles =
+                            (Result.Names) propose(new AuthCommand.UserGet(request.getName()));
                     return AuthUserGetResponse.newBuilder()
-                            .setHeader(responses.header(user.revision()))
-                            .addAllRoles(user.names())
+                            .setHeader(responses.header(userRoles.revision()))
+                            .addAllRoles(userRoles.names())
                             .build();
                 });
     }
@@ -194,7 +196,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void userDelete(
             AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> observer) {
-        update(
+        proposeUpdate(
                 observer,
                 new AuthCommand.UserDelete(request.getName()),
                 header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build());
@@ -214,7 +216,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                                     ? request.getHashedPassword()
                                     : passwords.hash(password);
                     ResponseHeader header =
-                            update(new AuthCommand.UserChangePassword(request.getName(), hash));
+                            proposeUpdate(
+                                    new AuthCommand.UserChangePassword(request.getName(), hash));
                     return AuthUserChangePasswordResponse.newBuilder().setHeader(header).build();
                 });
     }
@@ -222,7 +225,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void userGrantRole(
             AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> observer) {
-        update(
+        proposeUpdate(
                 observer,
                 new AuthCommand.UserGrantRole(request.getUser(), request.getRole()),
                 header -> AuthUserGrantRoleResponse.newBuilder().setHeader(header).build());
@@ -232,7 +235,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     public void userRevokeRole(
             AuthUserRevokeRoleRequest request,
             StreamObserver<AuthUserRevokeRoleResponse> observer) {
-        update(
+        proposeUpdate(
                 observer,
                 new AuthCommand.UserRevokeRole(request.getName(), request.getRole()),
                 header -> AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build());
@@ -240,7 +243,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
     @Override
     public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> observer) {
-        update(
+        proposeUpdate(
                 observer,
                 new AuthCommand.RoleAdd(request.getName()),
                 header -> AuthRoleAddResponse.newBuilder().setHeader(header).build());
@@ -252,13 +255,15 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         UnaryCalls.respond(
                 observer,
                 () -> {
-                    var role =
+                    var rolePermissions =
                             (Result.Permissions)
                                     propose(new AuthCommand.RoleGet(request.getRole()));
                     AuthRoleGetResponse.Builder response =
                             AuthRoleGetResponse.newBuilder()
-                                    .setHeader(responses.header(role.revision()));
-                    role.permissions().forEach(granted -> response.addPerm(toProto(granted)));
+                                    .setHeader(responses.header(rolePermissions.revision()));
+                    rolePermissions
+                            .permissions()
+                            .forEach(permission -> response.addPerm(toProto(permission)));
                     return response.build();
                 });
     }
@@ -281,7 +286,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void roleDelete(
             AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> observer) {
-        update(
+        proposeUpdate(
                 observer,
                 new AuthCommand.RoleDelete(request.getRole()),
                 header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build());
@@ -300,7 +305,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                                         ZeroCopyBytes.of(request.getPerm().getKey()),
                                         ZeroCopyBytes.of(request.getPerm().getRangeEnd())))
                         : Optional.empty();
-        update(
+        proposeUpdate(
                 observer,
                 new AuthCommand.RoleGrantPermission(request.getName(), permission),
                 header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
@@ -311,7 +316,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     public void roleRevokePermission(
             AuthRoleRevokePermissionRequest request,
             StreamObserver<AuthRoleRevokePermissionResponse> observer) {
-        update(
+        proposeUpdate(
                 observer,
                 new AuthCommand.RoleRevokePermission(
                         request.getRole(),
@@ -328,15 +333,15 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 .build();
     }
 
-    private <RespT> void update(
+    private <RespT> void proposeUpdate(
             StreamObserver<RespT> observer,
             AuthCommand command,
             Function<ResponseHeader, RespT> toResponse) {
-        UnaryCalls.respond(observer, () -> toResponse.apply(update(command)));
+        UnaryCalls.respond(observer, () -> toResponse.apply(proposeUpdate(command)));
     }
 
     /** Proposes a command whose response consists only of a header. */
-    private ResponseHeader update(AuthCommand command) {
+    private ResponseHeader proposeUpdate(AuthCommand command) {
         return responses.header(propose(command).revision());
     }
 

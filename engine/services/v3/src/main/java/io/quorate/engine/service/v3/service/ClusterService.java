@@ -154,7 +154,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     /** Validates peer URLs and sorts them, as etcd does. */
     private static List<String> validatedUrls(List<String> peerUrls) {
         try {
-            return RequestValidator.peerUrls(peerUrls);
+            return RequestValidator.parsePeerUrls(peerUrls);
         } catch (InvalidValueException e) {
             throw EtcdError.BAD_MEMBER_URLS.exception();
         }

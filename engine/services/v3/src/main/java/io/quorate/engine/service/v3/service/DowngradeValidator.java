@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 /** Validates the target version of a cluster downgrade. */
 final class DowngradeValidator {
     /** A semantic version whose patch number is optional. */
-    private static final Pattern VERSION =
+    private static final Pattern VERSION_PATTERN =
             Pattern.compile("(\\d{1,9})\\.(\\d{1,9})(\\.\\d{1,9}([-+][0-9A-Za-z.+-]+)?)?");
 
     private DowngradeValidator() {}
@@ -18,7 +18,7 @@ final class DowngradeValidator {
     /** A cluster version, which has only a major and a minor number. */
     record Version(int major, int minor) {
         /** Returns the version in the form {@code 3.6.0}. */
-        String text() {
+        String toVersionString() {
             return major + "." + minor + ".0";
         }
     }
@@ -51,10 +51,10 @@ final class DowngradeValidator {
      * @throws io.quorate.engine.state.model.EtcdException {@code INVALID_DOWNGRADE_TARGET} or
      *     {@code DOWNGRADE_IN_PROCESS}, checked in that order
      */
-    static void check(
+    static void validateTarget(
             Version target, Optional<String> clusterVersion, DowngradeInfo downgradeInfo) {
-        Version current = parseClusterVersion(clusterVersion);
-        if (!target.equals(new Version(current.major(), current.minor() - 1))) {
+        Version currentVersion = parseClusterVersion(clusterVersion);
+        if (!target.equals(new Version(currentVersion.major(), currentVersion.minor() - 1))) {
             throw EtcdError.INVALID_DOWNGRADE_TARGET.exception();
         }
         if (downgradeInfo.enabled()) {
@@ -69,11 +69,12 @@ final class DowngradeValidator {
     }
 
     private static Optional<Version> tryParse(String text) {
-        Matcher match = VERSION.matcher(text);
-        return match.matches()
+        Matcher matcher = VERSION_PATTERN.matcher(text);
+        return matcher.matches()
                 ? Optional.of(
                         new Version(
-                                Integer.parseInt(match.group(1)), Integer.parseInt(match.group(2))))
+                                Integer.parseInt(matcher.group(1)),
+                                Integer.parseInt(matcher.group(2))))
                 : Optional.empty();
     }
 }

@@ -47,8 +47,9 @@ public final class HealthService extends HealthGrpc.HealthImplBase {
     @Override
     public void watch(HealthCheckRequest request, StreamObserver<HealthCheckResponse> observer) {
         ((ServerCallStreamObserver<HealthCheckResponse>) observer).setOnCancelHandler(() -> {});
-        boolean known = request.getService().equals(WHOLE_SERVER);
-        observer.onNext(response(known ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN));
+        boolean isKnownService = request.getService().equals(WHOLE_SERVER);
+        observer.onNext(
+                response(isKnownService ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN));
     }
 
     private static HealthCheckResponse response(ServingStatus status) {

@@ -26,12 +26,16 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     static final int MAX_IN_FLIGHT = 1024;
 
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> observer;
-    private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
+    private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renewLease;
 
-    /** Sending may block, so it must not run on the thread that completes a renewal. */
+    /**
+     * Sends responses on a separate thread, because sending may block and so must not run on the
+     * thread that completes a renewal.
+     */
     private final CoalescingTask sender =
             new CoalescingTask(
-                    task -> Thread.ofVirtual().name("lease-keep-alive").start(task), this::send);
+                    task -> Thread.ofVirtual().name("lease-keep-alive").start(task),
+                    this::sendResponses);
 
     // Guarded by this, as are the calls to the observer.
     private final Queue<CompletableFuture<LeaseKeepAliveResponse>> inFlight = new ArrayDeque<>();
@@ -48,15 +52,15 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /**
      * Creates the stream.
      *
-     * @param renew starts the renewal of a lease; called in the RPC's context, and may throw
+     * @param renewLease starts the renewal of a lease; called in the RPC's context, and may throw
      */
     KeepAliveStream(
             ServerCallStreamObserver<LeaseKeepAliveResponse> observer,
-            LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew) {
+            LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renewLease) {
         this.observer = observer;
-        this.renew = renew;
+        this.renewLease = renewLease;
         observer.setOnCancelHandler(this::end);
-        observer.setOnReadyHandler(this::send);
+        observer.setOnReadyHandler(this::sendResponses);
         observer.disableAutoRequest();
         observer.request(MAX_IN_FLIGHT);
     }
@@ -66,7 +70,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         if (rejected || hasEnded()) return;
         CompletableFuture<LeaseKeepAliveResponse> response;
         try {
-            response = renew.apply(request.getID());
+            response = renewLease.apply(request.getID());
         } catch (RuntimeException failure) {
             rejected = true;
             response = CompletableFuture.failedFuture(failure);
@@ -75,18 +79,18 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             inFlight.add(response);
         }
         // On the leader, most renewals complete immediately and need no thread hand-off.
-        if (response.isDone()) send();
-        else response.whenComplete((done, failure) -> sender.schedule());
+        if (response.isDone()) sendResponses();
+        else response.whenComplete((result, failure) -> sender.schedule());
     }
 
     @Override
     public synchronized void onCompleted() {
         halfClosed = true;
-        send();
+        sendResponses();
     }
 
     @Override
-    public void onError(Throwable cancelled) {
+    public void onError(Throwable cause) {
         end();
     }
 
@@ -99,10 +103,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         inFlight.clear();
     }
 
-    private synchronized void send() {
+    private synchronized void sendResponses() {
         if (ended) return;
         try {
-            SendBatch.run(this::sendCompleted);
+            SendBatch.run(this::sendCompletedRenewals);
         } catch (RuntimeException failure) {
             end();
             if (!observer.isCancelled()) {
@@ -114,13 +118,13 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             end();
             observer.onCompleted();
         } else if (freedSlots > 0 && observer.isReady()) {
-            int requests = freedSlots;
+            int requestCount = freedSlots;
             freedSlots = 0;
-            observer.request(requests);
+            observer.request(requestCount);
         }
     }
 
-    private void sendCompleted() {
+    private void sendCompletedRenewals() {
         while (!inFlight.isEmpty() && inFlight.peek().isDone()) {
             observer.onNext(inFlight.remove().join());
             freedSlots++;

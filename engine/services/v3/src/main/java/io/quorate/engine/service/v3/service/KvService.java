@@ -62,7 +62,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                 () -> {
                     RangeQuery query = Requests.range(request);
                     RequestValidator.check(query);
-                    BooleanSupplier cancelled = cancellationCheck(observer);
+                    BooleanSupplier isCancelled = cancellationCheck(observer);
                     return responses.range(
                             readMetrics.timeRange(() -> {
                                 awaitReadable(request.getSerializable());
@@ -73,7 +73,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                                                         .requireRead(caller, query),
                                         () ->
                                                 readMetrics.timeLookup(() ->
-                                                        node.state().range(query, cancelled)));
+                                                        node.state().range(query, isCancelled)));
                             }));
                 });
     }
@@ -87,7 +87,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         stream.setOnReadyHandler(sender);
         try {
             RangeQuery query = Requests.range(request);
-            RequestValidator.checkStream(query);
+            RequestValidator.checkRangeStream(query);
             awaitReadable(request.getSerializable());
             Caller caller = authenticator.currentCaller();
             authenticator.authState().requireRead(caller, query);

@@ -92,7 +92,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Caller caller = requireUser();
         // Listing the keys of a lease requires read permission on all of them.
         if (request.getKeys()) {
-            authenticator.authState().requireReads(caller, node.state().leaseKeys(request.getID()));
+            authenticator
+                    .authState()
+                    .requireReadOnKeys(caller, node.state().leaseKeys(request.getID()));
         }
         Optional<LeaseTimeToLive> timeToLive = node.leaseTimeToLive(request.getID()).join();
         LeaseTimeToLiveResponse.Builder response =
@@ -104,7 +106,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         if (request.getKeys()) {
             List<byte[]> keys = node.state().leaseKeys(request.getID());
             // Keys may have been attached, or permissions revoked, in the meantime.
-            authenticator.authState().requireReads(caller, keys);
+            authenticator.authState().requireReadOnKeys(caller, keys);
             authenticator.authState().requireCurrentRevision(caller);
             keys.forEach(key -> response.addKeys(ZeroCopyBytes.of(key)));
         }
@@ -119,8 +121,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 () -> {
                     Caller caller = requireUser();
                     LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder();
-                    List<Long> ids = node.leases();
-                    requireReads(caller, ids);
+                    List<Long> ids = node.leaseIds();
+                    requireReadOnLeaseKeys(caller, ids);
                     ids.forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
                     return response.setHeader(responses.header(node.state().revision())).build();
                 });
@@ -143,13 +145,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
      * Requires read permission on the keys of all leases. As in etcd, one unreadable key fails the
      * whole request.
      */
-    private void requireReads(Caller caller, List<Long> leases) {
+    private void requireReadOnLeaseKeys(Caller caller, List<Long> leaseIds) {
         AuthState auth = authenticator.authState();
         if (!auth.enabled()) {
             return;
         }
-        for (long id : leases) {
-            auth.requireReads(caller, node.state().leaseKeys(id));
+        for (long id : leaseIds) {
+            auth.requireReadOnKeys(caller, node.state().leaseKeys(id));
         }
         authenticator.authState().requireCurrentRevision(caller);
     }
@@ -160,7 +162,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             return;
         }
         Caller caller = requireUser();
-        authenticator.authState().requireWrites(caller, node.state().leaseKeys(id));
+        authenticator.authState().requireWriteOnKeys(caller, node.state().leaseKeys(id));
         authenticator.authState().requireCurrentRevision(caller);
     }
 

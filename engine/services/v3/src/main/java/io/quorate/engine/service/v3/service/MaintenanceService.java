@@ -71,7 +71,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 metrics.histogram(
                         "etcd_disk_backend_snapshot_duration_seconds",
                         "The latency distribution of backend snapshots.",
-                        Histogram.exponential(0.01, 2, 17));
+                        Histogram.exponentialBuckets(0.01, 2, 17));
     }
 
     /** Returns this member's local status. Does not need a leader. */
@@ -219,7 +219,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 DowngradeValidator.Version target =
                         DowngradeValidator.parseTarget(request.getVersion());
                 String currentVersion = validateDowngrade(target);
-                propose(new Command.Downgrade(new DowngradeInfo(true, target.text())));
+                propose(new Command.Downgrade(new DowngradeInfo(true, target.toVersionString())));
                 yield currentVersion;
             }
             case CANCEL -> {
@@ -243,7 +243,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     private String validateDowngrade(DowngradeValidator.Version target) {
         String currentVersion = DowngradeValidator.majorMinor(node.state().clusterVersion());
         node.readBarrier().join();
-        DowngradeValidator.check(target, node.state().clusterVersion(), node.state().downgrade());
+        DowngradeValidator.validateTarget(
+                target, node.state().clusterVersion(), node.state().downgrade());
         return currentVersion;
     }
 
@@ -252,8 +253,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
         try {
             authenticator.requireRoot();
-        } catch (RuntimeException rejection) {
-            observer.onError(GrpcStatuses.status(rejection).asRuntimeException());
+        } catch (RuntimeException e) {
+            observer.onError(GrpcStatuses.status(e).asRuntimeException());
             return;
         }
         SnapshotSender.start(
@@ -297,7 +298,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                         .setIsLearner(status.learner())
                         .setStorageVersion(status.clusterVersion())
                         .setDbSizeQuota(settings.quotaBytes())
-                        .setDowngradeInfo(downgradeInfo());
+                        .setDowngradeInfo(downgradeInfoProto());
         if (status.leader() == 0) {
             response.addErrors(EtcdError.NO_LEADER.message());
         }
@@ -305,7 +306,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         return response.build();
     }
 
-    private io.quorate.api.proto.DowngradeInfo downgradeInfo() {
+    private io.quorate.api.proto.DowngradeInfo downgradeInfoProto() {
         DowngradeInfo info = node.state().downgrade();
         return io.quorate.api.proto.DowngradeInfo.newBuilder()
                 .setEnabled(info.enabled())

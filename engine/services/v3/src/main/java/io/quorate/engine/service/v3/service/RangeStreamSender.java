@@ -47,7 +47,7 @@ final class RangeStreamSender implements Runnable {
     public void run() {
         try {
             while (chunks != null && observer.isReady() && !observer.isCancelled()) {
-                send(chunks.next());
+                sendChunk(chunks.next());
             }
         } catch (RuntimeException failure) {
             chunks = null;
@@ -55,7 +55,7 @@ final class RangeStreamSender implements Runnable {
         }
     }
 
-    private void send(RangeStream.Chunk chunk) {
+    private void sendChunk(RangeStream.Chunk chunk) {
         observer.onNext(
                 RangeStreamResponse.newBuilder().setRangeResponse(toResponse(chunk)).build());
         if (chunk.last()) {

@@ -36,7 +36,7 @@ public final class ReadMetrics {
                         metrics.histogram(
                                 "etcd_server_range_duration_seconds",
                                 "The latency distributions of txn.Range",
-                                Histogram.exponential(0.0001, 2, 20),
+                                Histogram.exponentialBuckets(0.0001, 2, 20),
                                 "success",
                                 success));
     }
@@ -46,7 +46,7 @@ public final class ReadMetrics {
                 metrics.histogram(
                         "etcd_server_request_duration_seconds",
                         "Response latency distribution in seconds for each type.",
-                        Histogram.exponential(0.001, 2, 14),
+                        Histogram.exponentialBuckets(0.001, 2, 14),
                         "type",
                         type,
                         "success",
@@ -89,17 +89,17 @@ public final class ReadMetrics {
 
         void observe(boolean success, long nanos) {
             if (!success) {
-                factory.of("false").observeNanos(nanos);
+                factory.forSuccessLabel("false").observeNanos(nanos);
                 return;
             }
             if (successHistogram == null) {
-                successHistogram = factory.of("true");
+                successHistogram = factory.forSuccessLabel("true");
             }
             successHistogram.observeNanos(nanos);
         }
     }
 
     private interface HistogramFactory {
-        Histogram of(String success);
+        Histogram forSuccessLabel(String success);
     }
 }

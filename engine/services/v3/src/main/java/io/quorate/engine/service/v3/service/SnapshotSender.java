@@ -34,20 +34,20 @@ final class SnapshotSender extends OutputStream {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
     private static final int BLOB_BYTES = 32 << 10;
 
-    private final StateMachine state;
+    private final StateMachine stateMachine;
     private final ServerCallStreamObserver<SnapshotResponse> observer;
     private final Histogram durationHistogram;
     private final MessageDigest sha256 = BoltFile.sha256();
-    private String version = "";
+    private String storageVersion = "";
     private long remainingBytes;
     private byte[] blob = new byte[BLOB_BYTES];
     private int blobLength;
 
     private SnapshotSender(
-            StateMachine state,
+            StateMachine stateMachine,
             ServerCallStreamObserver<SnapshotResponse> observer,
             Histogram durationHistogram) {
-        this.state = state;
+        this.stateMachine = stateMachine;
         this.durationHistogram = durationHistogram;
         this.observer = observer;
     }
@@ -58,10 +58,10 @@ final class SnapshotSender extends OutputStream {
      * @param durationHistogram records the duration of completed transfers
      */
     static void start(
-            StateMachine state,
+            StateMachine stateMachine,
             ServerCallStreamObserver<SnapshotResponse> observer,
             Histogram durationHistogram) {
-        SnapshotSender sender = new SnapshotSender(state, observer, durationHistogram);
+        SnapshotSender sender = new SnapshotSender(stateMachine, observer, durationHistogram);
         observer.setOnCancelHandler(sender::wakeUp);
         observer.setOnReadyHandler(sender::wakeUp);
         Thread.ofVirtual().name("snapshot").start(sender::run);
@@ -83,15 +83,15 @@ final class SnapshotSender extends OutputStream {
 
     private void send() throws IOException {
         long start = System.nanoTime();
-        try (ReadView view = state.view()) {
+        try (ReadView view = stateMachine.view()) {
             SnapshotExporter snapshot = new SnapshotExporter(view);
-            version = snapshot.storageVersion().orElse("");
+            storageVersion = snapshot.storageVersion().orElse("");
             BoltWriter writer = BoltWriter.plan(snapshot);
             remainingBytes = writer.sizeInBytes();
             LOG.log(
                     INFO,
                     "sending database snapshot to client",
-                    LogFields.of("total-bytes", remainingBytes, "storage-version", version));
+                    LogFields.of("total-bytes", remainingBytes, "storage-version", storageVersion));
             writer.writeTo(this);
             sendBlob();
             long elapsedNanos = System.nanoTime() - start;
@@ -105,7 +105,7 @@ final class SnapshotSender extends OutputStream {
                             "took",
                             Duration.ofNanos(elapsedNanos),
                             "storage-version",
-                            version));
+                            storageVersion));
         }
         send(sha256.digest());
     }
@@ -145,7 +145,7 @@ final class SnapshotSender extends OutputStream {
                 SnapshotResponse.newBuilder()
                         .setRemainingBytes(remainingBytes)
                         .setBlob(ZeroCopyBytes.of(bytes))
-                        .setVersion(version)
+                        .setVersion(storageVersion)
                         .build());
     }
 

@@ -25,53 +25,58 @@ import java.util.List;
  * one copy shared by all watchers, and are copied straight into each call's frames without building
  * message objects.
  *
- * @param head all fields except {@code fragment} and {@code events}
+ * @param baseResponse all fields except {@code fragment} and {@code events}
  * @param fragment whether further fragments of this response follow
  * @param includePrevKv whether events include the previous key-value pair
  */
 record DirectWatchResponse(
-        WatchResponse head, boolean fragment, List<WatchEvent> events, boolean includePrevKv) {
+        WatchResponse baseResponse,
+        boolean fragment,
+        List<WatchEvent> events,
+        boolean includePrevKv) {
     private static final int KV_TAG_BYTES = 1;
     private static final int DELETE_EVENT_TYPE = 1;
 
     /** Returns a response without events. */
-    static DirectWatchResponse of(ResponseHeader header, WatchResponse.Builder fields) {
+    static DirectWatchResponse withoutEvents(ResponseHeader header, WatchResponse.Builder fields) {
         return new DirectWatchResponse(fields.setHeader(header).build(), false, List.of(), false);
     }
 
     /**
      * Splits the response into fragments of at least one event each.
      *
-     * @param maxBytes the size that a fragment stays below, unless it has only one event
+     * @param maxBytes the exclusive size limit of a fragment; a fragment with a single event may
+     *     exceed it
      */
-    List<DirectWatchResponse> fragments(long maxBytes) {
-        if (events.size() < 2 || size() < maxBytes) {
+    List<DirectWatchResponse> splitIntoFragments(long maxBytes) {
+        if (events.size() < 2 || serializedSize() < maxBytes) {
             return List.of(this);
         }
-        int overhead = head.getSerializedSize() + CodedOutputStream.computeBoolSize(7, true);
+        int overhead =
+                baseResponse.getSerializedSize() + CodedOutputStream.computeBoolSize(7, true);
         List<DirectWatchResponse> fragments = new ArrayList<>();
         int from = 0;
         long size = overhead;
         for (int index = 0; index < events.size(); index++) {
-            int bytes = eventFieldSize(events.get(index));
-            if (index > from && size + bytes >= maxBytes) {
+            int eventBytes = eventFieldSize(events.get(index));
+            if (index > from && size + eventBytes >= maxBytes) {
                 fragments.add(
                         new DirectWatchResponse(
-                                head, true, events.subList(from, index), includePrevKv));
+                                baseResponse, true, events.subList(from, index), includePrevKv));
                 from = index;
                 size = overhead;
             }
-            size += bytes;
+            size += eventBytes;
         }
         fragments.add(
                 new DirectWatchResponse(
-                        head, false, events.subList(from, events.size()), includePrevKv));
+                        baseResponse, false, events.subList(from, events.size()), includePrevKv));
         return fragments;
     }
 
     /** Returns the encoded size in bytes. */
-    int size() {
-        long size = head.getSerializedSize();
+    int serializedSize() {
+        long size = baseResponse.getSerializedSize();
         if (fragment) {
             size += CodedOutputStream.computeBoolSize(7, true);
         }
@@ -104,24 +109,25 @@ record DirectWatchResponse(
     }
 
     private void writeTo(OutputStream out) throws IOException {
-        CodedOutputStream coded = CodedOutputStream.newInstance(out, Math.min(4096, size() + 16));
-        head.writeTo(coded);
+        CodedOutputStream codedOutput =
+                CodedOutputStream.newInstance(out, Math.min(4096, serializedSize() + 16));
+        baseResponse.writeTo(codedOutput);
         if (fragment) {
-            coded.writeBool(7, true);
+            codedOutput.writeBool(7, true);
         }
         for (WatchEvent event : events) {
-            coded.writeTag(11, 2);
-            coded.writeUInt32NoTag(eventSize(event));
+            codedOutput.writeTag(11, 2);
+            codedOutput.writeUInt32NoTag(eventSize(event));
             if (event.isDelete()) {
-                coded.writeEnum(1, DELETE_EVENT_TYPE);
+                codedOutput.writeEnum(1, DELETE_EVENT_TYPE);
             }
-            coded.writeByteArray(2, event.keyValue());
+            codedOutput.writeByteArray(2, event.keyValue());
             byte[] prevKv = prevKv(event);
             if (prevKv != null) {
-                coded.writeByteArray(3, prevKv);
+                codedOutput.writeByteArray(3, prevKv);
             }
         }
-        coded.flush();
+        codedOutput.flush();
     }
 
     /** A write-only marshaller; the server never parses responses. */
@@ -161,7 +167,7 @@ record DirectWatchResponse(
             }
             drained = true;
             response.writeTo(target);
-            return response.size();
+            return response.serializedSize();
         }
 
         @Override
@@ -169,7 +175,7 @@ record DirectWatchResponse(
             if (encoded != null) {
                 return encoded.available();
             }
-            return drained ? 0 : response.size();
+            return drained ? 0 : response.serializedSize();
         }
 
         @Override
@@ -184,7 +190,7 @@ record DirectWatchResponse(
 
         private ByteArrayInputStream encoded() {
             if (encoded == null) {
-                var out = new ByteArrayOutputStream(response.size());
+                var out = new ByteArrayOutputStream(response.serializedSize());
                 try {
                     if (!drained) {
                         response.writeTo(out);

@@ -40,12 +40,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     /** The number of queued responses at which the call stops reading requests. */
     private static final int MAX_BACKLOG = 1000;
 
-    private static final byte[] SMALLEST_KEY = {0};
+    private static final byte[] MIN_KEY = {0};
 
     private final WatchService service;
     private final ServerCall<WatchRequest, DirectWatchResponse> call;
     private final WatchStream stream;
-    private final CoalescingTask sender;
+    private final CoalescingTask sendTask;
 
     /** The status with which to close the call; null while it is open. */
     private volatile @Nullable Status closeStatus;
@@ -70,8 +70,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
             ServerCall<WatchRequest, DirectWatchResponse> call) {
         this.service = service;
         this.call = call;
-        this.sender = new CoalescingTask(service.executor(), this::send);
-        this.stream = watches.open(sender::schedule);
+        this.sendTask = new CoalescingTask(service.sendExecutor(), this::send);
+        this.stream = watches.open(sendTask::schedule);
         call.request(1);
     }
 
@@ -79,8 +79,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     public void onMessage(WatchRequest request) {
         switch (request.getRequestUnionCase()) {
             case CREATE_REQUEST -> {
-                WatchCreateRequest create = request.getCreateRequest();
-                create(create);
+                WatchCreateRequest createRequest = request.getCreateRequest();
+                createWatch(createRequest);
             }
             case CANCEL_REQUEST -> stream.cancel(request.getCancelRequest().getWatchId());
             case PROGRESS_REQUEST -> stream.requestProgress();
@@ -92,7 +92,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
             call.request(1);
         } else {
             readsPaused = true;
-            sender.schedule();
+            sendTask.schedule();
         }
     }
 
@@ -100,12 +100,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
      * Creates a watch. If the caller may not read the range, the watch is rejected in a response
      * and the stream stays open.
      */
-    private void create(WatchCreateRequest request) {
+    private void createWatch(WatchCreateRequest request) {
         WatchQuery query = toQuery(request);
         // A negative revision is rejected for every caller, so it needs no permission check.
         if (query.startRevision() >= 0) {
             try {
-                byte[] key = query.key().length == 0 ? SMALLEST_KEY : query.key();
+                byte[] key = query.key().length == 0 ? MIN_KEY : query.key();
                 service.authenticator
                         .authState()
                         .requireRead(service.authenticator.currentCaller(), key, query.rangeEnd());
@@ -148,7 +148,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     @Override
     public void onReady() {
-        sender.schedule();
+        sendTask.schedule();
     }
 
     /** Called when the client cancels the call or disconnects. */
@@ -166,12 +166,15 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         requestClose(GrpcStatuses.status(EtcdError.WATCH_CANCELED));
     }
 
-    /** Closes the call without sending queued messages. The first reason wins. Thread-safe. */
+    /**
+     * Asks the send task to close the call without sending queued messages. If called more than
+     * once, the first status is used. Thread-safe.
+     */
     private void requestClose(Status reason) {
         if (closeStatus == null) {
             closeStatus = reason;
         }
-        sender.schedule();
+        sendTask.schedule();
     }
 
     private void send() {
@@ -191,7 +194,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         try {
             if (progressDue && call.isReady()) {
                 progressDue = false;
-                requestProgress();
+                requestProgressForIdleWatches();
             }
             while (closeStatus == null && call.isReady()) {
                 WatchMessage message = stream.next();
@@ -216,7 +219,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     private void send(WatchMessage message) {
-        long start = System.nanoTime();
+        long startNanos = System.nanoTime();
         switch (message) {
             case WatchMessage.Created created -> {
                 if (created.query().progressNotify()) {
@@ -226,7 +229,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                 sendControl(
                         created.revision(),
                         WatchResponse.newBuilder().setWatchId(created.watchId()).setCreated(true),
-                        start);
+                        startNanos);
             }
             case WatchMessage.Rejected(var revision, var reason) ->
                     sendControl(
@@ -236,13 +239,13 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                                     .setCreated(true)
                                     .setCanceled(true)
                                     .setCancelReason(reason),
-                            start);
+                            startNanos);
             case WatchMessage.Canceled(var id, var revision) -> {
                 idleByWatchId.remove(id);
                 sendControl(
                         revision,
                         WatchResponse.newBuilder().setWatchId(id).setCanceled(true),
-                        start);
+                        startNanos);
             }
             case WatchMessage.Compacted(var id, var compactRevision) -> {
                 idleByWatchId.remove(id);
@@ -253,21 +256,21 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                                 .setWatchId(id)
                                 .setCanceled(true)
                                 .setCompactRevision(compactRevision),
-                        start);
+                        startNanos);
             }
             case WatchMessage.Progress(var id, var revision) ->
-                    sendControl(revision, WatchResponse.newBuilder().setWatchId(id), start);
-            case WatchMessage.Events events -> sendEvents(events, start);
+                    sendControl(revision, WatchResponse.newBuilder().setWatchId(id), startNanos);
+            case WatchMessage.Events events -> sendEvents(events, startNanos);
             case WatchMessage.Closed closed -> requestClose(GrpcStatuses.status(EtcdError.STOPPED));
         }
     }
 
-    private void sendControl(long revision, WatchResponse.Builder fields, long start) {
-        sendResponse(DirectWatchResponse.of(service.responses.header(revision), fields));
-        service.sendMetrics.controlLatency.observeNanos(System.nanoTime() - start);
+    private void sendControl(long revision, WatchResponse.Builder fields, long startNanos) {
+        sendResponse(DirectWatchResponse.withoutEvents(service.responses.header(revision), fields));
+        service.sendMetrics.controlLatency.observeNanos(System.nanoTime() - startNanos);
     }
 
-    private void sendEvents(WatchMessage.Events message, long start) {
+    private void sendEvents(WatchMessage.Events message, long startNanos) {
         WatchResponse head =
                 WatchResponse.newBuilder()
                         .setHeader(service.responses.header(message.revision()))
@@ -275,12 +278,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                         .build();
         var response = new DirectWatchResponse(head, false, message.events(), message.prevKv());
         if (message.query().fragment()) {
-            response.fragments(service.fragmentBytes).forEach(this::sendResponse);
+            response.splitIntoFragments(service.maxFragmentBytes).forEach(this::sendResponse);
         } else {
             sendResponse(response);
         }
         idleByWatchId.computeIfPresent(message.watchId(), (id, wasIdle) -> false);
-        long nanos = System.nanoTime() - start;
+        long nanos = System.nanoTime() - startNanos;
         service.sendMetrics.eventsLatency.observeNanos(nanos);
         service.sendMetrics.perEventLatency.observeNanos(nanos / message.events().size());
     }
@@ -296,21 +299,21 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     private void startProgressTimer() {
         if (progressTimer == null) {
             progressTimer =
-                    service.scheduleProgress(() -> {
+                    service.scheduleProgressTicks(() -> {
                         progressDue = true;
-                        sender.schedule();
+                        sendTask.schedule();
                     });
         }
     }
 
-    private void requestProgress() {
-        long start = System.nanoTime();
+    private void requestProgressForIdleWatches() {
+        long startNanos = System.nanoTime();
         for (Map.Entry<Long, Boolean> watch : idleByWatchId.entrySet()) {
             if (watch.getValue()) {
                 stream.requestProgress(watch.getKey());
             }
             watch.setValue(true);
         }
-        service.sendMetrics.progressLatency.observeNanos(System.nanoTime() - start);
+        service.sendMetrics.progressLatency.observeNanos(System.nanoTime() - startNanos);
     }
 }

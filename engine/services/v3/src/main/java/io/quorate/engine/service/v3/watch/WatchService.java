@@ -39,7 +39,7 @@ public final class WatchService implements BindableService {
     final Responses responses;
     final AuthInterceptor authenticator;
     final SendMetrics sendMetrics;
-    final long fragmentBytes;
+    final long maxFragmentBytes;
     private final WatchHub watches;
     private final ScheduledExecutorService timer;
     private final RandomGenerator random;
@@ -58,13 +58,14 @@ public final class WatchService implements BindableService {
         this.authenticator = authenticator;
         this.responses = responses;
         this.sendMetrics = new SendMetrics(metrics);
-        this.fragmentBytes = (long) settings.maxRequestBytes() + GRPC_OVERHEAD_BYTES;
+        this.maxFragmentBytes = (long) settings.maxRequestBytes() + GRPC_OVERHEAD_BYTES;
         this.timer = timer;
         this.random = random;
-        this.progressIntervalNanos = progressInterval(settings.watchProgressInterval()).toNanos();
+        this.progressIntervalNanos =
+                effectiveProgressInterval(settings.watchProgressInterval()).toNanos();
     }
 
-    private static Duration progressInterval(Duration configuredInterval) {
+    private static Duration effectiveProgressInterval(Duration configuredInterval) {
         if (configuredInterval.isZero() || configuredInterval.isNegative()) {
             return ServiceSettings.DEFAULT_WATCH_PROGRESS_INTERVAL;
         }
@@ -95,7 +96,7 @@ public final class WatchService implements BindableService {
     }
 
     /** Returns the executor for sending. A thread exists only while there is something to send. */
-    Executor executor() {
+    Executor sendExecutor() {
         return task -> threadFactory.newThread(task).start();
     }
 
@@ -103,14 +104,14 @@ public final class WatchService implements BindableService {
      * Schedules a task at the progress interval plus up to 10% jitter, so that watches created
      * together do not report together.
      */
-    ScheduledFuture<?> scheduleProgress(Runnable tick) {
+    ScheduledFuture<?> scheduleProgressTicks(Runnable tick) {
         long nanos = progressIntervalNanos + random.nextLong(progressIntervalNanos / 10);
         return timer.scheduleAtFixedRate(tick, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
     /** Latency histograms of the watch send loop. */
     static final class SendMetrics {
-        private static final double[] BUCKETS = Histogram.exponential(0.001, 2, 14);
+        private static final double[] BUCKETS = Histogram.exponentialBuckets(0.001, 2, 14);
 
         final Histogram eventsLatency;
         final Histogram perEventLatency;

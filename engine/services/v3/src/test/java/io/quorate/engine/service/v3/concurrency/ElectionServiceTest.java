@@ -1,9 +1,9 @@
 package io.quorate.engine.service.v3.concurrency;
 
-import static io.quorate.engine.service.v3.TestRequests.all;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
+import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.concurrency.LockServiceTest.awaitCondition;
 import static io.quorate.engine.service.v3.concurrency.LockServiceTest.getResult;
 
@@ -59,8 +59,8 @@ class ElectionServiceTest {
     @Tag("EL-03")
     @Tag("EL-06")
     void firstCandidateIsElectedImmediately() {
-        assertRejected(Status.Code.UNKNOWN, "election: no leader", () -> getResult(leader("e")));
-        grant(0x7b);
+        assertRejected(Status.Code.UNKNOWN, "election: no leader", () -> getResult(getLeader("e")));
+        grantLease(0x7b);
         CampaignResponse campaignResponse = getResult(campaign("e", 0x7b, "v"));
         LeaderKey key = campaignResponse.getLeader();
         assertEquals("e", key.getName().toStringUtf8());
@@ -68,44 +68,45 @@ class ElectionServiceTest {
         assertEquals(2, key.getRev());
         assertEquals(0x7b, key.getLease());
         assertEquals(2, campaignResponse.getHeader().getRevision());
-        LeaderResponse leader = getResult(leader("e"));
+        LeaderResponse leader = getResult(getLeader("e"));
         assertEquals(server.kv.range(get("e/7b")).getKvs(0), leader.getKv());
         assertEquals("v", leader.getKv().getValue().toStringUtf8());
-        // Campaigning again with another value proclaims it and returns the existing leader key.
+        // Campaigning again with the same lease and a different value proclaims the new value and
+        // returns the existing leader key.
         CampaignResponse secondCampaign = getResult(campaign("e", 0x7b, "w"));
         assertEquals(key, secondCampaign.getLeader());
         assertEquals(2, secondCampaign.getHeader().getRevision());
-        assertEquals("w", getResult(leader("e")).getKv().getValue().toStringUtf8());
-        assertEquals(3, getResult(leader("e")).getHeader().getRevision());
+        assertEquals("w", getResult(getLeader("e")).getKv().getValue().toStringUtf8());
+        assertEquals(3, getResult(getLeader("e")).getHeader().getRevision());
     }
 
     @Test
     @Tag("EL-01")
     @Tag("EL-05")
     void nextCandidateIsElectedWhenLeaderResigns() {
-        grant(1);
-        grant(2);
-        LeaderKey first = getResult(campaign("e", 1, "one")).getLeader();
+        grantLease(1);
+        grantLease(2);
+        LeaderKey firstLeader = getResult(campaign("e", 1, "one")).getLeader();
         ListenableFuture<CampaignResponse> pendingCampaign = campaign("e", 2, "two");
-        awaitKeys(2);
+        awaitKeyCount(2);
         assertFalse(pendingCampaign.isDone());
-        assertEquals("one", getResult(leader("e")).getKv().getValue().toStringUtf8());
+        assertEquals("one", getResult(getLeader("e")).getKv().getValue().toStringUtf8());
         // Resigning with a stale create revision deletes nothing.
-        assertEquals(3, resign(first.toBuilder().setRev(first.getRev() - 1).build()));
-        assertEquals(4, resign(first));
+        assertEquals(3, resign(firstLeader.toBuilder().setRev(firstLeader.getRev() - 1).build()));
+        assertEquals(4, resign(firstLeader));
         assertEquals("e/2", getResult(pendingCampaign).getLeader().getKey().toStringUtf8());
-        assertEquals("two", getResult(leader("e")).getKv().getValue().toStringUtf8());
-        assertEquals(4, resign(first));
+        assertEquals("two", getResult(getLeader("e")).getKv().getValue().toStringUtf8());
+        assertEquals(4, resign(firstLeader));
     }
 
     @Test
     @Tag("EL-02")
     void onlyLeaderCanProclaim() {
-        grant(1);
+        grantLease(1);
         LeaderKey leader = getResult(campaign("e", 1, "v")).getLeader();
         assertEquals(3, getResult(proclaim(leader, "w")).getHeader().getRevision());
-        assertEquals("w", getResult(leader("e")).getKv().getValue().toStringUtf8());
-        assertEquals(1, getResult(leader("e")).getKv().getLease());
+        assertEquals("w", getResult(getLeader("e")).getKv().getValue().toStringUtf8());
+        assertEquals(1, getResult(getLeader("e")).getKv().getLease());
         leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(1).build());
         assertRejected(Status.Code.UNKNOWN, NOT_LEADER, () -> getResult(proclaim(leader, "x")));
         String missingLeaderMessage = "\"leader\" field must be provided";
@@ -131,51 +132,52 @@ class ElectionServiceTest {
     @Tag("EL-01")
     @Tag("T14")
     void candidateWithRevokedLeaseIsNeverElected() {
-        grant(1);
-        grant(2);
+        grantLease(1);
+        grantLease(2);
         LeaderKey leader = getResult(campaign("e", 1, "one")).getLeader();
         ListenableFuture<CampaignResponse> pendingCampaign = campaign("e", 2, "two");
-        awaitKeys(2);
+        awaitKeyCount(2);
         leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(2).build());
         assertRejected(Status.Code.UNKNOWN, NOT_LEADER, () -> getResult(pendingCampaign));
         resign(leader);
-        assertEquals(0, server.kv.range(all()).getCount());
+        assertEquals(0, server.kv.range(getAll()).getCount());
     }
 
     @Test
     @Tag("EL-01")
     void cancelledCampaignDeletesItsKey() {
-        grant(1);
-        grant(2);
+        grantLease(1);
+        grantLease(2);
         getResult(campaign("e", 1, "one"));
         ListenableFuture<CampaignResponse> pendingCampaign = campaign("e", 2, "two");
-        awaitKeys(2);
+        awaitKeyCount(2);
         pendingCampaign.cancel(true);
-        awaitKeys(1);
+        awaitKeyCount(1);
     }
 
     @Test
     @Tag("EL-04")
     void observerReceivesEveryLeaderAndProclamation() throws InterruptedException {
-        grant(1);
-        grant(2);
-        LeaderRecorder leaders = new LeaderRecorder();
+        grantLease(1);
+        grantLease(2);
+        LeaderRecorder leaderRecorder = new LeaderRecorder();
         Context.CancellableContext callContext = Context.current().withCancellation();
-        callContext.run(() -> ElectionGrpc.newStub(server.channel).observe(request("e"), leaders));
+        callContext.run(() ->
+                ElectionGrpc.newStub(server.channel).observe(leaderRequest("e"), leaderRecorder));
         awaitCondition(() -> server.node.state().watches().watcherCount() == 1);
-        LeaderKey first = getResult(campaign("e", 1, "one")).getLeader();
-        assertEquals("e/1=one@2", leaders.take());
-        getResult(proclaim(first, "uno"));
-        assertEquals("e/1=uno@3", leaders.take());
-        ListenableFuture<CampaignResponse> next = campaign("e", 2, "two");
-        awaitKeys(2);
-        resign(first);
-        assertEquals("e/2=two@4", leaders.take());
-        resign(getResult(next).getLeader());
+        LeaderKey firstLeader = getResult(campaign("e", 1, "one")).getLeader();
+        assertEquals("e/1=one@2", leaderRecorder.take());
+        getResult(proclaim(firstLeader, "uno"));
+        assertEquals("e/1=uno@3", leaderRecorder.take());
+        ListenableFuture<CampaignResponse> nextCampaign = campaign("e", 2, "two");
+        awaitKeyCount(2);
+        resign(firstLeader);
+        assertEquals("e/2=two@4", leaderRecorder.take());
+        resign(getResult(nextCampaign).getLeader());
         awaitCondition(() -> server.node.state().watches().watcherCount() == 1);
-        grant(3);
+        grantLease(3);
         getResult(campaign("e", 3, "three"));
-        assertEquals("e/3=three@7", leaders.take());
+        assertEquals("e/3=three@7", leaderRecorder.take());
         callContext.cancel(null);
         awaitCondition(() -> server.node.state().watches().watcherCount() == 0);
     }
@@ -183,19 +185,20 @@ class ElectionServiceTest {
     @Test
     @Tag("EL-04")
     void observerReceivesCurrentLeaderImmediately() throws InterruptedException {
-        grant(1);
+        grantLease(1);
         getResult(campaign("e", 1, "one"));
-        LeaderRecorder leaders = new LeaderRecorder();
-        ElectionGrpc.newStub(server.channel).observe(request("e"), leaders);
-        assertEquals("e/1=one@2", leaders.take());
+        LeaderRecorder leaderRecorder = new LeaderRecorder();
+        ElectionGrpc.newStub(server.channel).observe(leaderRequest("e"), leaderRecorder);
+        assertEquals("e/1=one@2", leaderRecorder.take());
     }
 
-    private void awaitKeys(int count) {
+    private void awaitKeyCount(int count) {
         awaitCondition(() ->
-                server.kv.range(all().toBuilder().setCountOnly(true).build()).getCount() == count);
+                server.kv.range(getAll().toBuilder().setCountOnly(true).build()).getCount()
+                        == count);
     }
 
-    private void grant(long id) {
+    private void grantLease(long id) {
         leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
     }
 
@@ -220,11 +223,11 @@ class ElectionServiceTest {
                 .getRevision();
     }
 
-    private ListenableFuture<LeaderResponse> leader(String name) {
-        return elections.leader(request(name));
+    private ListenableFuture<LeaderResponse> getLeader(String name) {
+        return elections.leader(leaderRequest(name));
     }
 
-    private static LeaderRequest request(String name) {
+    private static LeaderRequest leaderRequest(String name) {
         return LeaderRequest.newBuilder().setName(bytes(name)).build();
     }
 

@@ -1,9 +1,9 @@
 package io.quorate.engine.service.v3.concurrency;
 
-import static io.quorate.engine.service.v3.TestRequests.all;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
+import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.put;
 
@@ -57,7 +57,7 @@ class LockServiceTest {
     @Tag("LK-01")
     @Tag("LK-02")
     void freeLockIsAcquiredImmediately() {
-        grant(0x7b);
+        grantLease(0x7b);
         LockResponse lockResponse = getResult(lock("n", 0x7b));
         assertEquals("n/7b", lockResponse.getKey().toStringUtf8());
         assertEquals(2, lockResponse.getHeader().getRevision());
@@ -69,7 +69,7 @@ class LockServiceTest {
         LockResponse secondLock = getResult(lock("n", 0x7b));
         assertEquals(lockResponse.getKey(), secondLock.getKey());
         assertEquals(2, secondLock.getHeader().getRevision());
-        grant(-5);
+        grantLease(-5);
         assertEquals("m/-5", getResult(lock("m", -5)).getKey().toStringUtf8());
     }
 
@@ -88,108 +88,110 @@ class LockServiceTest {
     @Tag("LK-03")
     @Tag("LK-04")
     void waitersAcquireLockInCreateRevisionOrder() {
-        List<ListenableFuture<LockResponse>> waiting = new ArrayList<>();
-        grant(1);
+        List<ListenableFuture<LockResponse>> pendingLocks = new ArrayList<>();
+        grantLease(1);
         getResult(lock("n", 1));
         for (int lease = 2; lease <= 6; lease++) {
-            grant(lease);
-            waiting.add(lock("n", lease));
+            grantLease(lease);
+            pendingLocks.add(lock("n", lease));
             // A waiter's position is fixed once its key exists.
-            awaitKeys(lease);
+            awaitKeyCount(lease);
         }
         for (int lease = 1; lease <= 5; lease++) {
-            ListenableFuture<LockResponse> next = waiting.get(lease - 1);
+            ListenableFuture<LockResponse> next = pendingLocks.get(lease - 1);
             assertFalse(next.isDone());
             unlock("n/" + lease);
             assertEquals("n/" + (lease + 1), getResult(next).getKey().toStringUtf8());
             for (int later = lease; later < 5; later++) {
-                assertFalse(waiting.get(later).isDone());
+                assertFalse(pendingLocks.get(later).isDone());
             }
         }
         unlock("n/6");
         unlock("n/6");
-        assertEquals(0, server.kv.range(all()).getCount());
+        assertEquals(0, server.kv.range(getAll()).getCount());
     }
 
     @Test
     @Tag("LK-03")
     void waitsForKeyCreatedByClientLibrary() {
         server.kv.put(put("n/someone", ""));
-        grant(2);
-        ListenableFuture<LockResponse> waiting = lock("n", 2);
-        awaitKeys(2);
-        assertFalse(waiting.isDone());
+        grantLease(2);
+        ListenableFuture<LockResponse> pendingLock = lock("n", 2);
+        awaitKeyCount(2);
+        assertFalse(pendingLock.isDone());
         // Only a delete releases the lock; a put does not.
         server.kv.put(put("n/someone", "again"));
         server.kv.deleteRange(TestRequests.delete("n/someone"));
-        assertEquals("n/2", getResult(waiting).getKey().toStringUtf8());
+        assertEquals("n/2", getResult(pendingLock).getKey().toStringUtf8());
     }
 
     @Test
     @Tag("LK-05")
     @Tag("T14")
     void waiterWithRevokedLeaseFails() {
-        grant(1);
-        grant(2);
+        grantLease(1);
+        grantLease(2);
         getResult(lock("n", 1));
-        ListenableFuture<LockResponse> waiting = lock("n", 2);
-        awaitKeys(2);
-        revoke(2);
-        assertRejected(Status.Code.UNKNOWN, "mutex: session is expired", () -> getResult(waiting));
+        ListenableFuture<LockResponse> pendingLock = lock("n", 2);
+        awaitKeyCount(2);
+        revokeLease(2);
+        assertRejected(
+                Status.Code.UNKNOWN, "mutex: session is expired", () -> getResult(pendingLock));
         unlock("n/1");
-        assertEquals(0, server.kv.range(all()).getCount());
+        assertEquals(0, server.kv.range(getAll()).getCount());
     }
 
     @Test
     @Tag("T14")
     void recreatedKeyDoesNotRestoreWaiter() {
-        grant(1);
-        grant(2);
+        grantLease(1);
+        grantLease(2);
         getResult(lock("n", 1));
-        ListenableFuture<LockResponse> waiting = lock("n", 2);
-        awaitKeys(2);
+        ListenableFuture<LockResponse> pendingLock = lock("n", 2);
+        awaitKeyCount(2);
         server.kv.txn(
                 TestRequests.txnOf(
                         op(TestRequests.delete("n/2")),
                         op(TestRequests.delete("n/1")),
                         op(put("n/3", ""))));
         server.kv.put(put("n/2", ""));
-        assertRejected(Status.Code.UNKNOWN, "mutex: session is expired", () -> getResult(waiting));
+        assertRejected(
+                Status.Code.UNKNOWN, "mutex: session is expired", () -> getResult(pendingLock));
     }
 
     @Test
     @Tag("T14")
     @Tag("SE-02")
     void createRevisionIsFencingToken() {
-        grant(1);
-        grant(2);
+        grantLease(1);
+        grantLease(2);
         String key = getResult(lock("n", 1)).getKey().toStringUtf8();
-        long token = server.kv.range(get(key)).getKvs(0).getCreateRevision();
-        assertTrue(server.kv.txn(fencedTxn(key, token, put("data", "1"))).getSucceeded());
-        revoke(1);
+        long fencingToken = server.kv.range(get(key)).getKvs(0).getCreateRevision();
+        assertTrue(server.kv.txn(fencedTxn(key, fencingToken, put("data", "1"))).getSucceeded());
+        revokeLease(1);
         getResult(lock("n", 2));
-        assertFalse(server.kv.txn(fencedTxn(key, token, put("data", "2"))).getSucceeded());
-        grant(1);
+        assertFalse(server.kv.txn(fencedTxn(key, fencingToken, put("data", "2"))).getSucceeded());
+        grantLease(1);
         ListenableFuture<LockResponse> secondLock = lock("n", 1);
-        awaitKeys(2);
-        assertFalse(server.kv.txn(fencedTxn(key, token, put("data", "3"))).getSucceeded());
+        awaitKeyCount(2);
+        assertFalse(server.kv.txn(fencedTxn(key, fencingToken, put("data", "3"))).getSucceeded());
         unlock("n/2");
         getResult(secondLock);
-        assertFalse(server.kv.txn(fencedTxn(key, token, put("data", "4"))).getSucceeded());
+        assertFalse(server.kv.txn(fencedTxn(key, fencingToken, put("data", "4"))).getSucceeded());
         assertEquals("1", server.kv.range(get("data")).getKvs(0).getValue().toStringUtf8());
     }
 
     @Test
     @Tag("LK-05")
     void cancelledWaiterDeletesItsKey() {
-        grant(1);
-        grant(2);
+        grantLease(1);
+        grantLease(2);
         getResult(lock("n", 1));
-        ListenableFuture<LockResponse> waiting = lock("n", 2);
-        awaitKeys(2);
-        waiting.cancel(true);
-        awaitKeys(1);
-        assertEquals("n/1", server.kv.range(all()).getKvs(0).getKey().toStringUtf8());
+        ListenableFuture<LockResponse> pendingLock = lock("n", 2);
+        awaitKeyCount(2);
+        pendingLock.cancel(true);
+        awaitKeyCount(1);
+        assertEquals("n/1", server.kv.range(getAll()).getKvs(0).getKey().toStringUtf8());
         awaitCondition(() -> server.node.state().watches().watcherCount() == 0);
     }
 
@@ -198,7 +200,7 @@ class LockServiceTest {
     void lockPassesToNextWaiterWhenHolderLeaseExpires() {
         // Long enough to acquire the lock on a slow machine.
         leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(5).build());
-        grant(2);
+        grantLease(2);
         getResult(lock("n", 1));
         assertEquals("n/2", getResult(lock("n", 2)).getKey().toStringUtf8());
     }
@@ -213,30 +215,30 @@ class LockServiceTest {
         assertRejected(Status.Code.UNKNOWN, "etcdserver: key is not provided", () -> unlock(""));
     }
 
-    /** A waiter must read the queue again if its watch is compacted. */
+    /** A waiter must read the lock queue again if its watch is canceled by a compaction. */
     @Test
     @Tag("LK-03")
     void waiterAcquiresLockAfterCompaction() {
-        grant(1);
-        grant(2);
+        grantLease(1);
+        grantLease(2);
         getResult(lock("n", 1));
-        ListenableFuture<LockResponse> waiting = lock("n", 2);
-        awaitKeys(2);
+        ListenableFuture<LockResponse> pendingLock = lock("n", 2);
+        awaitKeyCount(2);
         server.kv.put(put("other", "1"));
         server.kv.compact(
                 io.quorate.api.proto.CompactionRequest.newBuilder().setRevision(4).build());
         unlock("n/1");
-        assertEquals("n/2", getResult(waiting).getKey().toStringUtf8());
+        assertEquals("n/2", getResult(pendingLock).getKey().toStringUtf8());
     }
 
-    private void awaitKeys(int count) {
+    private void awaitKeyCount(int count) {
         awaitCondition(() -> countLockKeys(server) == count);
     }
 
     private static long countLockKeys(TestServer server) {
         return server.kv
                 .range(
-                        all().toBuilder()
+                        getAll().toBuilder()
                                 .setKey(bytes("n/"))
                                 .setRangeEnd(bytes("n0"))
                                 .setCountOnly(true)
@@ -264,11 +266,11 @@ class LockServiceTest {
                 .build();
     }
 
-    private void grant(long id) {
+    private void grantLease(long id) {
         leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
     }
 
-    private void revoke(long id) {
+    private void revokeLease(long id) {
         leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
     }
 

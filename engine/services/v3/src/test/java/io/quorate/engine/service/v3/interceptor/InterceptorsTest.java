@@ -43,7 +43,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Tests the interceptors in front of the health service, which is the simplest one. */
+/**
+ * Tests the server interceptors, using the health service because it is the simplest service to
+ * call.
+ */
 class InterceptorsTest {
     private static final HealthCheckRequest CHECK_REQUEST = HealthCheckRequest.getDefaultInstance();
 
@@ -71,7 +74,7 @@ class InterceptorsTest {
     @Tag("GS-14")
     @Tag("ER-47")
     void callsAreRejectedUntilClusterVersionIsKnown() {
-        HealthGrpc.HealthBlockingStub client = clientWith(admissionInterceptor());
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect(admissionInterceptor());
         clusterVersionKnown.set(false);
         assertRejected(
                 Status.Code.FAILED_PRECONDITION,
@@ -85,7 +88,7 @@ class InterceptorsTest {
     @Tag("GS-09")
     @Tag("ER-44")
     void requireLeaderHeaderFailsWithoutLeader() {
-        HealthGrpc.HealthBlockingStub client = clientWith(admissionInterceptor());
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect(admissionInterceptor());
         hasLeader.set(false);
         client.check(CHECK_REQUEST);
         withHeader(client, "hasleader", "false").check(CHECK_REQUEST);
@@ -105,7 +108,7 @@ class InterceptorsTest {
     @Tag("GS-11")
     @Tag("ME-11")
     void requestsAreCountedByClientApiVersion() throws IOException {
-        HealthGrpc.HealthBlockingStub client = clientWith(admissionInterceptor());
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect(admissionInterceptor());
         client.check(CHECK_REQUEST);
         withHeader(client, "client-api-version", "3.7.1").check(CHECK_REQUEST);
         withHeader(client, "client-api-version", "3.7.1").watch(CHECK_REQUEST).next();
@@ -117,7 +120,7 @@ class InterceptorsTest {
     @Test
     @Tag("GS-11")
     void clientVersionLabelsAreBounded() throws IOException {
-        HealthGrpc.HealthBlockingStub client = clientWith(admissionInterceptor());
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect(admissionInterceptor());
         for (int i = 0; i < 150; i++) {
             withHeader(client, "client-api-version", "made-up-" + i).check(CHECK_REQUEST);
         }
@@ -174,7 +177,7 @@ class InterceptorsTest {
     void extensiveMetricsRecordLatency() throws IOException {
         nanoClock.set(0);
         HealthGrpc.HealthBlockingStub client =
-                clientWith(
+                startServerAndConnect(
                         new ClockAdvancingInterceptor(Duration.ofMillis(30)),
                         new MetricsInterceptor(List.of(service), true, metrics, nanoClock::get));
         client.check(CHECK_REQUEST);
@@ -189,7 +192,7 @@ class InterceptorsTest {
     @Tag("GS-17")
     void slowCallIsLoggedWithoutPayload() throws InterruptedException {
         HealthGrpc.HealthBlockingStub client =
-                clientWith(
+                startServerAndConnect(
                         new ClockAdvancingInterceptor(Duration.ofMillis(301)),
                         new SlowRequestInterceptor(Duration.ofMillis(300), nanoClock::get, log));
         HealthCheckRequest request = HealthCheckRequest.newBuilder().setService("secret").build();
@@ -208,7 +211,7 @@ class InterceptorsTest {
     @Tag("GS-17")
     void callWithinThresholdIsNotLogged() {
         HealthGrpc.HealthBlockingStub client =
-                clientWith(
+                startServerAndConnect(
                         new ClockAdvancingInterceptor(Duration.ofMillis(300)),
                         new SlowRequestInterceptor(Duration.ofMillis(300), nanoClock::get, log));
         client.check(CHECK_REQUEST);
@@ -223,10 +226,11 @@ class InterceptorsTest {
      * Starts a server with the interceptors and returns a client. The last interceptor is the
      * outermost.
      */
-    private HealthGrpc.HealthBlockingStub clientWith(ServerInterceptor... chain) {
+    private HealthGrpc.HealthBlockingStub startServerAndConnect(ServerInterceptor... interceptors) {
         server =
                 TestServer.startGrpcServer(
-                        List.of(ServerInterceptors.intercept(service, List.of(chain))), executor);
+                        List.of(ServerInterceptors.intercept(service, List.of(interceptors))),
+                        executor);
         channel = TestServer.newChannel(server.getPort());
         return HealthGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
     }

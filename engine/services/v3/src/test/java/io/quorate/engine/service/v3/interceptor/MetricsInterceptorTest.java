@@ -23,21 +23,22 @@ import java.util.List;
 /** Tests stream failures, which a real client cannot trigger deterministically. */
 @Tag("ME-28")
 final class MetricsInterceptorTest {
-    private static final String FAILURES_FORMAT =
+    private static final String FAILURE_SAMPLE_FORMAT =
             "etcd_network_server_stream_failures_total{API=\"watch\",Type=\"%s\"} ";
 
     private final MetricRegistry registry = new MetricRegistry();
-    private final ServerServiceDefinition watch = new WatchGrpc.WatchImplBase() {}.bindService();
+    private final ServerServiceDefinition watchService =
+            new WatchGrpc.WatchImplBase() {}.bindService();
     private final MetricsInterceptor interceptor =
-            new MetricsInterceptor(List.of(watch), false, registry, System::nanoTime);
+            new MetricsInterceptor(List.of(watchService), false, registry, System::nanoTime);
 
     @Test
     void brokenStreamIsCountedButClientCancellationIsNot() throws IOException {
-        cancelWith(Status.CANCELLED);
+        cancelCallWith(Status.CANCELLED);
         assertEquals(List.of(), failureSamples());
-        cancelWith(Status.UNAVAILABLE);
-        cancelWith(Status.INTERNAL);
-        assertEquals(List.of(FAILURES_FORMAT.formatted("receive") + 2), failureSamples());
+        cancelCallWith(Status.UNAVAILABLE);
+        cancelCallWith(Status.INTERNAL);
+        assertEquals(List.of(FAILURE_SAMPLE_FORMAT.formatted("receive") + 2), failureSamples());
     }
 
     @Test
@@ -52,10 +53,10 @@ final class MetricsInterceptorTest {
                                     () -> call.sendMessage(WatchResponse.getDefaultInstance()));
                             return new ServerCall.Listener<>() {};
                         });
-        assertEquals(List.of(FAILURES_FORMAT.formatted("send") + 1), failureSamples());
+        assertEquals(List.of(FAILURE_SAMPLE_FORMAT.formatted("send") + 1), failureSamples());
     }
 
-    private void cancelWith(Status cause) {
+    private void cancelCallWith(Status cause) {
         ServerCall.Listener<WatchRequest> listener =
                 interceptor.interceptCall(
                         new BrokenCall(),

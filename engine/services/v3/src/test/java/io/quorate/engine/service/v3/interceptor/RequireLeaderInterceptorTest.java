@@ -38,7 +38,7 @@ class RequireLeaderInterceptorTest {
     private final ManagedChannel channel = TestServer.newChannel(grpcServer.port());
 
     private ServerServiceDefinition interceptedWatchService() {
-        ServerServiceDefinition watch =
+        ServerServiceDefinition watchService =
                 server.services.stream()
                         .filter(service ->
                                 service.getServiceDescriptor()
@@ -46,7 +46,7 @@ class RequireLeaderInterceptorTest {
                                         .equals(WatchGrpc.SERVICE_NAME))
                         .findFirst()
                         .orElseThrow();
-        return ServerInterceptors.intercept(watch, interceptor);
+        return ServerInterceptors.intercept(watchService, interceptor);
     }
 
     @AfterEach
@@ -61,13 +61,14 @@ class RequireLeaderInterceptorTest {
     @Tag("GS-09")
     @Tag("WA-31")
     void requireLeaderStreamsCloseAfterThreeLeaderlessTimeouts() {
-        Metadata requireLeader = new Metadata();
-        requireLeader.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+        Metadata requireLeaderMetadata = new Metadata();
+        requireLeaderMetadata.put(
+                Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
         try (WatchClient requireLeaderClient =
-                        new WatchClient(channel, requireLeader, Integer.MAX_VALUE);
+                        new WatchClient(channel, requireLeaderMetadata, Integer.MAX_VALUE);
                 WatchClient plainClient = new WatchClient(channel)) {
-            requireLeaderClient.create("a");
-            plainClient.create("a");
+            requireLeaderClient.createWatch("a");
+            plainClient.createWatch("a");
             requireLeaderClient.expect("0 created @1");
             plainClient.expect("0 created @1");
             hasLeader = false;
@@ -83,7 +84,7 @@ class RequireLeaderInterceptorTest {
             plainClient.expect("0 @2: PUT a=1 2");
             assertEquals(1, timer.getQueue().size());
             interceptor.checkLeader();
-            Status closeStatus = requireLeaderClient.awaitStatus();
+            Status closeStatus = requireLeaderClient.awaitCloseStatus();
             assertEquals(Status.Code.UNAVAILABLE, closeStatus.getCode());
             assertEquals("etcdserver: no leader", closeStatus.getDescription());
             server.kv.put(TestRequests.put("a", "2"));

@@ -73,7 +73,7 @@ import java.util.concurrent.TimeUnit;
 /** Tests authentication and authorization through the gRPC API. */
 class AuthServiceTest {
     private static final String USER_EMPTY = "etcdserver: user name is empty";
-    private static final String DENIED = "etcdserver: permission denied";
+    private static final String PERMISSION_DENIED = "etcdserver: permission denied";
     private static final String INVALID_TOKEN = "etcdserver: invalid auth token";
     private static final String OLD_AUTH_REVISION = "etcdserver: revision of auth store is old";
 
@@ -112,11 +112,12 @@ class AuthServiceTest {
                 AuthenticateRequest.newBuilder().setName(user).setPassword(password).build());
     }
 
-    private static AuthUserAddRequest user(String name, String password) {
+    private static AuthUserAddRequest userAddRequest(String name, String password) {
         return AuthUserAddRequest.newBuilder().setName(name).setPassword(password).build();
     }
 
-    private static AuthRoleGrantPermissionRequest grantRequest(Permission.Type type, String key) {
+    private static AuthRoleGrantPermissionRequest grantPermissionRequest(
+            Permission.Type type, String key) {
         return AuthRoleGrantPermissionRequest.newBuilder()
                 .setName("r")
                 .setPerm(Permission.newBuilder().setPermType(type).setKey(bytes(key)))
@@ -128,12 +129,12 @@ class AuthServiceTest {
      * write the key "a".
      */
     private void enableAuth() {
-        auth.userAdd(user("root", "r"));
+        auth.userAdd(userAddRequest("root", "r"));
         auth.userGrantRole(
                 AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
-        auth.userAdd(user("u", "p"));
+        auth.userAdd(userAddRequest("u", "p"));
         auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
-        auth.roleGrantPermission(grantRequest(Permission.Type.READWRITE, "a"));
+        auth.roleGrantPermission(grantPermissionRequest(Permission.Type.READWRITE, "a"));
         auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("u").setRole("r").build());
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
     }
@@ -166,13 +167,13 @@ class AuthServiceTest {
         assertTrue(response.getToken().matches("[a-zA-Z]{16}\\.\\d+"), response.getToken());
         assertNotEquals(response.getToken(), userToken());
 
-        String authFailed = "etcdserver: authentication failed, invalid user ID or password";
-        assertRejected(Status.Code.INVALID_ARGUMENT, authFailed, () -> login("u", "q"));
-        assertRejected(Status.Code.INVALID_ARGUMENT, authFailed, () -> login("u", ""));
-        assertRejected(Status.Code.INVALID_ARGUMENT, authFailed, () -> login("x", "p"));
+        String authFailedMessage = "etcdserver: authentication failed, invalid user ID or password";
+        assertRejected(Status.Code.INVALID_ARGUMENT, authFailedMessage, () -> login("u", "q"));
+        assertRejected(Status.Code.INVALID_ARGUMENT, authFailedMessage, () -> login("u", ""));
+        assertRejected(Status.Code.INVALID_ARGUMENT, authFailedMessage, () -> login("x", "p"));
 
-        var admin = withToken(rootToken(), auth);
-        admin.userAdd(
+        var rootClient = withToken(rootToken(), auth);
+        rootClient.userAdd(
                 AuthUserAddRequest.newBuilder()
                         .setName("n")
                         .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
@@ -182,14 +183,14 @@ class AuthServiceTest {
                 "auth: authentication failed, password was given for no password user",
                 () -> login("n", ""));
         // An empty password is valid, and a client-supplied hash does not replace it.
-        admin.userAdd(
+        rootClient.userAdd(
                 AuthUserAddRequest.newBuilder().setName("e").setHashedPassword("abcd").build());
         login("e", "");
         assertRejected(
                 Status.Code.UNKNOWN,
                 "bcrypt: password length exceeds 72 bytes",
-                () -> admin.userAdd(user("long", "x".repeat(73))));
-        admin.userAdd(user("long", "x".repeat(72)));
+                () -> rootClient.userAdd(userAddRequest("long", "x".repeat(73))));
+        rootClient.userAdd(userAddRequest("long", "x".repeat(72)));
         login("long", "x".repeat(72));
     }
 
@@ -234,12 +235,12 @@ class AuthServiceTest {
     void tokensAreInvalidatedByPasswordChangeUserDeletionAndAuthDisable() {
         enableAuth();
         String token = userToken();
-        String admin = rootToken();
-        withToken(admin, auth).userAdd(user("v", "p"));
+        String rootToken = rootToken();
+        withToken(rootToken, auth).userAdd(userAddRequest("v", "p"));
         // A simple token stays valid when the auth revision changes.
         withToken(token, server.kv).put(put("a", "1"));
 
-        withToken(admin, auth)
+        withToken(rootToken, auth)
                 .userChangePassword(
                         AuthUserChangePasswordRequest.newBuilder()
                                 .setName("u")
@@ -250,19 +251,22 @@ class AuthServiceTest {
                 INVALID_TOKEN,
                 () -> withToken(token, server.kv).put(put("a", "1")));
         String newToken = login("u", "new").getToken();
-        withToken(admin, auth).userDelete(AuthUserDeleteRequest.newBuilder().setName("u").build());
+        withToken(rootToken, auth)
+                .userDelete(AuthUserDeleteRequest.newBuilder().setName("u").build());
         assertRejected(
                 Status.Code.UNAUTHENTICATED,
                 INVALID_TOKEN,
                 () -> withToken(newToken, server.kv).put(put("a", "1")));
 
-        withToken(admin, auth).authDisable(AuthDisableRequest.getDefaultInstance());
+        withToken(rootToken, auth).authDisable(AuthDisableRequest.getDefaultInstance());
         withToken("nonsense", server.kv).put(put("z", "anybody may"));
         withToken("nonsense", auth).authEnable(AuthEnableRequest.getDefaultInstance());
         assertRejected(
                 Status.Code.UNAUTHENTICATED,
                 INVALID_TOKEN,
-                () -> withToken(admin, auth).userList(AuthUserListRequest.getDefaultInstance()));
+                () ->
+                        withToken(rootToken, auth)
+                                .userList(AuthUserListRequest.getDefaultInstance()));
     }
 
     @Test
@@ -283,13 +287,14 @@ class AuthServiceTest {
     @Tag("AU-14")
     void userCanReadOwnUserAndRole() {
         enableAuth();
-        var asUser = withToken(userToken(), auth);
+        var userClient = withToken(userToken(), auth);
         assertEquals(
                 java.util.List.of("r"),
-                asUser.userGet(AuthUserGetRequest.newBuilder().setName("u").build())
+                userClient
+                        .userGet(AuthUserGetRequest.newBuilder().setName("u").build())
                         .getRolesList());
         Permission permission =
-                asUser.roleGet(AuthRoleGetRequest.newBuilder().setRole("r").build()).getPerm(0);
+                userClient.roleGet(AuthRoleGetRequest.newBuilder().setRole("r").build()).getPerm(0);
         assertEquals(Permission.Type.READWRITE, permission.getPermType());
         assertEquals(bytes("a"), permission.getKey());
     }
@@ -335,7 +340,7 @@ class AuthServiceTest {
     @Tag("SE-93")
     @Tag("CL-13")
     @Tag("MA-09")
-    void everyMethodRejectsAnonymousCaller() {
+    void protectedMethodsRejectAnonymousCaller() {
         enableAuth();
         var statusByMethod = new TreeMap<String, Status>();
         for (ServerServiceDefinition service : server.services) {
@@ -360,10 +365,10 @@ class AuthServiceTest {
     }
 
     private <ReqT, RespT> Status callWithEmptyRequest(MethodDescriptor<ReqT, RespT> method) {
-        ReqT empty = method.parseRequest(InputStream.nullInputStream());
+        ReqT emptyRequest = method.parseRequest(InputStream.nullInputStream());
         try {
             ClientCalls.blockingServerStreamingCall(
-                            server.channel, method, CallOptions.DEFAULT, empty)
+                            server.channel, method, CallOptions.DEFAULT, emptyRequest)
                     .forEachRemaining(response -> {});
             return Status.OK;
         } catch (StatusRuntimeException rejection) {
@@ -381,7 +386,7 @@ class AuthServiceTest {
         withToken(token, server.cluster).memberList(MemberListRequest.getDefaultInstance());
         assertRejected(
                 Status.Code.PERMISSION_DENIED,
-                DENIED,
+                PERMISSION_DENIED,
                 () ->
                         withToken(token, server.maintenance)
                                 .alarm(
@@ -398,21 +403,21 @@ class AuthServiceTest {
         enableAuth();
         var kv = withToken(userToken(), server.kv);
         kv.range(get("a"));
-        assertRejected(Status.Code.PERMISSION_DENIED, DENIED, () -> kv.range(get("b")));
+        assertRejected(Status.Code.PERMISSION_DENIED, PERMISSION_DENIED, () -> kv.range(get("b")));
         assertRejected(
                 Status.Code.PERMISSION_DENIED,
-                DENIED,
+                PERMISSION_DENIED,
                 () -> kv.range(get("b").toBuilder().setSerializable(true).build()));
         assertRejected(
                 Status.Code.PERMISSION_DENIED,
-                DENIED,
+                PERMISSION_DENIED,
                 () -> kv.txn(TestRequests.txnOf(TestRequests.op(get("b")))));
         kv.txn(TestRequests.txnOf(TestRequests.op(get("a"))));
-        Iterator<RangeStreamResponse> permitted = kv.rangeStream(get("a"));
-        assertTrue(permitted.hasNext());
-        permitted.forEachRemaining(chunk -> {});
-        Iterator<RangeStreamResponse> forbidden = kv.rangeStream(get("b"));
-        assertRejected(Status.Code.PERMISSION_DENIED, DENIED, forbidden::hasNext);
+        Iterator<RangeStreamResponse> permittedStream = kv.rangeStream(get("a"));
+        assertTrue(permittedStream.hasNext());
+        permittedStream.forEachRemaining(chunk -> {});
+        Iterator<RangeStreamResponse> forbiddenStream = kv.rangeStream(get("b"));
+        assertRejected(Status.Code.PERMISSION_DENIED, PERMISSION_DENIED, forbiddenStream::hasNext);
     }
 
     // ---- streams
@@ -426,7 +431,7 @@ class AuthServiceTest {
     void unauthorizedWatchIsRejectedWithinStream() throws Exception {
         enableAuth();
         String token = userToken();
-        String admin = rootToken();
+        String rootToken = rootToken();
         assertWatchRejected(
                 new Metadata(), "a", "rpc error: code = InvalidArgument desc = " + USER_EMPTY);
         assertWatchRejected(
@@ -434,21 +439,26 @@ class AuthServiceTest {
                 "a",
                 "rpc error: code = Unauthenticated desc = " + INVALID_TOKEN);
         assertWatchRejected(
-                tokenMetadata(token), "b", "rpc error: code = PermissionDenied desc = " + DENIED);
+                tokenMetadata(token),
+                "b",
+                "rpc error: code = PermissionDenied desc = " + PERMISSION_DENIED);
         assertWatchRejected(
-                tokenMetadata(token), "", "rpc error: code = PermissionDenied desc = " + DENIED);
+                tokenMetadata(token),
+                "",
+                "rpc error: code = PermissionDenied desc = " + PERMISSION_DENIED);
 
         try (WatchClient watch = new WatchClient(server.channel, tokenMetadata(token), 100)) {
-            watch.create(WatchClient.range("a", "\0"));
+            watch.createWatch(WatchClient.rangeRequest("a", "\0"));
             assertTrue(
-                    watch.next().getCanceled(), "the range from a onward exceeds the permission");
-            watch.create("a");
+                    watch.next().getCanceled(),
+                    "a watch on all keys from \"a\" onward must be rejected");
+            watch.createWatch("a");
             WatchResponse created = watch.next();
             assertTrue(created.getCreated() && !created.getCanceled());
             // An established watch continues even after its user is deleted.
-            withToken(admin, auth)
+            withToken(rootToken, auth)
                     .userDelete(AuthUserDeleteRequest.newBuilder().setName("u").build());
-            withToken(admin, server.kv).put(put("a", "1"));
+            withToken(rootToken, server.kv).put(put("a", "1"));
             assertEquals(1, watch.next().getEventsCount());
         }
     }
@@ -456,7 +466,7 @@ class AuthServiceTest {
     private void assertWatchRejected(Metadata metadata, String key, String reason)
             throws Exception {
         try (WatchClient watch = new WatchClient(server.channel, metadata, 100)) {
-            watch.create(key);
+            watch.createWatch(key);
             WatchResponse response = watch.next();
             assertTrue(response.getCreated() && response.getCanceled());
             assertEquals(-1, response.getWatchId());
@@ -470,43 +480,46 @@ class AuthServiceTest {
     void leaseOperationsRequirePermissionOnAttachedKeys() {
         enableAuth();
         String token = userToken();
-        String admin = rootToken();
-        var asUser = withToken(token, leases);
+        String rootToken = rootToken();
+        var userClient = withToken(token, leases);
         assertRejected(
                 Status.Code.INVALID_ARGUMENT,
                 USER_EMPTY,
                 () -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()));
-        asUser.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).setID(7).build());
+        userClient.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).setID(7).build());
         withToken(token, server.kv).put(put("a", "1").toBuilder().setLease(7).build());
         var keysRequest = LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build();
-        assertEquals(bytes("a"), asUser.leaseTimeToLive(keysRequest).getKeys(0));
-        assertEquals(60, renew(token).join().getTTL());
+        assertEquals(bytes("a"), userClient.leaseTimeToLive(keysRequest).getKeys(0));
+        assertEquals(60, renewLease(token).join().getTTL());
         assertEquals(
-                1, asUser.leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesCount());
+                1,
+                userClient.leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesCount());
 
-        withToken(admin, server.kv).put(put("b", "1").toBuilder().setLease(7).build());
-        assertRejected(
-                Status.Code.PERMISSION_DENIED, DENIED, () -> asUser.leaseTimeToLive(keysRequest));
-        asUser.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(7).build());
+        withToken(rootToken, server.kv).put(put("b", "1").toBuilder().setLease(7).build());
         assertRejected(
                 Status.Code.PERMISSION_DENIED,
-                DENIED,
-                () -> asUser.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
+                PERMISSION_DENIED,
+                () -> userClient.leaseTimeToLive(keysRequest));
+        userClient.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(7).build());
         assertRejected(
                 Status.Code.PERMISSION_DENIED,
-                DENIED,
-                () -> asUser.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build()));
-        CompletableFuture<LeaseKeepAliveResponse> renewal = renew(token);
+                PERMISSION_DENIED,
+                () -> userClient.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
+        assertRejected(
+                Status.Code.PERMISSION_DENIED,
+                PERMISSION_DENIED,
+                () -> userClient.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build()));
+        CompletableFuture<LeaseKeepAliveResponse> renewal = renewLease(token);
         assertEquals(
-                DENIED,
+                PERMISSION_DENIED,
                 renewal.handle((response, thrown) ->
                                 ((StatusRuntimeException) thrown).getStatus().getDescription())
                         .join());
-        assertEquals(60, renew(admin).join().getTTL());
-        withToken(admin, leases).leaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build());
+        assertEquals(60, renewLease(rootToken).join().getTTL());
+        withToken(rootToken, leases).leaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build());
     }
 
-    private CompletableFuture<LeaseKeepAliveResponse> renew(String token) {
+    private CompletableFuture<LeaseKeepAliveResponse> renewLease(String token) {
         CompletableFuture<LeaseKeepAliveResponse> firstResponse = new CompletableFuture<>();
         StreamObserver<LeaseKeepAliveRequest> requests =
                 withToken(token, LeaseGrpc.newStub(server.channel))
@@ -537,7 +550,7 @@ class AuthServiceTest {
         var locks = withToken(userToken(), LockGrpc.newBlockingStub(server.channel));
         assertRejected(
                 Status.Code.UNKNOWN,
-                DENIED,
+                PERMISSION_DENIED,
                 () -> locks.lock(LockRequest.newBuilder().setName(bytes("n")).build()));
         withToken(rootToken(), auth)
                 .roleGrantPermission(

@@ -37,26 +37,26 @@ class KeepAliveStreamTest {
                         return renewals.getLast();
                     });
 
-    private void request(long id) {
+    private void sendRequest(long id) {
         observer.demand.acquireUninterruptibly();
         stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
     }
 
-    private void complete(int id) {
+    private void completeRenewal(int id) {
         renewals.get(id).complete(LeaseKeepAliveResponse.newBuilder().setID(id).build());
     }
 
     @Test
-    void fullWindowRunsConcurrentlyAndRespondsInRequestOrder() throws InterruptedException {
-        for (int id = 0; id < KeepAliveStream.MAX_IN_FLIGHT; id++) request(id);
+    void renewalsRunConcurrentlyAndRespondInRequestOrder() throws InterruptedException {
+        for (int id = 0; id < KeepAliveStream.MAX_IN_FLIGHT; id++) sendRequest(id);
         assertEquals(KeepAliveStream.MAX_IN_FLIGHT, renewals.size());
         stream.onCompleted();
-        for (int id = KeepAliveStream.MAX_IN_FLIGHT - 1; id > 0; id--) complete(id);
-        observer.onReady.run();
+        for (int id = KeepAliveStream.MAX_IN_FLIGHT - 1; id > 0; id--) completeRenewal(id);
+        observer.onReadyHandler.run();
         assertEquals(0, observer.sent.size());
         assertEquals(0, observer.demand.availablePermits());
 
-        complete(0);
+        completeRenewal(0);
 
         for (long id = 0; id < KeepAliveStream.MAX_IN_FLIGHT; id++) {
             assertEquals(id, observer.sent.take());
@@ -67,34 +67,34 @@ class KeepAliveStreamTest {
     @Test
     void noRequestIsReadWhileTheClientDoesNotRead() throws InterruptedException {
         observer.ready = false;
-        request(0);
-        complete(0);
+        sendRequest(0);
+        completeRenewal(0);
         assertEquals(0L, observer.sent.take());
-        observer.onReady.run();
+        observer.onReadyHandler.run();
         assertEquals(KeepAliveStream.MAX_IN_FLIGHT - 1, observer.demand.availablePermits());
 
         observer.ready = true;
-        observer.onReady.run();
+        observer.onReadyHandler.run();
 
         assertEquals(KeepAliveStream.MAX_IN_FLIGHT, observer.demand.availablePermits());
     }
 
     @Test
     void rejectionFollowsEarlierResponsesAndStopsLaterRenewals() throws InterruptedException {
-        request(0);
-        request(FORBIDDEN_LEASE_ID);
-        request(1);
+        sendRequest(0);
+        sendRequest(FORBIDDEN_LEASE_ID);
+        sendRequest(1);
         assertEquals(1, renewals.size());
-        complete(0);
+        completeRenewal(0);
         assertEquals(0L, observer.sent.take());
         assertEquals(Status.Code.PERMISSION_DENIED, observer.sent.take());
     }
 
     @Test
     void failedRenewalEndsTheStreamOnce() throws InterruptedException {
-        request(0);
-        request(1);
-        complete(1);
+        sendRequest(0);
+        sendRequest(1);
+        completeRenewal(1);
         renewals.getFirst().completeExceptionally(EtcdError.NO_LEADER.exception());
         assertEquals(Status.Code.UNAVAILABLE, observer.sent.take());
         stream.onCompleted();
@@ -107,7 +107,7 @@ class KeepAliveStreamTest {
         final BlockingQueue<Object> sent = new LinkedBlockingQueue<>();
         final Semaphore demand = new Semaphore(0);
         volatile boolean ready = true;
-        Runnable onReady;
+        Runnable onReadyHandler;
 
         @Override
         public void onNext(LeaseKeepAliveResponse response) {
@@ -136,7 +136,7 @@ class KeepAliveStreamTest {
 
         @Override
         public void setOnReadyHandler(Runnable handler) {
-            onReady = handler;
+            onReadyHandler = handler;
         }
 
         @Override

@@ -1,11 +1,11 @@
 package io.quorate.engine.service.v3.service;
 
 import static io.quorate.engine.service.v3.TestRequests.ALL_KEYS;
-import static io.quorate.engine.service.v3.TestRequests.all;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.delete;
 import static io.quorate.engine.service.v3.TestRequests.get;
+import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -40,10 +40,10 @@ import java.util.List;
 
 /** Tests Range, Put, DeleteRange and Compact through a gRPC client. */
 class KvServiceTest {
-    private static final Status.Code INVALID = Status.Code.INVALID_ARGUMENT;
+    private static final Status.Code INVALID_ARGUMENT = Status.Code.INVALID_ARGUMENT;
     private static final Status.Code OUT_OF_RANGE = Status.Code.OUT_OF_RANGE;
-    private static final String NO_KEY = "etcdserver: key is not provided";
-    private static final String BAD_SORT = "etcdserver: invalid sort option";
+    private static final String KEY_NOT_PROVIDED = "etcdserver: key is not provided";
+    private static final String INVALID_SORT_OPTION = "etcdserver: invalid sort option";
     private static final String COMPACTED =
             "etcdserver: mvcc: required revision has been compacted";
     private static final String FUTURE_REVISION =
@@ -110,15 +110,21 @@ class KvServiceTest {
     @Tag("KV-02")
     @Tag("ER-01")
     void requestWithoutKeyIsRejected() {
-        assertRejected(INVALID, NO_KEY, () -> server.kv.range(RangeRequest.getDefaultInstance()));
-        assertRejected(INVALID, NO_KEY, () -> server.kv.put(PutRequest.getDefaultInstance()));
         assertRejected(
-                INVALID,
-                NO_KEY,
+                INVALID_ARGUMENT,
+                KEY_NOT_PROVIDED,
+                () -> server.kv.range(RangeRequest.getDefaultInstance()));
+        assertRejected(
+                INVALID_ARGUMENT,
+                KEY_NOT_PROVIDED,
+                () -> server.kv.put(PutRequest.getDefaultInstance()));
+        assertRejected(
+                INVALID_ARGUMENT,
+                KEY_NOT_PROVIDED,
                 () -> server.kv.deleteRange(DeleteRangeRequest.getDefaultInstance()));
         assertRejected(
-                INVALID,
-                NO_KEY,
+                INVALID_ARGUMENT,
+                KEY_NOT_PROVIDED,
                 () -> server.kv.rangeStream(RangeRequest.getDefaultInstance()).next());
     }
 
@@ -128,10 +134,14 @@ class KvServiceTest {
     void unknownSortOptionsAreRejected() {
         RangeRequest.Builder range = get("k").toBuilder();
         assertRejected(
-                INVALID, BAD_SORT, () -> server.kv.range(range.setSortOrderValue(3).build()));
+                INVALID_ARGUMENT,
+                INVALID_SORT_OPTION,
+                () -> server.kv.range(range.setSortOrderValue(3).build()));
         range.clearSortOrder();
         assertRejected(
-                INVALID, BAD_SORT, () -> server.kv.range(range.setSortTargetValue(-1).build()));
+                INVALID_ARGUMENT,
+                INVALID_SORT_OPTION,
+                () -> server.kv.range(range.setSortTargetValue(-1).build()));
     }
 
     @Test
@@ -148,29 +158,34 @@ class KvServiceTest {
         server.kv.put(put("c", "1"));
         server.kv.put(put("a", "4"));
 
-        RangeResponse limited = server.kv.range(all().toBuilder().setLimit(2).build());
-        assertEquals("ab", keys(limited));
-        assertTrue(limited.getMore());
-        assertEquals(3, limited.getCount());
-        RangeRequest.Builder sorted =
-                all().toBuilder().setSortTarget(RangeRequest.SortTarget.VALUE);
-        assertEquals("cba", keys(server.kv.range(sorted.build())));
-        sorted.setSortTarget(RangeRequest.SortTarget.MOD)
+        RangeResponse limitedResponse = server.kv.range(getAll().toBuilder().setLimit(2).build());
+        assertEquals("ab", joinKeys(limitedResponse));
+        assertTrue(limitedResponse.getMore());
+        assertEquals(3, limitedResponse.getCount());
+        RangeRequest.Builder sortedRequest =
+                getAll().toBuilder().setSortTarget(RangeRequest.SortTarget.VALUE);
+        assertEquals("cba", joinKeys(server.kv.range(sortedRequest.build())));
+        sortedRequest
+                .setSortTarget(RangeRequest.SortTarget.MOD)
                 .setSortOrder(RangeRequest.SortOrder.DESCEND);
-        assertEquals("acb", keys(server.kv.range(sorted.build())));
-        assertEquals("ac", keys(server.kv.range(all().toBuilder().setMinModRevision(4).build())));
-        assertEquals("bc", keys(server.kv.range(all().toBuilder().setMaxModRevision(4).build())));
+        assertEquals("acb", joinKeys(server.kv.range(sortedRequest.build())));
         assertEquals(
-                "bc", keys(server.kv.range(all().toBuilder().setMinCreateRevision(3).build())));
+                "ac", joinKeys(server.kv.range(getAll().toBuilder().setMinModRevision(4).build())));
         assertEquals(
-                "ab", keys(server.kv.range(all().toBuilder().setMaxCreateRevision(3).build())));
+                "bc", joinKeys(server.kv.range(getAll().toBuilder().setMaxModRevision(4).build())));
+        assertEquals(
+                "bc",
+                joinKeys(server.kv.range(getAll().toBuilder().setMinCreateRevision(3).build())));
+        assertEquals(
+                "ab",
+                joinKeys(server.kv.range(getAll().toBuilder().setMaxCreateRevision(3).build())));
         RangeResponse historicalRead = server.kv.range(get("a").toBuilder().setRevision(2).build());
         assertEquals(bytes("3"), historicalRead.getKvs(0).getValue());
         assertEquals(5, historicalRead.getHeader().getRevision());
-        RangeResponse keysOnly = server.kv.range(all().toBuilder().setKeysOnly(true).build());
-        assertEquals("abc", keys(keysOnly));
+        RangeResponse keysOnly = server.kv.range(getAll().toBuilder().setKeysOnly(true).build());
+        assertEquals("abc", joinKeys(keysOnly));
         assertEquals(ByteString.EMPTY, keysOnly.getKvs(0).getValue());
-        RangeResponse count = server.kv.range(all().toBuilder().setCountOnly(true).build());
+        RangeResponse count = server.kv.range(getAll().toBuilder().setCountOnly(true).build());
         assertEquals(0, count.getKvsCount());
         assertEquals(3, count.getCount());
     }
@@ -224,25 +239,26 @@ class KvServiceTest {
     void putWithConflictingOptionsIsRejected() {
         PutRequest.Builder put = put("k", "v").toBuilder();
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 "etcdserver: value is provided",
                 () -> server.kv.put(put.setIgnoreValue(true).build()));
         put.clearValue();
-        assertRejected(INVALID, "etcdserver: key not found", () -> server.kv.put(put.build()));
+        assertRejected(
+                INVALID_ARGUMENT, "etcdserver: key not found", () -> server.kv.put(put.build()));
         put.clear().mergeFrom(put("k", "v"));
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 "etcdserver: lease is provided",
                 () -> server.kv.put(put.setLease(7).setIgnoreLease(true).build()));
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 "etcdserver: key not found",
                 () -> server.kv.put(put.clearLease().build()));
         assertRejected(
                 Status.Code.NOT_FOUND,
                 "etcdserver: requested lease not found",
                 () -> server.kv.put(put.setLease(7).clearIgnoreLease().build()));
-        assertEquals(1, server.kv.range(all()).getHeader().getRevision());
+        assertEquals(1, server.kv.range(getAll()).getHeader().getRevision());
     }
 
     @Test
@@ -277,7 +293,7 @@ class KvServiceTest {
         DeleteRangeResponse second = server.kv.deleteRange(deleteAll);
 
         assertEquals(2, first.getDeleted());
-        assertEquals("ab", keys(first.getPrevKvsList()));
+        assertEquals("ab", joinKeys(first.getPrevKvsList()));
         assertEquals(4, first.getHeader().getRevision());
         assertEquals(0, second.getDeleted());
         assertEquals(4, second.getHeader().getRevision());
@@ -302,7 +318,8 @@ class KvServiceTest {
         ByteString largeValue =
                 ByteString.copyFrom(new byte[ServiceSettings.DEFAULT_MAX_REQUEST_BYTES]);
         PutRequest put = PutRequest.newBuilder().setKey(bytes("k")).setValue(largeValue).build();
-        assertRejected(INVALID, "etcdserver: request is too large", () -> server.kv.put(put));
+        assertRejected(
+                INVALID_ARGUMENT, "etcdserver: request is too large", () -> server.kv.put(put));
         assertEquals(0, server.kv.range(get("k")).getCount());
     }
 
@@ -390,11 +407,11 @@ class KvServiceTest {
         public void setMessageCompression(boolean enable) {}
     }
 
-    private static String keys(RangeResponse range) {
-        return keys(range.getKvsList());
+    private static String joinKeys(RangeResponse range) {
+        return joinKeys(range.getKvsList());
     }
 
-    private static String keys(List<KeyValue> kvs) {
+    private static String joinKeys(List<KeyValue> kvs) {
         StringBuilder keys = new StringBuilder();
         kvs.forEach(kv -> keys.append(kv.getKey().toStringUtf8()));
         return keys.toString();

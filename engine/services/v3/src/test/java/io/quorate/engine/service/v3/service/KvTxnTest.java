@@ -33,10 +33,10 @@ import java.util.Collections;
 
 /** Tests transactions through a gRPC client. */
 class KvTxnTest {
-    private static final Status.Code INVALID = Status.Code.INVALID_ARGUMENT;
+    private static final Status.Code INVALID_ARGUMENT = Status.Code.INVALID_ARGUMENT;
     private static final String TOO_MANY_OPS = "etcdserver: too many operations in txn request";
     private static final String DUPLICATE_KEY = "etcdserver: duplicate key given in txn request";
-    private static final String NO_KEY = "etcdserver: key is not provided";
+    private static final String KEY_NOT_PROVIDED = "etcdserver: key is not provided";
 
     private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
 
@@ -55,27 +55,28 @@ class KvTxnTest {
     @Tag("SE-29")
     void responsesAreInOrderAndShareOneRevision() {
         server.kv.put(put("gone", "x"));
-        TxnRequest nested = txnOf(op(put("c", "3")));
+        TxnRequest nestedTxn = txnOf(op(put("c", "3")));
         TxnResponse txn =
                 server.kv.txn(
-                        txnOf(op(put("a", "1")), op(get("a")), op(delete("gone")), op(nested)));
+                        txnOf(op(put("a", "1")), op(get("a")), op(delete("gone")), op(nestedTxn)));
 
         assertTrue(txn.getSucceeded());
         assertEquals(3, txn.getHeader().getRevision());
         assertEquals(server.node.memberId(), txn.getHeader().getMemberId());
-        ResponseHeader revisionOnly = ResponseHeader.newBuilder().setRevision(3).build();
+        ResponseHeader revisionOnlyHeader = ResponseHeader.newBuilder().setRevision(3).build();
         ResponseOp put = txn.getResponses(0);
-        assertEquals(revisionOnly, put.getResponsePut().getHeader());
+        assertEquals(revisionOnlyHeader, put.getResponsePut().getHeader());
         ResponseOp range = txn.getResponses(1);
-        assertEquals(revisionOnly, range.getResponseRange().getHeader());
+        assertEquals(revisionOnlyHeader, range.getResponseRange().getHeader());
         assertEquals(bytes("1"), range.getResponseRange().getKvs(0).getValue());
         ResponseOp delete = txn.getResponses(2);
-        assertEquals(revisionOnly, delete.getResponseDeleteRange().getHeader());
+        assertEquals(revisionOnlyHeader, delete.getResponseDeleteRange().getHeader());
         assertEquals(1, delete.getResponseDeleteRange().getDeleted());
-        TxnResponse inner = txn.getResponses(3).getResponseTxn();
-        assertTrue(inner.hasHeader());
-        assertEquals(ResponseHeader.getDefaultInstance(), inner.getHeader());
-        assertEquals(revisionOnly, inner.getResponses(0).getResponsePut().getHeader());
+        TxnResponse nestedResponse = txn.getResponses(3).getResponseTxn();
+        assertTrue(nestedResponse.hasHeader());
+        assertEquals(ResponseHeader.getDefaultInstance(), nestedResponse.getHeader());
+        assertEquals(
+                revisionOnlyHeader, nestedResponse.getResponses(0).getResponsePut().getHeader());
         assertEquals(4, txn.getResponsesCount());
     }
 
@@ -88,25 +89,33 @@ class KvTxnTest {
     void allCompareTargetsAndResultsAreEvaluated() {
         server.kv.put(put("k", "v"));
         Compare.Builder compare = Compare.newBuilder().setKey(bytes("k"));
-        assertTrue(succeeds(compare.setTarget(Compare.CompareTarget.VALUE).setValue(bytes("v"))));
-        assertFalse(succeeds(compare.setResult(Compare.CompareResult.NOT_EQUAL)));
-        assertTrue(succeeds(compare.setResult(Compare.CompareResult.LESS).setValue(bytes("w"))));
-        assertTrue(succeeds(compare.setResult(Compare.CompareResult.GREATER).setValue(bytes("u"))));
+        assertTrue(
+                compareSucceeds(
+                        compare.setTarget(Compare.CompareTarget.VALUE).setValue(bytes("v"))));
+        assertFalse(compareSucceeds(compare.setResult(Compare.CompareResult.NOT_EQUAL)));
+        assertTrue(
+                compareSucceeds(
+                        compare.setResult(Compare.CompareResult.LESS).setValue(bytes("w"))));
+        assertTrue(
+                compareSucceeds(
+                        compare.setResult(Compare.CompareResult.GREATER).setValue(bytes("u"))));
         compare.setResult(Compare.CompareResult.EQUAL);
-        assertTrue(succeeds(compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(2)));
-        assertTrue(succeeds(compare.setTarget(Compare.CompareTarget.MOD).setModRevision(2)));
-        assertTrue(succeeds(compare.setTarget(Compare.CompareTarget.VERSION).setVersion(1)));
-        assertTrue(succeeds(compare.setTarget(Compare.CompareTarget.LEASE).setLease(0)));
+        assertTrue(
+                compareSucceeds(
+                        compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(2)));
+        assertTrue(compareSucceeds(compare.setTarget(Compare.CompareTarget.MOD).setModRevision(2)));
+        assertTrue(compareSucceeds(compare.setTarget(Compare.CompareTarget.VERSION).setVersion(1)));
+        assertTrue(compareSucceeds(compare.setTarget(Compare.CompareTarget.LEASE).setLease(0)));
         // Another field of the oneof is set, so the version operand reads as 0.
-        assertFalse(succeeds(compare.setTarget(Compare.CompareTarget.VERSION)));
+        assertFalse(compareSucceeds(compare.setTarget(Compare.CompareTarget.VERSION)));
         server.kv.put(put("l", "v"));
         compare.setKey(ALL_KEYS).setRangeEnd(ALL_KEYS).setVersion(1);
-        assertTrue(succeeds(compare));
+        assertTrue(compareSucceeds(compare));
         server.kv.put(put("l", "v"));
-        assertFalse(succeeds(compare));
+        assertFalse(compareSucceeds(compare));
     }
 
-    private boolean succeeds(Compare.Builder compare) {
+    private boolean compareSucceeds(Compare.Builder compare) {
         return server.kv.txn(TxnRequest.newBuilder().addCompare(compare).build()).getSucceeded();
     }
 
@@ -115,13 +124,13 @@ class KvTxnTest {
         TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(op(put("k", "v")));
         txn.addCompareBuilder().setKey(bytes("k")).setResultValue(9);
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 "etcdserverpb.Compare.result 9 is not known to this server; use a value that its"
                         + " API defines",
                 () -> server.kv.txn(txn.build()));
         txn.getCompareBuilder(0).clearResult().setTargetValue(8);
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 "etcdserverpb.Compare.target 8 is not known to this server; use a value that its"
                         + " API defines",
                 () -> server.kv.txn(txn.build()));
@@ -143,17 +152,19 @@ class KvTxnTest {
                         .build();
         assertEquals(128, server.kv.txn(maxSizeTxn).getResponsesCount());
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 TOO_MANY_OPS,
                 () -> server.kv.txn(maxSizeTxn.toBuilder().addCompare(exists("k")).build()));
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 TOO_MANY_OPS,
                 () -> server.kv.txn(maxSizeTxn.toBuilder().addFailure(op(get("k"))).build()));
-        RequestOp[] nested = Collections.nCopies(127, op(get("k"))).toArray(RequestOp[]::new);
-        assertTrue(server.kv.txn(txnOf(op(txnOf(nested)))).getSucceeded());
+        RequestOp[] nestedOps = Collections.nCopies(127, op(get("k"))).toArray(RequestOp[]::new);
+        assertTrue(server.kv.txn(txnOf(op(txnOf(nestedOps)))).getSucceeded());
         assertRejected(
-                INVALID, TOO_MANY_OPS, () -> server.kv.txn(txnOf(op(txnOf(nested)), op(get("k")))));
+                INVALID_ARGUMENT,
+                TOO_MANY_OPS,
+                () -> server.kv.txn(txnOf(op(txnOf(nestedOps)), op(get("k")))));
     }
 
     @Test
@@ -163,15 +174,15 @@ class KvTxnTest {
     @Tag("ER-06")
     void duplicateWritesOnOneExecutionPathAreRejected() {
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 DUPLICATE_KEY,
                 () -> server.kv.txn(txnOf(op(put("k", "1")), op(put("k", "2")))));
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 DUPLICATE_KEY,
                 () -> server.kv.txn(txnOf(op(put("k", "1")), op(delete("k")))));
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 DUPLICATE_KEY,
                 () -> server.kv.txn(txnOf(op(put("k", "1")), op(txnOf(op(put("k", "2")))))));
         TxnRequest onePutPerBranch =
@@ -191,12 +202,21 @@ class KvTxnTest {
     @Tag("TX-21")
     void invalidOperationRejectsWholeTxn() {
         RequestOp validOp = op(put("good", "v"));
-        assertRejected(INVALID, NO_KEY, () -> server.kv.txn(txnOf(validOp, op(put("", "v")))));
-        assertRejected(INVALID, NO_KEY, () -> server.kv.txn(txnOf(validOp, op(get("")))));
-        assertRejected(INVALID, NO_KEY, () -> server.kv.txn(txnOf(validOp, op(delete("")))));
         assertRejected(
-                INVALID,
-                NO_KEY,
+                INVALID_ARGUMENT,
+                KEY_NOT_PROVIDED,
+                () -> server.kv.txn(txnOf(validOp, op(put("", "v")))));
+        assertRejected(
+                INVALID_ARGUMENT,
+                KEY_NOT_PROVIDED,
+                () -> server.kv.txn(txnOf(validOp, op(get("")))));
+        assertRejected(
+                INVALID_ARGUMENT,
+                KEY_NOT_PROVIDED,
+                () -> server.kv.txn(txnOf(validOp, op(delete("")))));
+        assertRejected(
+                INVALID_ARGUMENT,
+                KEY_NOT_PROVIDED,
                 () ->
                         server.kv.txn(
                                 TxnRequest.newBuilder()
@@ -204,12 +224,12 @@ class KvTxnTest {
                                         .addCompare(exists(""))
                                         .build()));
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 "etcdserver: key not found",
                 () -> server.kv.txn(txnOf(validOp, RequestOp.getDefaultInstance())));
         RangeRequest.Builder range = get("k").toBuilder();
         assertRejected(
-                INVALID,
+                INVALID_ARGUMENT,
                 "etcdserver: invalid sort option",
                 () -> server.kv.txn(txnOf(validOp, op(range.setSortOrderValue(7).build()))));
         assertRejected(
@@ -240,13 +260,13 @@ class KvTxnTest {
 
         TxnResponse read = server.kv.txn(txnOf(op(get("k")), op(get("none"))));
         TxnResponse serializableRead = server.kv.txn(txnOf(op(serializableRange)));
-        TxnResponse empty = server.kv.txn(TxnRequest.getDefaultInstance());
+        TxnResponse emptyTxnResponse = server.kv.txn(TxnRequest.getDefaultInstance());
 
         assertEquals(2, read.getHeader().getRevision());
         assertEquals(1, read.getResponses(0).getResponseRange().getCount());
         assertEquals(1, serializableRead.getResponses(0).getResponseRange().getCount());
-        assertTrue(empty.getSucceeded());
-        assertEquals(0, empty.getResponsesCount());
+        assertTrue(emptyTxnResponse.getSucceeded());
+        assertEquals(0, emptyTxnResponse.getResponsesCount());
         assertEquals(committedIndex, server.node.committedIndex());
         // A nested transaction counts as a write, regardless of its content.
         server.kv.txn(txnOf(op(txnOf(op(get("k"))))));

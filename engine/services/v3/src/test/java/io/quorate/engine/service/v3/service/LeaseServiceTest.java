@@ -1,8 +1,8 @@
 package io.quorate.engine.service.v3.service;
 
-import static io.quorate.engine.service.v3.TestRequests.all;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.get;
+import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -40,7 +40,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Tests the Lease service through a gRPC client. */
 class LeaseServiceTest {
-    private static final String NOT_FOUND = "etcdserver: requested lease not found";
+    private static final String LEASE_NOT_FOUND = "etcdserver: requested lease not found";
 
     private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
@@ -56,15 +56,15 @@ class LeaseServiceTest {
     @Tag("LE-02")
     @Tag("LE-04")
     void grantReturnsActualIdAndTtl() {
-        LeaseGrantResponse serverAssigned = grant(0, 1);
-        assertTrue(serverAssigned.getID() > 0);
-        assertEquals(2, serverAssigned.getTTL());
-        assertEquals("", serverAssigned.getError());
-        assertEquals(1, serverAssigned.getHeader().getRevision());
-        assertEquals(server.node.memberId(), serverAssigned.getHeader().getMemberId());
-        LeaseGrantResponse clientAssigned = grant(-77, 60);
-        assertEquals(-77, clientAssigned.getID());
-        assertEquals(60, clientAssigned.getTTL());
+        LeaseGrantResponse serverAssignedLease = grant(0, 1);
+        assertTrue(serverAssignedLease.getID() > 0);
+        assertEquals(2, serverAssignedLease.getTTL());
+        assertEquals("", serverAssignedLease.getError());
+        assertEquals(1, serverAssignedLease.getHeader().getRevision());
+        assertEquals(server.node.memberId(), serverAssignedLease.getHeader().getMemberId());
+        LeaseGrantResponse clientAssignedLease = grant(-77, 60);
+        assertEquals(-77, clientAssignedLease.getID());
+        assertEquals(60, clientAssignedLease.getTTL());
     }
 
     @Test
@@ -85,10 +85,10 @@ class LeaseServiceTest {
                 "etcdserver: too large lease TTL",
                 () -> grant(8, 9_000_000_001L));
         assertEquals(9_000_000_000L, grant(8, 9_000_000_000L).getTTL());
-        assertRejected(Status.Code.NOT_FOUND, NOT_FOUND, () -> revoke(99));
+        assertRejected(Status.Code.NOT_FOUND, LEASE_NOT_FOUND, () -> revoke(99));
         assertRejected(
                 Status.Code.NOT_FOUND,
-                NOT_FOUND,
+                LEASE_NOT_FOUND,
                 () -> server.kv.put(put("k", "v").toBuilder().setLease(99).build()));
     }
 
@@ -102,22 +102,25 @@ class LeaseServiceTest {
             server.kv.put(put(key, "v").toBuilder().setLease(7).build());
         }
         server.kv.put(put("c", "v"));
-        LeaseTimeToLiveResponse withKeys = timeToLive(7, true);
-        assertEquals(60, withKeys.getGrantedTTL());
-        assertTrue(withKeys.getTTL() >= 0 && withKeys.getTTL() <= 60, "TTL " + withKeys.getTTL());
+        LeaseTimeToLiveResponse ttlWithKeys = timeToLive(7, true);
+        assertEquals(60, ttlWithKeys.getGrantedTTL());
+        assertTrue(
+                ttlWithKeys.getTTL() >= 0 && ttlWithKeys.getTTL() <= 60,
+                "TTL " + ttlWithKeys.getTTL());
         assertEquals(
-                List.of(TestRequests.bytes("a"), TestRequests.bytes("b")), withKeys.getKeysList());
-        assertEquals(4, withKeys.getHeader().getRevision());
+                List.of(TestRequests.bytes("a"), TestRequests.bytes("b")),
+                ttlWithKeys.getKeysList());
+        assertEquals(4, ttlWithKeys.getHeader().getRevision());
         assertEquals(List.of(), timeToLive(7, false).getKeysList());
         assertEquals(7, server.kv.range(get("a")).getKvs(0).getLease());
 
         assertEquals(5, revoke(7).getHeader().getRevision());
-        assertEquals(1, server.kv.range(all()).getCount());
-        LeaseTimeToLiveResponse revoked = timeToLive(7, true);
-        assertEquals(-1, revoked.getTTL());
-        assertEquals(0, revoked.getGrantedTTL());
-        assertEquals(7, revoked.getID());
-        assertEquals(5, revoked.getHeader().getRevision());
+        assertEquals(1, server.kv.range(getAll()).getCount());
+        LeaseTimeToLiveResponse ttlAfterRevoke = timeToLive(7, true);
+        assertEquals(-1, ttlAfterRevoke.getTTL());
+        assertEquals(0, ttlAfterRevoke.getGrantedTTL());
+        assertEquals(7, ttlAfterRevoke.getID());
+        assertEquals(5, ttlAfterRevoke.getHeader().getRevision());
     }
 
     @Test
@@ -143,13 +146,13 @@ class LeaseServiceTest {
         StreamObserver<LeaseKeepAliveRequest> requests =
                 LeaseGrpc.newStub(server.channel).leaseKeepAlive(responses);
         for (long id : new long[] {7, 99, 8}) {
-            requests.onNext(keepAlive(id));
+            requests.onNext(keepAliveRequest(id));
         }
         assertResponse(7, 60, responses.take());
         assertResponse(99, 0, responses.take());
         assertResponse(8, 90, responses.take());
         revoke(7);
-        requests.onNext(keepAlive(7));
+        requests.onNext(keepAliveRequest(7));
         assertResponse(7, 0, responses.take());
         requests.onCompleted();
         assertEquals(Status.OK, responses.closeStatus.orTimeout(60, TimeUnit.SECONDS).join());
@@ -168,10 +171,10 @@ class LeaseServiceTest {
         while (server.kv.range(get("k")).getCount() > 0) {
             Thread.onSpinWait();
         }
-        requests.onNext(keepAlive(7));
+        requests.onNext(keepAliveRequest(7));
         assertResponse(7, 0, responses.take());
         grant(7, 60);
-        requests.onNext(keepAlive(7));
+        requests.onNext(keepAliveRequest(7));
         assertResponse(7, 60, responses.take());
     }
 
@@ -179,18 +182,18 @@ class LeaseServiceTest {
     @Test
     @Tag("T27")
     void slowReaderReceivesAllRenewalResponses() throws InterruptedException {
-        int renewals = 20_000;
+        int renewalCount = 20_000;
         for (int id = 1; id <= 100; id++) {
             grant(id, 600);
         }
         ResponseRecorder responses = new ResponseRecorder();
         responses.initialDemand = 0;
         LeaseGrpc.newStub(server.channel).leaseKeepAlive(responses);
-        for (int i = 0; i < renewals; i++) {
-            responses.requests.onNext(keepAlive(1 + i % 100));
+        for (int i = 0; i < renewalCount; i++) {
+            responses.requests.onNext(keepAliveRequest(1 + i % 100));
         }
-        responses.requests.request(renewals);
-        for (int i = 0; i < renewals; i++) {
+        responses.requests.request(renewalCount);
+        for (int i = 0; i < renewalCount; i++) {
             assertResponse(1 + i % 100, 600, responses.take());
         }
     }
@@ -203,12 +206,12 @@ class LeaseServiceTest {
         return leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
     }
 
-    private LeaseTimeToLiveResponse timeToLive(long id, boolean keys) {
+    private LeaseTimeToLiveResponse timeToLive(long id, boolean includeKeys) {
         return leases.leaseTimeToLive(
-                LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build());
+                LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(includeKeys).build());
     }
 
-    private static LeaseKeepAliveRequest keepAlive(long id) {
+    private static LeaseKeepAliveRequest keepAliveRequest(long id) {
         return LeaseKeepAliveRequest.newBuilder().setID(id).build();
     }
 

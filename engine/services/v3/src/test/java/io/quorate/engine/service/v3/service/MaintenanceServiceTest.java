@@ -53,11 +53,11 @@ class MaintenanceServiceTest {
         assertFalse(server.failure.isDone(), "the member failed");
     }
 
-    private AlarmResponse alarm(AlarmAction action, long member, int type) {
+    private AlarmResponse alarm(AlarmAction action, long memberId, int type) {
         return server.maintenance.alarm(
                 AlarmRequest.newBuilder()
                         .setAction(action)
-                        .setMemberID(member)
+                        .setMemberID(memberId)
                         .setAlarmValue(type)
                         .build());
     }
@@ -78,14 +78,14 @@ class MaintenanceServiceTest {
     @Tag("MA-08")
     void alarmsAreRaisedListedAndCleared() {
         server.kv.put(put("k", "v"));
-        AlarmResponse noAlarms = alarm(AlarmAction.GET, 0, 0);
-        assertEquals(List.of(), noAlarms.getAlarmsList());
-        assertEquals(server.kv.range(get("k")).getHeader(), noAlarms.getHeader());
+        AlarmResponse emptyResponse = alarm(AlarmAction.GET, 0, 0);
+        assertEquals(List.of(), emptyResponse.getAlarmsList());
+        assertEquals(server.kv.range(get("k")).getHeader(), emptyResponse.getHeader());
 
         assertEquals(List.of(), alarm(AlarmAction.ACTIVATE, 5, 0).getAlarmsList());
-        AlarmResponse raised = alarm(AlarmAction.ACTIVATE, 5, AlarmType.CORRUPT_VALUE);
-        assertEquals(List.of(alarmMember(5, 2)), raised.getAlarmsList());
-        assertEquals(noAlarms.getHeader(), raised.getHeader());
+        AlarmResponse activateResponse = alarm(AlarmAction.ACTIVATE, 5, AlarmType.CORRUPT_VALUE);
+        assertEquals(List.of(alarmMember(5, 2)), activateResponse.getAlarmsList());
+        assertEquals(emptyResponse.getHeader(), activateResponse.getHeader());
         alarm(AlarmAction.ACTIVATE, 6, AlarmType.NOSPACE_VALUE);
         alarm(AlarmAction.ACTIVATE, 7, 7);
         assertEquals(
@@ -126,7 +126,7 @@ class MaintenanceServiceTest {
 
     @Test
     @Tag("SE-50")
-    void corruptAlarmMakesClusterReadOnly() {
+    void corruptAlarmRejectsWritesButAllowsReads() {
         server.kv.put(put("k", "v"));
         alarm(AlarmAction.ACTIVATE, 6, AlarmType.CORRUPT_VALUE);
         String message = "etcdserver: corrupt cluster";
@@ -172,12 +172,12 @@ class MaintenanceServiceTest {
     @Tag("ME-22")
     void storeHashChangesAfterWrite() {
         server.kv.put(put("k", "v"));
-        HashResponse before = server.maintenance.hash(HashRequest.getDefaultInstance());
-        assertEquals(server.kv.range(get("k")).getHeader(), before.getHeader());
-        assertEquals(before, server.maintenance.hash(HashRequest.getDefaultInstance()));
+        HashResponse hashBeforeWrite = server.maintenance.hash(HashRequest.getDefaultInstance());
+        assertEquals(server.kv.range(get("k")).getHeader(), hashBeforeWrite.getHeader());
+        assertEquals(hashBeforeWrite, server.maintenance.hash(HashRequest.getDefaultInstance()));
         server.kv.put(put("k", "w"));
         assertNotEquals(
-                before.getHash(),
+                hashBeforeWrite.getHash(),
                 server.maintenance.hash(HashRequest.getDefaultInstance()).getHash());
     }
 
@@ -190,12 +190,12 @@ class MaintenanceServiceTest {
         server.kv.put(put("a", "3"));
         server.kv.deleteRange(delete("b"));
         server.kv.compact(CompactionRequest.newBuilder().setRevision(5).setPhysical(true).build());
-        assertHash(1125682900L, -1, 5, hash(5));
-        assertHash(3184071396L, 5, 5, hash(0));
-        assertHash(1084519789L, 5, -3, hash(-3));
+        assertHash(1125682900L, -1, 5, hashKv(5));
+        assertHash(3184071396L, 5, 5, hashKv(0));
+        assertHash(1084519789L, 5, -3, hashKv(-3));
     }
 
-    private HashKVResponse hash(long revision) {
+    private HashKVResponse hashKv(long revision) {
         return server.maintenance.hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
     }
 
@@ -217,9 +217,9 @@ class MaintenanceServiceTest {
         assertEquals(MoveLeaderResponse.getDefaultInstance(), moveLeader(server.node.memberId()));
     }
 
-    private MoveLeaderResponse moveLeader(long target) {
+    private MoveLeaderResponse moveLeader(long targetId) {
         return server.maintenance.moveLeader(
-                MoveLeaderRequest.newBuilder().setTargetID(target).build());
+                MoveLeaderRequest.newBuilder().setTargetID(targetId).build());
     }
 
     private DowngradeResponse downgrade(DowngradeAction action, String version) {
@@ -260,9 +260,9 @@ class MaintenanceServiceTest {
     @Tag("MA-22")
     void downgradeCanBeEnabledAndCancelled() {
         assertEquals("3.7", downgrade(DowngradeAction.CANCEL, "").getVersion());
-        DowngradeResponse enabled = downgrade(DowngradeAction.ENABLE, "3.6");
-        assertEquals("3.7", enabled.getVersion());
-        assertEquals(status().getHeader(), enabled.getHeader());
+        DowngradeResponse enableResponse = downgrade(DowngradeAction.ENABLE, "3.6");
+        assertEquals("3.7", enableResponse.getVersion());
+        assertEquals(status().getHeader(), enableResponse.getHeader());
         // The version change was proposed before this write, so it is applied once the write
         // returns.
         server.kv.put(put("k", "v"));

@@ -1,9 +1,9 @@
 package io.quorate.engine.service.v3.service;
 
-import static io.quorate.engine.service.v3.TestRequests.all;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
+import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -62,7 +62,7 @@ class RangeStreamSenderTest {
     @Tag("KV-27")
     void mergedChunksEqualUnaryResponse() {
         putKeys(KEY_COUNT);
-        List<RangeResponse> chunks = stream(all());
+        List<RangeResponse> chunks = readAllChunks(getAll());
 
         assertTrue(chunks.size() > 3, chunks.size() + " chunks");
         assertEquals(10, chunks.getFirst().getKvsCount());
@@ -75,16 +75,16 @@ class RangeStreamSenderTest {
             assertFalse(chunk.getMore());
             assertEquals(0, chunk.getCount());
         }
-        assertEquals(server.kv.range(all()), merge(chunks));
+        assertEquals(server.kv.range(getAll()), merge(chunks));
     }
 
     @Test
     @Tag("KV-27")
     void limitSetsMoreFlag() {
         putKeys(KEY_COUNT);
-        RangeRequest limited = all().toBuilder().setLimit(33).build();
-        RangeResponse merged = merge(stream(limited));
-        assertEquals(server.kv.range(limited), merged);
+        RangeRequest limitedRequest = getAll().toBuilder().setLimit(33).build();
+        RangeResponse merged = merge(readAllChunks(limitedRequest));
+        assertEquals(server.kv.range(limitedRequest), merged);
         assertTrue(merged.getMore());
         assertEquals(KEY_COUNT, merged.getCount());
     }
@@ -93,15 +93,15 @@ class RangeStreamSenderTest {
     @Tag("KV-28")
     void allChunksAreReadAtOneRevision() {
         putKeys(KEY_COUNT);
-        RangeResponse before = server.kv.range(all());
-        Iterator<RangeStreamResponse> stream = server.kv.rangeStream(all());
+        RangeResponse responseBeforeWrite = server.kv.range(getAll());
+        Iterator<RangeStreamResponse> stream = server.kv.rangeStream(getAll());
         List<RangeResponse> chunks = new ArrayList<>();
         chunks.add(stream.next().getRangeResponse());
 
         server.kv.put(put("zz", "written after the first chunk"));
         stream.forEachRemaining(chunk -> chunks.add(chunk.getRangeResponse()));
 
-        assertEquals(before, merge(chunks));
+        assertEquals(responseBeforeWrite, merge(chunks));
     }
 
     @Test
@@ -109,11 +109,11 @@ class RangeStreamSenderTest {
     void sortingAndRevisionFiltersAreUnimplemented() {
         String sortMessage = "RangeStream does not support custom sort orders";
         String filtersMessage = "RangeStream does not support revision filters";
-        RangeRequest.Builder range = all().toBuilder();
+        RangeRequest.Builder range = getAll().toBuilder();
         assertUnimplemented(sortMessage, range.setSortOrder(RangeRequest.SortOrder.DESCEND));
         range.setSortOrder(RangeRequest.SortOrder.ASCEND);
         assertUnimplemented(sortMessage, range.setSortTarget(RangeRequest.SortTarget.MOD));
-        range.clear().mergeFrom(all());
+        range.clear().mergeFrom(getAll());
         assertUnimplemented(filtersMessage, range.setMinModRevision(1));
         assertUnimplemented(filtersMessage, range.clearMinModRevision().setMaxModRevision(1));
         assertUnimplemented(filtersMessage, range.clearMaxModRevision().setMinCreateRevision(1));
@@ -121,27 +121,27 @@ class RangeStreamSenderTest {
         assertRejected(
                 Status.Code.OUT_OF_RANGE,
                 "etcdserver: mvcc: required revision is a future revision",
-                () -> stream(get("k").toBuilder().setRevision(9).build()));
+                () -> readAllChunks(get("k").toBuilder().setRevision(9).build()));
     }
 
     private void assertUnimplemented(String text, RangeRequest.Builder range) {
-        assertRejected(Status.Code.UNIMPLEMENTED, text, () -> stream(range.build()));
+        assertRejected(Status.Code.UNIMPLEMENTED, text, () -> readAllChunks(range.build()));
     }
 
     @Test
     @Tag("KV-30")
     void countOnlyReturnsOneChunk() {
         putKeys(KEY_COUNT);
-        List<RangeResponse> chunks = stream(all().toBuilder().setCountOnly(true).build());
+        List<RangeResponse> chunks = readAllChunks(getAll().toBuilder().setCountOnly(true).build());
         assertEquals(1, chunks.size());
         assertEquals(KEY_COUNT, chunks.getFirst().getCount());
-        assertEquals(server.kv.range(all()).getHeader(), chunks.getFirst().getHeader());
+        assertEquals(server.kv.range(getAll()).getHeader(), chunks.getFirst().getHeader());
     }
 
     @Test
     @Tag("KV-25")
     void emptyRangeReturnsOneChunkWithHeader() {
-        assertEquals(List.of(server.kv.range(all())), stream(all()));
+        assertEquals(List.of(server.kv.range(getAll())), readAllChunks(getAll()));
     }
 
     /** Uses more data than the client buffers, so that the server has to wait for the client. */
@@ -151,7 +151,7 @@ class RangeStreamSenderTest {
         putKeys(3000);
         AtomicReference<Iterator<RangeStreamResponse>> stream = new AtomicReference<>();
         Context.CancellableContext callContext = Context.current().withCancellation();
-        callContext.run(() -> stream.set(server.kv.rangeStream(all())));
+        callContext.run(() -> stream.set(server.kv.rangeStream(getAll())));
         stream.get().next();
 
         callContext.cancel(null);
@@ -166,12 +166,12 @@ class RangeStreamSenderTest {
             assertTrue(System.nanoTime() < deadline, "the call was not cancelled");
             Thread.onSpinWait();
         }
-        assertEquals(3000, server.kv.range(all()).getCount());
+        assertEquals(3000, server.kv.range(getAll()).getCount());
     }
 
-    private void putKeys(int keys) {
+    private void putKeys(int keyCount) {
         ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
-        for (int first = 0; first < keys; first += KEY_COUNT) {
+        for (int first = 0; first < keyCount; first += KEY_COUNT) {
             TxnRequest.Builder batch = TxnRequest.newBuilder();
             for (int i = first; i < first + KEY_COUNT; i++) {
                 batch.addSuccessBuilder()
@@ -183,9 +183,11 @@ class RangeStreamSenderTest {
         }
     }
 
-    private List<RangeResponse> stream(RangeRequest range) {
+    private List<RangeResponse> readAllChunks(RangeRequest range) {
         List<RangeResponse> chunks = new ArrayList<>();
-        server.kv.rangeStream(range).forEachRemaining(p -> chunks.add(p.getRangeResponse()));
+        server.kv
+                .rangeStream(range)
+                .forEachRemaining(response -> chunks.add(response.getRangeResponse()));
         return chunks;
     }
 

@@ -78,7 +78,7 @@ class RequestPoliciesTest {
         public void close() {}
     }
 
-    private void start(boolean auditAll, String... limits) {
+    private void startServer(boolean auditAll, String... limits) {
         MetricRegistry metrics = new MetricRegistry();
         server =
                 new TestServer(
@@ -140,7 +140,7 @@ class RequestPoliciesTest {
 
     @Test
     void writesAreAuditedWithKeysAndReadsAreNot() throws Exception {
-        start(false);
+        startServer(false);
         server.kv.put(put("a"));
         server.kv.range(get("a"));
         server.kv.txn(
@@ -158,11 +158,11 @@ class RequestPoliciesTest {
         LeaseGrpc.newBlockingStub(server.channel)
                 .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build());
         assertThrows(StatusRuntimeException.class, () -> server.kv.put(put("")));
-        AuditRecord first = records.peek();
+        AuditRecord firstRecord = records.peek();
         assertEquals(
                 "{\"method\":\"/etcdserverpb.KV/Put\",\"targets\":[{\"key\":\"a\"}],\"code\":\"OK\"}",
                 nextRecordJson());
-        assertEquals(2, first.revision());
+        assertEquals(2, firstRecord.revision());
         assertEquals(
                 "{\"method\":\"/etcdserverpb.KV/Txn\",\"targets\":[{\"key\":\"x\"},{\"key\":\"y\"}],\"code\":\"OK\"}",
                 nextRecordJson());
@@ -210,7 +210,7 @@ class RequestPoliciesTest {
 
     @Test
     void auditRecordsIncludeUserAndDeniedRequests() throws Exception {
-        start(false);
+        startServer(false);
         enableAuth();
         assertEquals(
                 "{\"method\":\"/etcdserverpb.Auth/UserAdd\",\"targets\":[{\"user\":\"root\"}],\"code\":\"OK\"}",
@@ -251,11 +251,11 @@ class RequestPoliciesTest {
     /** The rejection must be audited while the stream is still open. */
     @Test
     void rejectedWatchIsAudited() throws Exception {
-        start(false);
+        startServer(false);
         enableAuth();
         for (int i = 0; i < 7; i++) nextRecordJson();
         try (WatchClient watch = new WatchClient(server.channel)) {
-            watch.create("b");
+            watch.createWatch("b");
             assertEquals(
                     "{\"method\":\"/etcdserverpb.Watch/Watch\",\"targets\":[{\"key\":\"b\"}],\"code\":\"INVALID_ARGUMENT\",\"error\":\"etcdserver:"
                             + " user name is empty\"}",
@@ -265,7 +265,7 @@ class RequestPoliciesTest {
 
     @Test
     void readsAreAuditedInAuditAllMode() throws Exception {
-        start(true);
+        startServer(true);
         server.kv.range(get("a"));
         assertEquals(
                 "{\"method\":\"/etcdserverpb.KV/Range\",\"targets\":[{\"key\":\"a\"}],\"code\":\"OK\"}",
@@ -273,12 +273,12 @@ class RequestPoliciesTest {
     }
 
     /**
-     * The first request uses up ten seconds of the byte rate, so the next request would have to
-     * wait longer than the maximum and is rejected.
+     * The first request consumes more than ten seconds' worth of the byte rate limit. The next
+     * request would have to wait longer than the maximum delay, so it is rejected.
      */
     @Test
     void onlyRequestsOverTheirLimitAreRejected() throws Exception {
-        start(false, "prefix:/jobs/ bytes=10", "user:u bytes=10");
+        startServer(false, "prefix:/jobs/ bytes=10", "user:u bytes=10");
         server.kv.put(put("/jobs/" + "1".repeat(100)));
         StatusRuntimeException rejection =
                 assertThrows(StatusRuntimeException.class, () -> server.kv.put(put("/jobs/2")));
@@ -300,7 +300,7 @@ class RequestPoliciesTest {
 
     @Test
     void leasesAndLocksBypassGlobalLimit() throws Exception {
-        start(false, "all bytes=10");
+        startServer(false, "all bytes=10");
         server.kv.put(put("a".repeat(1000)));
         long lease =
                 LeaseGrpc.newBlockingStub(server.channel)
@@ -309,35 +309,35 @@ class RequestPoliciesTest {
         assertThrows(StatusRuntimeException.class, () -> server.kv.put(put("a")));
         LockGrpc.newBlockingStub(server.channel)
                 .lock(LockRequest.newBuilder().setName(bytes("l")).setLease(lease).build());
-        CompletableFuture<LeaseKeepAliveResponse> renewed = new CompletableFuture<>();
-        StreamObserver<LeaseKeepAliveRequest> renewals =
+        CompletableFuture<LeaseKeepAliveResponse> renewalResponse = new CompletableFuture<>();
+        StreamObserver<LeaseKeepAliveRequest> requestStream =
                 LeaseGrpc.newStub(server.channel)
                         .leaseKeepAlive(
                                 new StreamObserver<>() {
                                     @Override
                                     public void onNext(LeaseKeepAliveResponse response) {
-                                        renewed.complete(response);
+                                        renewalResponse.complete(response);
                                     }
 
                                     @Override
                                     public void onError(Throwable failure) {
-                                        renewed.completeExceptionally(failure);
+                                        renewalResponse.completeExceptionally(failure);
                                     }
 
                                     @Override
                                     public void onCompleted() {}
                                 });
-        renewals.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
-        assertEquals(60, renewed.get(30, TimeUnit.SECONDS).getTTL());
-        renewals.onCompleted();
+        requestStream.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+        assertEquals(60, renewalResponse.get(30, TimeUnit.SECONDS).getTTL());
+        requestStream.onCompleted();
     }
 
     @Test
     void malformedUnaryCallReleasesConcurrencySlot() throws Exception {
-        start(false, "all open=1");
+        startServer(false, "all open=1");
         var streamingPutMethod =
                 KVGrpc.getPutMethod().toBuilder().setType(MethodType.BIDI_STREAMING).build();
-        for (int requests : new int[] {0, 2}) {
+        for (int requestCount : new int[] {0, 2}) {
             CompletableFuture<Status> closeStatus = new CompletableFuture<>();
             var call = server.channel.newCall(streamingPutMethod, CallOptions.DEFAULT);
             call.start(
@@ -348,7 +348,7 @@ class RequestPoliciesTest {
                         }
                     },
                     new Metadata());
-            for (int i = 0; i < requests; i++) call.sendMessage(put("a"));
+            for (int i = 0; i < requestCount; i++) call.sendMessage(put("a"));
             call.halfClose();
 
             assertFalse(closeStatus.get(30, TimeUnit.SECONDS).isOk());
@@ -357,8 +357,8 @@ class RequestPoliciesTest {
     }
 
     @Test
-    void largeTxnListsWritesBeforeReads() throws Exception {
-        start(false);
+    void auditRecordOfLargeTxnListsWritesBeforeReads() throws Exception {
+        startServer(false);
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (int i = 0; i < 40; i++) txn.addSuccessBuilder().setRequestRange(get("read"));
         txn.addSuccessBuilder().setRequestPut(put("written"));
@@ -374,10 +374,10 @@ class RequestPoliciesTest {
      */
     @Test
     void eachWatchIsAuditedInAuditAllMode() throws Exception {
-        start(true);
+        startServer(true);
         try (WatchClient watch = new WatchClient(server.channel)) {
-            watch.create("a");
-            watch.create("b");
+            watch.createWatch("a");
+            watch.createWatch("b");
 
             assertEquals("a", records.take().targets().getFirst().name());
             assertEquals("b", records.take().targets().getFirst().name());

@@ -1,7 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
-import static io.quorate.engine.service.v3.TestRequests.all;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
+import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -60,28 +60,28 @@ class SnapshotSenderTest {
     void snapshotIsSentInBlobsFollowedByDigest() throws IOException {
         putKeys(1000);
         List<SnapshotResponse> messages = new ArrayList<>();
-        snapshot().forEachRemaining(messages::add);
+        requestSnapshot().forEachRemaining(messages::add);
 
-        SnapshotResponse last = messages.removeLast();
-        long total = 0;
-        for (SnapshotResponse message : messages) total += message.getBlob().size();
-        assertTrue(total > 1000 * 1024, total + " bytes");
-        long remaining = total;
+        SnapshotResponse digestMessage = messages.removeLast();
+        long totalBytes = 0;
+        for (SnapshotResponse message : messages) totalBytes += message.getBlob().size();
+        assertTrue(totalBytes > 1000 * 1024, totalBytes + " bytes");
+        long remainingBytes = totalBytes;
         for (SnapshotResponse message : messages) {
-            remaining -= message.getBlob().size();
-            assertEquals(remaining, message.getRemainingBytes());
+            remainingBytes -= message.getBlob().size();
+            assertEquals(remainingBytes, message.getRemainingBytes());
             assertEquals(
-                    Math.min(BLOB_BYTES, remaining + message.getBlob().size()),
+                    Math.min(BLOB_BYTES, remainingBytes + message.getBlob().size()),
                     message.getBlob().size());
             assertEquals("3.7.0", message.getVersion());
             assertFalse(message.hasHeader());
         }
-        assertEquals(0, last.getRemainingBytes());
-        assertEquals("3.7.0", last.getVersion());
-        messages.add(last);
-        try (BoltFile file = open(messages)) {
-            assertEquals(total, file.sizeInBytes());
-            assertArrayEquals(last.getBlob().toByteArray(), file.computeDigest());
+        assertEquals(0, digestMessage.getRemainingBytes());
+        assertEquals("3.7.0", digestMessage.getVersion());
+        messages.add(digestMessage);
+        try (BoltFile file = saveAndOpen(messages)) {
+            assertEquals(totalBytes, file.sizeInBytes());
+            assertArrayEquals(digestMessage.getBlob().toByteArray(), file.computeDigest());
         }
     }
 
@@ -92,10 +92,11 @@ class SnapshotSenderTest {
     void snapshotHasEtcdBuckets() throws IOException {
         server.kv.put(put("k", "v"));
         List<SnapshotResponse> messages = new ArrayList<>();
-        snapshot().forEachRemaining(messages::add);
-        try (BoltFile file = open(messages)) {
+        requestSnapshot().forEachRemaining(messages::add);
+        try (BoltFile file = saveAndOpen(messages)) {
             file.check();
-            List<String> names = file.bucketNames().stream().map(SnapshotSenderTest::text).toList();
+            List<String> bucketNames =
+                    file.bucketNames().stream().map(SnapshotSenderTest::text).toList();
             assertEquals(
                     List.of(
                             "alarm",
@@ -108,37 +109,38 @@ class SnapshotSenderTest {
                             "members",
                             "members_removed",
                             "meta"),
-                    names);
-            assertEquals("3.7.0", text(value(file, "meta", "storageVersion")));
-            assertEquals("3.7.0", text(value(file, "cluster", "clusterVersion")));
+                    bucketNames);
+            assertEquals("3.7.0", text(readValue(file, "meta", "storageVersion")));
+            assertEquals("3.7.0", text(readValue(file, "cluster", "clusterVersion")));
             assertEquals(
                     "{\"voters\":["
                             + Long.toUnsignedString(server.node.memberId())
                             + "],\"auto_leave\":false}",
-                    text(value(file, "meta", "confState")));
+                    text(readValue(file, "meta", "confState")));
             assertArrayEquals(
-                    longBytes(server.node.appliedIndex()), value(file, "meta", "consistent_index"));
-            assertArrayEquals(longBytes(server.node.term()), value(file, "meta", "term"));
+                    longBytes(server.node.appliedIndex()),
+                    readValue(file, "meta", "consistent_index"));
+            assertArrayEquals(longBytes(server.node.term()), readValue(file, "meta", "term"));
         }
     }
 
     /** The read view is opened before the first message, so later writes are not included. */
     @Test
     @Tag("MA-14")
-    void concurrentWritesSucceedAndAreExcluded() throws IOException {
+    void concurrentWritesSucceedAndAreNotInSnapshot() throws IOException {
         putKeys(3000);
-        Iterator<SnapshotResponse> stream = snapshot();
+        Iterator<SnapshotResponse> stream = requestSnapshot();
         List<SnapshotResponse> messages = new ArrayList<>();
         messages.add(stream.next());
-        long snapshotRevision = server.kv.range(all()).getHeader().getRevision();
+        long snapshotRevision = server.kv.range(getAll()).getHeader().getRevision();
         server.kv.put(put("zz", "written after the first blob"));
         stream.forEachRemaining(messages::add);
 
         long newestRevision = 0;
-        try (BoltFile file = open(messages);
+        try (BoltFile file = saveAndOpen(messages);
                 BoltCursor cursor = file.cursor(utf8("key"), null, null)) {
             file.check();
-            assertArrayEquals(file.digest().orElseThrow(), file.computeDigest());
+            assertArrayEquals(file.storedDigest().orElseThrow(), file.computeDigest());
             while (cursor.next()) newestRevision = ByteBuffer.wrap(cursor.key()).getLong();
         }
         assertEquals(snapshotRevision, newestRevision);
@@ -150,7 +152,7 @@ class SnapshotSenderTest {
         putKeys(3000);
         AtomicReference<Iterator<SnapshotResponse>> stream = new AtomicReference<>();
         Context.CancellableContext callContext = Context.current().withCancellation();
-        callContext.run(() -> stream.set(snapshot()));
+        callContext.run(() -> stream.set(requestSnapshot()));
         stream.get().next();
 
         callContext.cancel(null);
@@ -167,17 +169,17 @@ class SnapshotSenderTest {
         }
     }
 
-    private Iterator<SnapshotResponse> snapshot() {
+    private Iterator<SnapshotResponse> requestSnapshot() {
         return server.maintenance.snapshot(SnapshotRequest.getDefaultInstance());
     }
 
-    private BoltFile open(List<SnapshotResponse> messages) throws IOException {
+    private BoltFile saveAndOpen(List<SnapshotResponse> messages) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         for (SnapshotResponse message : messages) message.getBlob().writeTo(bytes);
         return BoltFile.open(Files.write(directory.resolve("snapshot.db"), bytes.toByteArray()));
     }
 
-    private static byte[] value(BoltFile file, String bucket, String key) {
+    private static byte[] readValue(BoltFile file, String bucket, String key) {
         try (BoltCursor cursor = file.cursor(utf8(bucket), utf8(key), null)) {
             assertTrue(cursor.next());
             assertEquals(key, text(cursor.key()));
@@ -185,9 +187,9 @@ class SnapshotSenderTest {
         }
     }
 
-    private void putKeys(int keys) {
+    private void putKeys(int keyCount) {
         ByteString value = ByteString.copyFrom(new byte[1 << 10]);
-        for (int first = 0; first < keys; first += 100) {
+        for (int first = 0; first < keyCount; first += 100) {
             TxnRequest.Builder batch = TxnRequest.newBuilder();
             for (int i = first; i < first + 100; i++) {
                 batch.addSuccessBuilder()

@@ -4,8 +4,8 @@ import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.delete;
 import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.txnOf;
-import static io.quorate.engine.service.v3.WatchClient.key;
-import static io.quorate.engine.service.v3.WatchClient.range;
+import static io.quorate.engine.service.v3.WatchClient.keyRequest;
+import static io.quorate.engine.service.v3.WatchClient.rangeRequest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -51,9 +51,9 @@ import java.util.stream.IntStream;
 @EnumSource
 class WatchServiceTest {
     private static final int MAX_REQUEST_BYTES = 64 << 10;
-    private static final int FRAGMENT_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
+    private static final int MAX_FRAGMENT_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
 
-    enum Host {
+    enum ServerType {
         NATIVE,
         GRPC_JAVA
     }
@@ -73,15 +73,15 @@ class WatchServiceTest {
     private final ManagedChannel channel;
     private final WatchClient client;
 
-    WatchServiceTest(Host host) {
+    WatchServiceTest(ServerType serverType) {
         nativeServer =
-                switch (host) {
+                switch (serverType) {
                     case NATIVE -> Optional.of(new NativeGrpcServer(server.services));
                     case GRPC_JAVA -> Optional.empty();
                 };
         channel =
                 nativeServer
-                        .map(started -> TestServer.newChannel(started.port()))
+                        .map(grpcServer -> TestServer.newChannel(grpcServer.port()))
                         .orElse(server.channel);
         client = new WatchClient(channel);
     }
@@ -100,17 +100,17 @@ class WatchServiceTest {
     @Tag("WA-03")
     @Tag("WA-12")
     void watchesOnOneStreamReceiveOnlyTheirKeys() {
-        put("a", "0", 2);
-        client.create("a");
-        client.create(range("b", "d"));
+        putAndAssertRevision("a", "0", 2);
+        client.createWatch("a");
+        client.createWatch(rangeRequest("b", "d"));
         client.expect("0 created @2", "1 created @2");
-        put("a", "1", 3);
-        put("c", "1", 4);
+        putAndAssertRevision("a", "1", 3);
+        putAndAssertRevision("c", "1", 4);
         server.kv.deleteRange(delete("a"));
         client.expect("0 @3: PUT a=1 3", "1 @4: PUT c=1 4", "0 @5: DELETE a= 5");
     }
 
-    private void put(String key, String value, long revision) {
+    private void putAndAssertRevision(String key, String value, long revision) {
         assertEquals(
                 revision, server.kv.put(TestRequests.put(key, value)).getHeader().getRevision());
     }
@@ -121,13 +121,13 @@ class WatchServiceTest {
     @Tag("WA-18")
     @Tag("SE-27")
     void eventsAndHeadersHaveAllFields() {
-        client.create("a");
+        client.createWatch("a");
         WatchResponse created = client.next();
         assertEquals(server.node.clusterId(), created.getHeader().getClusterId());
         assertEquals(server.node.memberId(), created.getHeader().getMemberId());
         assertEquals(server.node.term(), created.getHeader().getRaftTerm());
-        put("a", "1", 2);
-        put("a", "2", 3);
+        putAndAssertRevision("a", "1", 2);
+        putAndAssertRevision("a", "2", 3);
         server.kv.deleteRange(delete("a"));
         Event first = client.next().getEvents(0);
         assertEquals(first.getKv().getCreateRevision(), first.getKv().getModRevision());
@@ -152,7 +152,7 @@ class WatchServiceTest {
     @Tag("WA-20")
     @Tag("WA-22")
     void txnIsOneResponseBothLiveAndReplayed() {
-        client.create(range("a", "z"));
+        client.createWatch(rangeRequest("a", "z"));
         client.expect("0 created @1");
         server.kv.txn(
                 txnOf(
@@ -161,11 +161,11 @@ class WatchServiceTest {
                         op(TestRequests.put("b", "3"))));
         server.kv.deleteRange(
                 DeleteRangeRequest.newBuilder().setKey(bytes("a")).setRangeEnd(bytes("c")).build());
-        String first = "PUT c=1 2, PUT a=2 2, PUT b=3 2";
-        String second = "DELETE a= 3, DELETE b= 3";
-        client.expect("0 @2: " + first, "0 @3: " + second);
-        client.create(range("a", "z").setStartRevision(1));
-        client.expect("1 created @3", "1 @3: " + first + ", " + second);
+        String putEvents = "PUT c=1 2, PUT a=2 2, PUT b=3 2";
+        String deleteEvents = "DELETE a= 3, DELETE b= 3";
+        client.expect("0 @2: " + putEvents, "0 @3: " + deleteEvents);
+        client.createWatch(rangeRequest("a", "z").setStartRevision(1));
+        client.expect("1 created @3", "1 @3: " + putEvents + ", " + deleteEvents);
     }
 
     @Test
@@ -173,10 +173,10 @@ class WatchServiceTest {
     @Tag("WA-09")
     @Tag("WA-13")
     void invalidWatchIsCreatedAndCanceledInOneResponse() {
-        client.create(key("a").setWatchId(7));
-        client.create(key("a").setWatchId(7));
-        client.create(range("b", "a"));
-        client.create(key("a").setStartRevision(-1));
+        client.createWatch(keyRequest("a").setWatchId(7));
+        client.createWatch(keyRequest("a").setWatchId(7));
+        client.createWatch(rangeRequest("b", "a"));
+        client.createWatch(keyRequest("a").setStartRevision(-1));
         client.expect(
                 "7 created @1",
                 "-1 created canceled @1: mvcc: duplicate watch ID provided on the WatchStream",
@@ -189,24 +189,24 @@ class WatchServiceTest {
     @Tag("WA-11")
     @Tag("T9")
     void compactedWatchIsCreatedThenCanceled() {
-        put("a", "1", 2);
+        putAndAssertRevision("a", "1", 2);
         server.kv.deleteRange(delete("a"));
-        put("b", "1", 4);
+        putAndAssertRevision("b", "1", 4);
         server.kv.compact(CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build());
-        client.create(key("a").setStartRevision(2));
+        client.createWatch(keyRequest("a").setStartRevision(2));
         client.expect("0 created @4", "0 canceled compacted 3 @0");
-        client.create(key("a").setStartRevision(3));
+        client.createWatch(keyRequest("a").setStartRevision(3));
         client.expect("1 created @4", "1 @4: DELETE a= 3");
     }
 
     @Test
     @Tag("WA-27")
     void cancelIsAcknowledgedOnlyForKnownWatch() {
-        client.create("a");
-        client.cancel(99);
-        client.cancel(0);
-        client.cancel(0);
-        client.create("a");
+        client.createWatch("a");
+        client.cancelWatch(99);
+        client.cancelWatch(0);
+        client.cancelWatch(0);
+        client.createWatch("a");
         client.expect("0 created @1", "0 canceled @1", "1 created @1");
     }
 
@@ -214,37 +214,41 @@ class WatchServiceTest {
     @Tag("WA-14")
     @Tag("WA-15")
     void appliesFiltersAndPrevKv() {
-        put("a", "0", 2);
-        client.create(key("a").setPrevKv(true));
-        client.create(key("a").addFilters(FilterType.NOPUT));
-        client.create(key("a").addFilters(FilterType.NODELETE));
+        putAndAssertRevision("a", "0", 2);
+        client.createWatch(keyRequest("a").setPrevKv(true));
+        client.createWatch(keyRequest("a").addFilters(FilterType.NOPUT));
+        client.createWatch(keyRequest("a").addFilters(FilterType.NODELETE));
         client.expect("0 created @2", "1 created @2", "2 created @2");
-        put("a", "1", 3);
+        putAndAssertRevision("a", "1", 3);
         List<String> puts = readSorted(2);
         assertEquals(List.of("0 @3: PUT a=1 3 was 0", "2 @3: PUT a=1 3"), puts);
         server.kv.deleteRange(delete("a"));
         assertEquals(List.of("0 @4: DELETE a= 4 was 1", "1 @4: DELETE a= 4"), readSorted(2));
-        put("a", "2", 5);
+        putAndAssertRevision("a", "2", 5);
         assertEquals(List.of("0 @5: PUT a=2 5", "2 @5: PUT a=2 5"), readSorted(2));
     }
 
     /**
-     * Reads and sorts messages, because watches receive the same revision in no particular order.
+     * Reads messages and sorts them, because the order in which different watches receive the
+     * events of one revision is unspecified.
      */
-    private List<String> readSorted(int messages) {
-        return IntStream.range(0, messages).mapToObj(i -> client.nextFormatted()).sorted().toList();
+    private List<String> readSorted(int messageCount) {
+        return IntStream.range(0, messageCount)
+                .mapToObj(i -> client.nextFormatted())
+                .sorted()
+                .toList();
     }
 
     @Test
     @Tag("WA-08")
     @Tag("T10")
     void watchAtFutureRevisionWaitsForIt() {
-        client.create(key("a").setStartRevision(4));
+        client.createWatch(keyRequest("a").setStartRevision(4));
         client.expect("0 created @1");
-        put("a", "1", 2);
+        putAndAssertRevision("a", "1", 2);
         client.requestProgress();
-        put("a", "2", 3);
-        put("a", "3", 4);
+        putAndAssertRevision("a", "2", 3);
+        putAndAssertRevision("a", "3", 4);
         client.expect("0 @4: PUT a=3 4");
         client.requestProgress();
         client.expect("-1 @4");
@@ -256,14 +260,14 @@ class WatchServiceTest {
     @Tag("T5")
     void requestedProgressFollowsPendingEvents() {
         client.requestProgress();
-        client.create("a");
-        client.create("b");
+        client.createWatch("a");
+        client.createWatch("b");
         client.expect("0 created @1", "1 created @1");
-        put("a", "1", 2);
-        put("c", "1", 3);
+        putAndAssertRevision("a", "1", 2);
+        putAndAssertRevision("c", "1", 3);
         client.requestProgress();
         client.expect("0 @2: PUT a=1 2", "-1 @3");
-        client.cancel(1);
+        client.cancelWatch(1);
         client.requestProgress();
         client.expect("1 canceled @3", "-1 @3");
     }
@@ -273,10 +277,10 @@ class WatchServiceTest {
     @Tag("WA-35")
     @Tag("FL-96")
     void idleWatchGetsPeriodicProgressNotifications() {
-        client.create("b");
-        client.create(key("a").setProgressNotify(true));
+        client.createWatch("b");
+        client.createWatch(keyRequest("a").setProgressNotify(true));
         client.expect("0 created @1", "1 created @1", "1 @1", "1 @1");
-        put("z", "1", 2);
+        putAndAssertRevision("z", "1", 2);
         String notification = client.nextFormatted();
         while (notification.equals("1 @1")) {
             notification = client.nextFormatted();
@@ -287,15 +291,15 @@ class WatchServiceTest {
     @Test
     @Tag("WA-21")
     void largeResponseIsFragmentedOnlyOnRequest() {
-        client.create(range("a", "z").setFragment(true));
-        client.create(range("a", "z"));
+        client.createWatch(rangeRequest("a", "z").setFragment(true));
+        client.createWatch(rangeRequest("a", "z"));
         client.expect("0 created @1", "1 created @1");
         String value = "v".repeat(MAX_REQUEST_BYTES / 20);
-        int puts = 0;
-        while (puts * value.length() < 3 * FRAGMENT_BYTES) {
+        int putCount = 0;
+        while (putCount * value.length() < 3 * MAX_FRAGMENT_BYTES) {
             List<RequestOp> ops = new ArrayList<>();
             for (int i = 0; i < 15; i++) {
-                ops.add(op(TestRequests.put("k" + String.format("%04d", puts++), value)));
+                ops.add(op(TestRequests.put("k" + String.format("%04d", putCount++), value)));
             }
             server.kv.txn(txnOf(ops.toArray(RequestOp[]::new)));
             client.next();
@@ -305,31 +309,34 @@ class WatchServiceTest {
                 DeleteRangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l")).build());
         client.next();
         client.next();
-        client.create(
-                range("a", "z")
+        client.createWatch(
+                rangeRequest("a", "z")
                         .setFragment(true)
                         .setPrevKv(true)
                         .addFilters(FilterType.NOPUT)
                         .setStartRevision(1));
         client.next();
-        int events = 0;
+        int eventCount = 0;
         int fragmentCount = 0;
         WatchResponse fragment;
         do {
             fragment = client.next();
             fragmentCount++;
-            events += fragment.getEventsCount();
-            assertTrue(fragment.getSerializedSize() < FRAGMENT_BYTES);
+            eventCount += fragment.getEventsCount();
+            assertTrue(fragment.getSerializedSize() < MAX_FRAGMENT_BYTES);
             assertEquals(2, fragment.getWatchId());
         } while (fragment.getFragment());
-        assertEquals(puts, events);
+        assertEquals(putCount, eventCount);
         assertEquals(4, fragmentCount);
-        client.create(
-                range("a", "z").setPrevKv(true).addFilters(FilterType.NOPUT).setStartRevision(1));
+        client.createWatch(
+                rangeRequest("a", "z")
+                        .setPrevKv(true)
+                        .addFilters(FilterType.NOPUT)
+                        .setStartRevision(1));
         client.next();
         WatchResponse unfragmented = client.next();
         assertFalse(unfragmented.getFragment());
-        assertEquals(puts, unfragmented.getEventsCount());
+        assertEquals(putCount, unfragmented.getEventsCount());
     }
 
     @Test
@@ -337,23 +344,23 @@ class WatchServiceTest {
     @Tag("T7")
     void slowClientLosesNoEventsAndDoesNotBlockOthers() {
         try (WatchClient slowClient = new WatchClient(channel, new Metadata(), 1)) {
-            slowClient.create("k");
+            slowClient.createWatch("k");
             slowClient.expect("0 created @1");
-            client.create("k");
+            client.createWatch("k");
             client.expect("0 created @1");
             String value = "v".repeat(20_000);
-            int writes = 300;
-            for (int i = 0; i < writes; i++) {
+            int writeCount = 300;
+            for (int i = 0; i < writeCount; i++) {
                 server.kv.put(TestRequests.put("k", value + i));
                 assertEquals(i + 2, client.next().getHeader().getRevision());
             }
             assertEquals(1, hub.slowWatcherCount());
             assertTrue(
-                    hub.pendingEventCount() < writes / 2,
+                    hub.pendingEventCount() < writeCount / 2,
                     hub.pendingEventCount() + " events are pending");
             slowClient.request(Integer.MAX_VALUE);
             long lastRevision = 1;
-            while (lastRevision < writes + 1) {
+            while (lastRevision < writeCount + 1) {
                 for (Event event : slowClient.next().getEventsList()) {
                     assertEquals(++lastRevision, event.getKv().getModRevision());
                     assertEquals(
@@ -371,18 +378,18 @@ class WatchServiceTest {
     void cancelledCallsReleaseTheirWatchers() {
         for (int i = 0; i < 20; i++) {
             try (WatchClient abandonedClient = new WatchClient(channel)) {
-                abandonedClient.create(key("a").setProgressNotify(true));
+                abandonedClient.createWatch(keyRequest("a").setProgressNotify(true));
                 abandonedClient.expect("0 created @1");
             }
         }
-        client.create("a");
+        client.createWatch("a");
         client.expect("0 created @1");
-        awaitStreams(1);
+        awaitStreamCount(1);
         assertEquals(1, hub.watcherCount());
     }
 
     /** Waits for the stream count, because the server observes cancellation asynchronously. */
-    private void awaitStreams(int expected) {
+    private void awaitStreamCount(int expected) {
         long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
         while (hub.openStreamCount() != expected && System.nanoTime() < deadline) {
             Thread.onSpinWait();
@@ -393,20 +400,20 @@ class WatchServiceTest {
     @Test
     @Tag("WA-31")
     void serverStopClosesTheCall() {
-        client.create("a");
+        client.createWatch("a");
         client.expect("0 created @1");
         hub.close();
-        Status closeStatus = client.awaitStatus();
+        Status closeStatus = client.awaitCloseStatus();
         assertEquals(Status.Code.UNAVAILABLE, closeStatus.getCode());
         assertEquals("etcdserver: server stopped", closeStatus.getDescription());
     }
 
     @Test
     void halfClosedClientStillReceivesEvents() {
-        client.create("a");
+        client.createWatch("a");
         client.halfClose();
         client.expect("0 created @1");
-        put("a", "1", 2);
+        putAndAssertRevision("a", "1", 2);
         client.expect("0 @2: PUT a=1 2");
     }
 
@@ -424,7 +431,7 @@ class WatchServiceTest {
                                                         .build())
                                         .build())
                         .build());
-        client.create("a");
+        client.createWatch("a");
         client.expect("0 created @1");
     }
 
@@ -433,17 +440,17 @@ class WatchServiceTest {
     void requestsAreNotReadWhileResponsesAreBacklogged() {
         try (WatchClient slowClient = new WatchClient(channel, new Metadata(), 1)) {
             // The responses exceed the client's flow-control window.
-            int requests = 40_000;
-            for (int i = 0; i < requests; i++) {
-                slowClient.create("k" + i);
+            int requestCount = 40_000;
+            for (int i = 0; i < requestCount; i++) {
+                slowClient.createWatch("k" + i);
             }
             slowClient.expect("0 created @1");
-            assertTrue(hub.watcherCount() < requests);
+            assertTrue(hub.watcherCount() < requestCount);
             slowClient.request(Integer.MAX_VALUE);
-            for (int i = 1; i < requests; i++) {
+            for (int i = 1; i < requestCount; i++) {
                 assertEquals(i, slowClient.next().getWatchId());
             }
-            assertEquals(requests, hub.watcherCount());
+            assertEquals(requestCount, hub.watcherCount());
         }
     }
 
@@ -451,9 +458,9 @@ class WatchServiceTest {
     @Tag("ME-31")
     @Tag("ME-36")
     void watchMetricsAreExported() {
-        client.create("a");
+        client.createWatch("a");
         client.expect("0 created @1");
-        put("a", "1", 2);
+        putAndAssertRevision("a", "1", 2);
         client.expect("0 @2: PUT a=1 2");
         String metrics = server.metricsText();
         for (String sample :

@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Optional;
 
 /** Fuzz target for {@code /members/hashkv} requests. */
-class PeerProbeEndpointsFuzzTest {
+class PeerStatusEndpointsFuzzTest {
     @FuzzTarget(maxLength = 512)
     void revision(byte[] input) {
-        Optional<Long> revision = PeerProbeEndpoints.parseRevision(new String(input, UTF_8));
+        Optional<Long> revision = PeerStatusEndpoints.parseRevision(new String(input, UTF_8));
         if (revision.isEmpty()) return;
         assertEquals(
                 revision,
-                PeerProbeEndpoints.parseRevision("{\"revision\":" + revision.get() + "}"));
+                PeerStatusEndpoints.parseRevision("{\"revision\":" + revision.get() + "}"));
     }
 
     static List<String> revisionSeeds() {

@@ -32,9 +32,9 @@ import java.util.concurrent.CompletionException;
 /**
  * The peer endpoints for liveness probes, replication progress, downgrade status and data hashes.
  */
-final class PeerProbeEndpoints implements HttpService {
+final class PeerStatusEndpoints implements HttpService {
     private static final int MAX_BODY_BYTES = 64 << 10;
-    private static final Header TEXT =
+    private static final Header TEXT_CONTENT_TYPE =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "text/plain");
     private static final String ERROR_PREFIX = "etcdserver: ";
 
@@ -46,7 +46,7 @@ final class PeerProbeEndpoints implements HttpService {
      *
      * @param clock supplies the time in probe responses, from which peers estimate clock skew
      */
-    PeerProbeEndpoints(Node node, Clock clock) {
+    PeerStatusEndpoints(Node node, Clock clock) {
         this.node = node;
         this.clock = clock;
     }
@@ -54,10 +54,10 @@ final class PeerProbeEndpoints implements HttpService {
     @Override
     public void routing(HttpRules rules) {
         rules.any("/raft/probing", this::handleProbe);
-        rules.any("/downgrade/enabled", PlainResponses.getOnly(this::handleDowngradeEnabled));
-        rules.any("/members/progress", PlainResponses.getOnly(this::handleProgress));
-        rules.any("/members/hashkv", PlainResponses.getOnly(this::handleHashKv));
-        rules.any("/members/hashv2", PlainResponses.getOnly(this::handleHashV2));
+        rules.any("/downgrade/enabled", PlainResponses.allowOnlyGet(this::handleDowngradeEnabled));
+        rules.any("/members/progress", PlainResponses.allowOnlyGet(this::handleProgress));
+        rules.any("/members/hashkv", PlainResponses.allowOnlyGet(this::handleHashKv));
+        rules.any("/members/hashv2", PlainResponses.allowOnlyGet(this::handleHashV2));
     }
 
     private void handleProbe(ServerRequest request, ServerResponse response) {
@@ -91,7 +91,7 @@ final class PeerProbeEndpoints implements HttpService {
                     "failed linearized read: " + Objects.requireNonNull(e.getCause()).getMessage());
             return;
         }
-        response.header(TEXT);
+        response.header(TEXT_CONTENT_TYPE);
         PlainResponses.send(
                 request, response, Boolean.toString(node.state().downgrade().enabled()));
     }
@@ -115,13 +115,15 @@ final class PeerProbeEndpoints implements HttpService {
             response.header(ClusterIdHeader.of(node));
             response.header(PlainResponses.APPLICATION_JSON);
             PlainResponses.send(request, response, toJson(hash));
-        } catch (EtcdException rejection) {
-            String text = rejection.error().message();
+        } catch (EtcdException e) {
+            String errorMessage = e.error().message();
             PlainResponses.sendError(
                     request,
                     response,
                     Status.BAD_REQUEST_400,
-                    text.startsWith(ERROR_PREFIX) ? text.substring(ERROR_PREFIX.length()) : text);
+                    errorMessage.startsWith(ERROR_PREFIX)
+                            ? errorMessage.substring(ERROR_PREFIX.length())
+                            : errorMessage);
         }
     }
 
@@ -159,8 +161,8 @@ final class PeerProbeEndpoints implements HttpService {
             hash = Optional.empty();
         }
         if (hash.isEmpty()) {
-            String text = "no hash is recorded for index " + indexParameter;
-            PlainResponses.sendError(request, response, Status.BAD_REQUEST_400, text);
+            String errorMessage = "no hash is recorded for index " + indexParameter;
+            PlainResponses.sendError(request, response, Status.BAD_REQUEST_400, errorMessage);
             return;
         }
         response.header(ClusterIdHeader.of(node));
@@ -190,7 +192,7 @@ final class PeerProbeEndpoints implements HttpService {
         String json =
                 request.query()
                         .first("revision")
-                        .map(text -> "{\"revision\":" + text + "}")
+                        .map(revisionParameter -> "{\"revision\":" + revisionParameter + "}")
                         .orElseGet(() -> readBody(request));
         return parseRevision(json);
     }

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  *
  * <p>The snapshot has 96 MiB; {@code -Dstorage.scale=K} multiplies that by K.
  */
-public abstract class InstallContract {
+public abstract class SnapshotInstallContract {
     static final int VALUE_BYTES = 8 << 10;
     static final int HEAP_MIB = 48;
     static final long OLD_INDEX = 3;
@@ -66,13 +66,13 @@ public abstract class InstallContract {
         return (96L << 20) / VALUE_BYTES * Seeds.scaled(1);
     }
 
-    private StateStore open() {
+    private StateStore openState() {
         return provider()
                 .openState(TestStorageEnv.forDirectory(directory).with(smallHeapSettings()));
     }
 
     private void writeOldState() {
-        StateStore store = open();
+        StateStore store = openState();
         for (long i = 1; i <= OLD_INDEX; i++) {
             WriteBatch batch = new WriteBatch();
             batch.put(StateStoreContract.KEYS, WriterProcess.key(i), WriterProcess.data(i));
@@ -126,7 +126,7 @@ public abstract class InstallContract {
 
     /** Verifies every key of the old or the new state, and returns true if it is the new one. */
     private boolean verifyAndCheckInstalled() {
-        StateStore store = open();
+        StateStore store = openState();
         try (ReadView view = store.view();
                 Cursor cursor = view.cursor(StateStoreContract.KEYS, null, null, false)) {
             boolean installed = view.applied().index() >= NEW_INDEX;

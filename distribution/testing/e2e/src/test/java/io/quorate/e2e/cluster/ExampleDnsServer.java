@@ -15,17 +15,17 @@ import java.util.stream.IntStream;
  * rotates the order of records in each response. {@code infra1} has two addresses, and {@code
  * infra2} has none until a line arrives on standard input.
  */
-final class ExampleZone {
-    private ExampleZone() {}
+final class ExampleDnsServer {
+    private ExampleDnsServer() {}
 
     /** Returns the command that starts this server. */
     static String command() throws URISyntaxException {
         return "%s/bin/java -XX:TieredStopAtLevel=1 -XX:-UsePerfData -cp %s:%s %s"
                 .formatted(
                         System.getProperty("java.home"),
-                        codeLocation(ExampleZone.class),
+                        codeLocation(ExampleDnsServer.class),
                         codeLocation(FakeNameServer.class),
-                        ExampleZone.class.getName());
+                        ExampleDnsServer.class.getName());
     }
 
     private static Path codeLocation(Class<?> type) throws URISyntaxException {
@@ -37,8 +37,8 @@ final class ExampleZone {
                 new FakeNameServer(
                         new InetSocketAddress(NamespaceNetwork.NAME_SERVER, 53), Map.of())) {
             dns.rotateRecords()
-                    .serve("_etcd-server._tcp.example.com", memberRecords(2380))
-                    .serve("_etcd-client._tcp.example.com", memberRecords(2379))
+                    .serve("_etcd-server._tcp.example.com", srvRecords(2380))
+                    .serve("_etcd-client._tcp.example.com", srvRecords(2379))
                     .addHost("infra0.example.com", "10.0.1.10")
                     .addHost("infra1.example.com", "10.0.1.11", "10.0.1.111");
             System.out.println("ready");
@@ -46,7 +46,7 @@ final class ExampleZone {
         }
     }
 
-    private static Service[] memberRecords(int port) {
+    private static Service[] srvRecords(int port) {
         return IntStream.range(0, 3)
                 .mapToObj(i -> new Service(0, 0, port, "infra" + i + ".example.com"))
                 .toArray(Service[]::new);

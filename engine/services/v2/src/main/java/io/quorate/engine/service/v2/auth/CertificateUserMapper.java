@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /** Maps a client certificate to a user name, if certificate authentication is enabled. */
-public record CertificateUsers(Function<X509Certificate, Optional<String>> mapper) {
-    Optional<String> userOf(V2RequestContext call) {
-        List<Certificate> chain = call.certificates();
+public record CertificateUserMapper(Function<X509Certificate, Optional<String>> mapper) {
+    Optional<String> userOf(V2RequestContext requestContext) {
+        List<Certificate> chain = requestContext.certificates();
         return !chain.isEmpty() && chain.getFirst() instanceof X509Certificate leaf
                 ? mapper.apply(leaf)
                 : Optional.empty();
