@@ -65,7 +65,7 @@ final class MemoryStateStore implements StateStore {
 
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
-        currentRoot();
+        requireUsable();
         MemorySnapshotInstaller newInstaller = new MemorySnapshotInstaller(position);
         if (!installer.compareAndSet(null, newInstaller)) {
             throw new IllegalStateException("another snapshot installer is open; close it first");
@@ -86,12 +86,12 @@ final class MemoryStateStore implements StateStore {
 
     @Override
     public void defragment() {
-        currentRoot();
+        requireUsable();
     }
 
     @Override
     public void verify() {
-        currentRoot();
+        requireUsable();
     }
 
     @Override
@@ -106,6 +106,11 @@ final class MemoryStateStore implements StateStore {
         Root current = root;
         if (closed) throw new StorageException.ClosedException("in-memory state store");
         return current;
+    }
+
+    /** Throws whatever {@link #currentRoot} throws, for callers that do not need its result. */
+    private void requireUsable() {
+        currentRoot();
     }
 
     /** One tree per keyspace, indexed by keyspace ID, and their approximate heap usage. */
@@ -283,7 +288,7 @@ final class MemoryStateStore implements StateStore {
         public void commit() {
             requireOpen();
             synchronized (commitLock) {
-                MemoryStateStore.this.currentRoot();
+                MemoryStateStore.this.requireUsable();
                 root = new Root(position, editor.build());
             }
             close();

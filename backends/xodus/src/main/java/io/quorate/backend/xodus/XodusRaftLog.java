@@ -155,6 +155,11 @@ final class XodusRaftLog implements RaftLog {
         return metadata;
     }
 
+    /** Throws whatever {@link #currentMetadata} throws, for callers that do not need its result. */
+    private void requireUsable() {
+        currentMetadata();
+    }
+
     @Override
     public @Nullable LogIdentity identity() {
         synchronized (lock) {
@@ -186,7 +191,7 @@ final class XodusRaftLog implements RaftLog {
     @Override
     public long durableIndex() {
         synchronized (lock) {
-            currentMetadata();
+            requireUsable();
             return durableIndex;
         }
     }
@@ -593,7 +598,7 @@ final class XodusRaftLog implements RaftLog {
     @Override
     public long sizeOnDisk() {
         synchronized (lock) {
-            currentMetadata();
+            requireUsable();
         }
         return database.sizeOnDisk();
     }

@@ -26,7 +26,7 @@ class ChecksummedLogFilesTest {
             new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY));
 
     @Test
-    void fileRemovedAfterCaptureIsKeptUntilNextCheckpoint() throws IOException {
+    void fileDeletedDuringCheckpointIsKeptUntilNextCheckpoint() throws IOException {
         XodusSettings settings = new XodusSettings(FILE_BYTES, 1024, 1 << 20);
         ChecksummedLogFiles files =
                 ChecksummedLogFiles.create(disk, DIRECTORY, "a", settings, failureLatch);

@@ -71,7 +71,7 @@ public final class SimulatedLog implements RaftLog {
         failure = new StorageException.FatalException("the simulated disk failed", null);
     }
 
-    /** Makes all writes fail for lack of space until {@link #freeSpace}. */
+    /** Makes appends and resets fail for lack of space until {@link #freeSpace}. */
     public synchronized void fillDisk() {
         diskFull = true;
     }

@@ -198,7 +198,7 @@ public final class FileStateStore implements StateStore {
 
     @Override
     public LogPosition durableApplied() {
-        currentVersion();
+        requireUsable();
         return durableApplied;
     }
 
@@ -594,7 +594,7 @@ public final class FileStateStore implements StateStore {
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
         synchronized (lock) {
-            currentVersion();
+            requireUsable();
             if (installer != null) {
                 throw new IllegalStateException(
                         "another snapshot installer is open; close it first");
@@ -622,7 +622,7 @@ public final class FileStateStore implements StateStore {
         try {
             manifestLock.lock();
             try {
-                currentVersion();
+                requireUsable();
                 List<SsTable> tables = installedTable == null ? List.of() : List.of(installedTable);
                 writeManifest(position, liveBytes, tables, installedTable);
                 for (SsTable table : version.resources().tables()) table.markObsolete();
@@ -664,7 +664,7 @@ public final class FileStateStore implements StateStore {
         commitLock.lock();
         try {
             synchronized (lock) {
-                currentVersion();
+                requireUsable();
                 replacedResources = freezeAndRequestSync(flushFuture);
             }
         } finally {
@@ -739,6 +739,11 @@ public final class FileStateStore implements StateStore {
         StorageException cause = failure;
         if (cause != null) throw cause;
         return version;
+    }
+
+    /** Throws whatever {@link #currentVersion} throws, for callers that do not need its result. */
+    private void requireUsable() {
+        currentVersion();
     }
 
     /** Closes an SSTable that is no longer referenced, and deletes it if it is obsolete. */

@@ -75,7 +75,7 @@ final class HeapStore implements StateStore {
      * the store permanently.
      */
     private synchronized void runIo(IoAction action) {
-        currentState();
+        requireUsable();
         ioThread.call(() -> {
             try {
                 action.run();
@@ -95,6 +95,11 @@ final class HeapStore implements StateStore {
         if (closed) throw new StorageException.ClosedException("state store " + HeapStorage.NAME);
         if (failure != null) throw failure;
         return state;
+    }
+
+    /** Throws whatever {@link #currentState} throws, for callers that do not need its result. */
+    private void requireUsable() {
+        currentState();
     }
 
     private void markDurable() {
@@ -142,7 +147,7 @@ final class HeapStore implements StateStore {
 
     @Override
     public LogPosition durableApplied() {
-        currentState();
+        requireUsable();
         return durableApplied;
     }
 
@@ -168,7 +173,7 @@ final class HeapStore implements StateStore {
 
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
-        currentState();
+        requireUsable();
         SnapshotInstaller newInstaller = new Installer(position);
         if (installer.compareAndSet(null, newInstaller)) return newInstaller;
         throw new IllegalStateException("another snapshot installer is open; close it first");

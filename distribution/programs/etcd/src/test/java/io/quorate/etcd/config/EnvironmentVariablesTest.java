@@ -83,7 +83,7 @@ class EnvironmentVariablesTest {
     }
 
     @Test
-    void invalidValueErrorNamesVariable() {
+    void invalidValueErrorIncludesVariableName() {
         ConfigException exception =
                 assertThrows(
                         ConfigException.class,

@@ -77,7 +77,7 @@ final class KubeApiServer implements AutoCloseable {
         logFile = directory.resolve("log");
         http =
                 HttpClient.newBuilder()
-                        .sslContext(certificates.trustingContext())
+                        .sslContext(certificates.clientSslContext())
                         .version(HttpClient.Version.HTTP_1_1)
                         .build();
         process =

@@ -6,9 +6,9 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.DeleteOption;
 import io.quorate.e2e.clients.JetcdConcurrencyIT;
+import io.quorate.e2e.clients.JetcdKvIT;
 import io.quorate.e2e.clients.JetcdLeaseIT;
 import io.quorate.e2e.clients.JetcdScenario;
-import io.quorate.e2e.clients.JetcdSessionIT;
 import io.quorate.e2e.clients.JetcdWatchIT;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
@@ -85,7 +85,7 @@ final class ProductionClusterIT {
         Member member = cluster.follower();
         try (Client client = cluster.connectJetcd();
                 Client root = cluster.connectJetcdAsRoot()) {
-            output.put("kv", String.join("\n", JetcdSessionIT.runSession(client)));
+            output.put("kv", String.join("\n", JetcdKvIT.runSession(client)));
             long baseRevision = deleteAllKeys(client) - 1;
             output.put(
                     "watch",

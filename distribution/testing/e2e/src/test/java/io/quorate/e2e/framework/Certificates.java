@@ -191,7 +191,7 @@ public final class Certificates {
     }
 
     /** Returns an SSL context that trusts only this CA. */
-    public SSLContext trustingContext() throws Exception {
+    public SSLContext clientSslContext() throws Exception {
         TrustManagerFactory trustManagerFactory =
                 TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trustManagerFactory.init(trustStore());

@@ -170,7 +170,7 @@ final class JsonWatchersIT {
     private static HttpClient client(Certificates certificates, HttpClient.Version version)
             throws Exception {
         return HttpClient.newBuilder()
-                .sslContext(certificates.trustingContext())
+                .sslContext(certificates.clientSslContext())
                 .version(version)
                 .build();
     }

@@ -118,15 +118,15 @@ class VendorGuideIT {
      */
     private void assertBehavesLikeFileBackend(Path executable) {
         StorageComparison comparison = new StorageComparison();
-        for (String state : List.of("file", "rocks")) {
+        for (String backend : List.of("file", "rocks")) {
             Member member =
                     members.start(
-                            state,
+                            backend,
                             executable,
-                            "--storage-state=" + state,
+                            "--storage-state=" + backend,
                             "--snapshot-count=5",
                             "--snapshot-catchup-entries=20");
-            comparison.compare(state, member, true);
+            comparison.compare(backend, member, true);
             member.kill();
         }
     }

@@ -50,7 +50,7 @@ public final class CommandCodec {
     private static final RangeQuery.Order[] ORDERS = RangeQuery.Order.values();
     private static final RangeQuery.SortTarget[] SORT_TARGETS = RangeQuery.SortTarget.values();
     private static final Command.Target[] TARGETS = Command.Target.values();
-    private static final Command.CompareResult[] RELATIONS = Command.CompareResult.values();
+    private static final Command.CompareResult[] COMPARE_RESULTS = Command.CompareResult.values();
 
     /**
      * Maximum nesting of protobuf messages in an entry; a nested transaction takes two levels.
@@ -83,7 +83,7 @@ public final class CommandCodec {
         }
     }
 
-    /** Encodes a command as entry data. The result may share arrays with the command. */
+    /** Encodes a command as entry data. */
     public static byte[] encode(long requestId, Command command, Caller caller) {
         InternalRaftRequest.Builder request =
                 InternalRaftRequest.newBuilder()
@@ -179,7 +179,7 @@ public final class CommandCodec {
      * Decodes entry data.
      *
      * @throws InvalidProtocolBufferException if the data is malformed
-     * @throws IllegalArgumentException if this release does not know the request
+     * @throws IllegalArgumentException if the request type is unsupported
      */
     public static Request decode(byte[] data) throws InvalidProtocolBufferException {
         return decode(data, false);
@@ -410,7 +410,7 @@ public final class CommandCodec {
 
     private static Command.Compare decode(io.quorate.api.proto.Compare compare) {
         Command.Target target = byOrdinal(TARGETS, compare.getTargetValue());
-        Command.CompareResult relation = byOrdinal(RELATIONS, compare.getResultValue());
+        Command.CompareResult relation = byOrdinal(COMPARE_RESULTS, compare.getResultValue());
         if (target == null || relation == null) {
             return emulateUnknownCompare(compare, target, relation);
         }

@@ -126,7 +126,7 @@ class AuditTrailTest {
     }
 
     @Test
-    void queueIsBoundedByRecordSize() throws Exception {
+    void queueIsBoundedByTotalSize() throws Exception {
         SlowListener listener = new SlowListener();
         var keys = Collections.nCopies(32, new AuditRecord.Target("key", "k".repeat(1024)));
         AuditRecord large = new AuditRecord(NOW, "", "", "", "", keys, 0, 1, "OK", "");

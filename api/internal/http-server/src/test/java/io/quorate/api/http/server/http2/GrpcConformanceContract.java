@@ -341,7 +341,7 @@ abstract class GrpcConformanceContract {
 
     @Test
     @Tag("GS-04")
-    void largerRequestIsResourceExhausted() {
+    void oversizedRequestFailsWithResourceExhausted() {
         for (int size : new int[] {MAX_MESSAGE_BYTES + 1, 10 << 20}) {
             var thrown =
                     assertThrows(
@@ -399,7 +399,7 @@ abstract class GrpcConformanceContract {
 
     @Test
     @Tag("GS-16")
-    void responsesAreCompressedOnlyOnHandlerRequest() {
+    void responsesAreCompressedOnlyIfHandlerEnablesIt() {
         assertEquals("gzip", responseEncoding("gzip:100000"));
         assertEquals("identity", responseEncoding("big:100000"));
     }
@@ -651,7 +651,7 @@ abstract class GrpcConformanceContract {
     }
 
     @Test
-    void connectionSurvivesCallsRejectedBeforeTheirRequest() {
+    void connectionSurvivesCallsRejectedBeforeRequestBodyArrives() {
         Metadata rejectMetadata = new Metadata();
         rejectMetadata.put(ConformanceService.REJECT_KEY, "1");
         var interceptedChannel =

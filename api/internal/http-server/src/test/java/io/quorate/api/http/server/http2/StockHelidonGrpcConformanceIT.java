@@ -20,14 +20,14 @@ final class StockHelidonGrpcConformanceIT extends GrpcConformanceContract {
     private static final Map<String, String> KNOWN_FAILURES =
             Map.ofEntries(
                     Map.entry(
-                            "responsesAreCompressedOnlyOnHandlerRequest",
+                            "responsesAreCompressedOnlyIfHandlerEnablesIt",
                             "D14, compression is disabled, because enabling it compresses every"
                                     + " response"),
                     Map.entry(
                             "handlerExceptionReturnsUnknown",
                             "D4, the client never gets a response"),
                     Map.entry(
-                            "connectionSurvivesCallsRejectedBeforeTheirRequest",
+                            "connectionSurvivesCallsRejectedBeforeRequestBodyArrives",
                             "D9, GOAWAY PROTOCOL_ERROR"),
                     Map.entry(
                             "cancellingSlowReaderCancelsHandler",
@@ -41,7 +41,7 @@ final class StockHelidonGrpcConformanceIT extends GrpcConformanceContract {
                     Map.entry("sustainsConcurrentLargeResponses", "D1, intermittent"),
                     Map.entry("handlerDemandAppliesBackpressure", "D15, D16"),
                     Map.entry("sustainsConcurrentLargeRequests", "D2, intermittent"),
-                    Map.entry("largerRequestIsResourceExhausted", "D10"),
+                    Map.entry("oversizedRequestFailsWithResourceExhausted", "D10"),
                     Map.entry("lostConnectionCancelsItsCalls", "D3"),
                     Map.entry("expiredDeadlineCancelsHandler", "D11"),
                     Map.entry("slowReaderBlocksOnlyItsOwnStream", "D6"),

@@ -40,7 +40,7 @@ import java.util.function.Function;
  * Sends KV and Txn requests with every jetcd option to Quorate and etcd, and compares all response
  * fields except the cluster ID, member ID and Raft term.
  */
-public final class JetcdSessionIT {
+public final class JetcdKvIT {
     private static final ByteSequence A = bytes("a");
     private static final ByteSequence B = bytes("b");
     private static final ByteSequence C = bytes("c");
@@ -59,17 +59,17 @@ public final class JetcdSessionIT {
     void kvAndTxnResponsesMatchEtcd() {
         Member quorate = members.start("ours", Binaries.quorate());
         Member etcd = members.start("real", Binaries.etcd37());
-        assertEquals(String.join("\n", runSession(etcd)), String.join("\n", runSession(quorate)));
+        assertEquals(String.join("\n", runRequests(etcd)), String.join("\n", runRequests(quorate)));
     }
 
-    private static List<String> runSession(Member member) {
+    private static List<String> runRequests(Member member) {
         try (Client client = Client.builder().endpoints("http://" + member.endpoint()).build()) {
-            return runSession(client);
+            return runRequests(client);
         }
     }
 
-    /** Runs the session on a store at revision 1 and returns a line for each response. */
-    public static List<String> runSession(Client client) {
+    /** Sends the requests on a store at revision 1 and returns a line for each response. */
+    public static List<String> runRequests(Client client) {
         ResponseRecorder recorder = new ResponseRecorder(client.getKVClient());
         recordPuts(recorder);
         recordGets(recorder);
