@@ -84,7 +84,9 @@ final class StartupIT {
     /** Ignores {@code jakarta.inject}, which the composition root uses at every start. */
     private static List<String> loadedJerseyClasses(Path classLoadLog) throws IOException {
         try (Stream<String> lines = Files.lines(classLoadLog)) {
-            return lines.filter(line -> line.matches(".* (org\\.glassfish|jakarta(?!\\.inject\\.))\\..*")).toList();
+            return lines.filter(line ->
+                            line.matches(".* (org\\.glassfish|jakarta(?!\\.inject\\.))\\..*"))
+                    .toList();
         }
     }
 }

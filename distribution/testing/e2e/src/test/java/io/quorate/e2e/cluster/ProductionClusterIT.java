@@ -85,7 +85,7 @@ final class ProductionClusterIT {
         Member member = cluster.follower();
         try (Client client = cluster.connectJetcd();
                 Client root = cluster.connectJetcdAsRoot()) {
-            output.put("kv", String.join("\n", JetcdKvIT.runSession(client)));
+            output.put("kv", String.join("\n", JetcdKvIT.runRequests(client)));
             long baseRevision = deleteAllKeys(client) - 1;
             output.put(
                     "watch",
